@@ -39,8 +39,9 @@ after(async () => {
 
 test('partitions move, with progress, a limit and a way back', { skip, timeout: 120_000 }, async () => {
   assert.equal((await run(['topic', 'create', topic, '--replica-assignment', '1:2,2:1'])).code, 0);
-  const records = Array.from({ length: 400 }, () => 'x'.repeat(2_000)).join('\n');
-  assert.equal((await run(['produce', topic], records)).code, 0);
+  // Several batches in each partition: the first one passes any limit.
+  const records = Array.from({ length: 200 }, () => 'x'.repeat(2_000)).join('\n');
+  for (const partition of ['0', '1']) assert.equal((await run(['produce', topic, '--partition', partition], records)).code, 0);
 
   const dry = await run(['partition', 'move', topic, '--to', '3,1', '--dry-run']);
   assert.match(dry.stdout, new RegExp(`^${topic}-0 +1,2 +3,1 +planned$`, 'm'));
