@@ -76,6 +76,8 @@ test(
       for (; !isOver; written += 20) {
         const batch = Array.from({ length: 20 }, (_, i) => ({ key: `k${(written + i) % keys}`, value: String(written + i) }));
         await cluster.produce('orders', batch);
+        // A browser shows records more slowly than brokers take them.
+        await cluster.waitFor('the page to follow', async () => (await page.locator('li').count()) > written - 500);
       }
     })();
     const waitForMore = async (): Promise<void> => {
