@@ -38,13 +38,13 @@ import {
 import { CompactedFile, type RewrittenLog } from './compacted-file.ts';
 import { CompactedTransactions } from './compacted-transactions.ts';
 import { groupSegments, type CompactionRange } from './compaction-range.ts';
-import { abortedTransactions, readSegments } from '../reading/log-read.ts';
+import { abortedTransactions, readSegments, type ReadableLog } from '../reading/log-read.ts';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
 import { OffsetMap } from './offset-map.ts';
 import { replaceSegments, type SwappedLog } from './segment-swap.ts';
 import type { Segment } from '../segment/segment.ts';
 
-export interface CompactableLog extends RewrittenLog, SwappedLog {}
+export interface CompactableLog extends RewrittenLog, SwappedLog, Pick<ReadableLog, 'readEnds'> {}
 
 export interface CompactionOptions {
   readonly codecs: Codecs;

@@ -68,9 +68,9 @@ async function saveIndexes(segment: Segment): Promise<void> {
 export async function saveForClose({ segments, epochs, producers }: StoredLog): Promise<void> {
   const { fs, directory } = segments.context;
   await writeLeaderEpochs(epochs, directory);
-  segments.active.indexes.complete();
-  segments.active.hasUnsavedIndexes = true;
+  // Of thousands of logs most are empty, or as they were at the start: their index files need no writing and no syncs.
+  if (segments.active.hasUnsavedIndexes) segments.active.indexes.complete();
   for (const segment of [...segments.all]) await saveIndexes(segment);
-  producers.takeSnapshot();
+  if (segments.endOffset > 0) producers.takeSnapshot();
   await fs.syncDirectory(directory.path);
 }

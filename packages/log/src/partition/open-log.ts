@@ -23,6 +23,7 @@ import type { JournalTail } from '../journal/sync-journal.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
 import { SnapshotSchedule } from '../producers/snapshot-schedule.ts';
+import { ReadEnds } from '../reading/read-ends.ts';
 import { TailCache } from '../reading/tail-cache.ts';
 import { loadLog, type LoadedLog } from '../recovery/log-loader.ts';
 import type { RecoveryReport } from '../recovery/recovery-report.ts';
@@ -49,6 +50,7 @@ export class OpenLog {
   /** Of the directory. */
   readonly flusher: LogFlusher<PartitionLog>;
   readonly expectRoom: (bytes: number, isUpkeep?: boolean) => void;
+  readonly readEnds = new ReadEnds();
   config: LogConfig;
   tail: TailCache;
   /** Null unless the log is about to move to another directory. */

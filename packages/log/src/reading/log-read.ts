@@ -6,19 +6,21 @@
  */
 
 import { buggify, sometimes } from '@jackdaw/base';
-import type { Offset } from '@jackdaw/base';
+import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchRecordsCount, endOfBatch, isValidCrc } from '@jackdaw/protocol';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { readFully } from '../disk/fs.ts';
 import { findBatch, hasKnownEpoch, headerBytes, isSound, viewOf, type SegmentView, type WalkedLog } from './header-walk.ts';
 import { type AbortedTransaction, collectAborted } from '../segment/transaction-index.ts';
 import type { ReadBuffers } from './read-buffers.ts';
+import type { ReadEnds } from './read-ends.ts';
 import type { TailCache } from './tail-cache.ts';
 import type { Segment } from '../segment/segment.ts';
 
 /** What a read looks at. */
 export interface ReadableLog extends WalkedLog {
   readonly tail: TailCache;
+  readonly readEnds: ReadEnds;
 }
 
 export interface ReadOptions {
@@ -55,6 +57,8 @@ export type ReadResult =
 
 /** Most bytes that one read from disk brings, unless a single batch is larger: bounds memory and the time for CRCs. */
 export const maxDiskReadBytes = 4 << 20;
+/** A smaller read would often end inside its first batch, and be made in vain. */
+const leastBytesWithoutSearch = 16 << 10;
 
 /** What can be said without waiting for the disk; null when the tail cache does not have the offset. */
 export function readMemory(log: ReadableLog, options: ReadOptions): ReadResult | null {
@@ -198,8 +202,22 @@ export async function readSegments(log: ReadableLog, options: ReadOptions): Prom
 /** Null when the segment has no batch at or behind the fetch offset. */
 async function readSegment(log: ReadableLog, segment: Segment, options: ReadOptions): Promise<ReadResult | null> {
   const view = viewOf(log, segment);
+  const { truncations } = log.segments;
+  const readAt = async (start: BatchStart, sizeBytes: number): Promise<ReadResult> => {
+    const result = await readBatches(view, { ...start, sizeBytes }, options);
+    if (result.kind === 'data' && result.sizeBytes > 0)
+      log.readEnds.note({ segment, offset: result.nextOffset, truncations }, start.position + result.sizeBytes);
+    return result;
+  };
+  const limitBytes = buggify('log: one batch in each read') ? 0 : Math.min(options.maxBytes, maxDiskReadBytes);
   const indexes = await segment.acquire();
   try {
+    const position = log.readEnds.take({ segment, offset: options.fetchOffset, truncations });
+    if (position !== null && position < view.endPosition && limitBytes >= leastBytesWithoutSearch) {
+      const result = await readAt({ position, baseOffset: options.fetchOffset }, limitBytes);
+      // Else the batch is larger than that, comes behind a gap or is damaged: the search tells which.
+      if (result.kind === 'data') return result;
+    }
     const start = await findBatch(view, indexes, options.fetchOffset);
     if (start === null) return null;
     if (start.isDamaged) return { kind: 'corrupt', baseOffset: start.baseOffset };
@@ -207,15 +225,27 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
     // A damaged length must not lead to a large allocation.
     if (start.sizeBytes > maxDiskReadBytes && !(await isSound(view, start)))
       return { kind: 'corrupt', baseOffset: start.baseOffset };
-    const limitBytes = buggify('log: one batch in each read') ? 0 : Math.min(options.maxBytes, maxDiskReadBytes);
-    const wantedBytes = Math.max(start.sizeBytes, limitBytes);
-    const sizeBytes = Math.min(wantedBytes, view.endPosition - start.position);
-    const bytes = options.buffers?.take(sizeBytes) ?? Buffer.allocUnsafeSlow(sizeBytes);
-    const count = await readFully(segment.context.fs, segment.file(), bytes, start.position);
-    return checkedBatches(view, { bytes: bytes.subarray(0, count), baseOffset: start.baseOffset }, options);
+    return await readAt(start, Math.max(start.sizeBytes, limitBytes));
   } finally {
     segment.release();
   }
+}
+
+interface BatchStart {
+  readonly position: BytePosition;
+  readonly baseOffset: Offset;
+}
+
+async function readBatches(
+  view: SegmentView,
+  wanted: BatchStart & { sizeBytes: number },
+  options: ReadOptions,
+): Promise<ReadResult> {
+  const { segment, endPosition } = view;
+  const sizeBytes = Math.min(wanted.sizeBytes, endPosition - wanted.position);
+  const bytes = options.buffers?.take(sizeBytes) ?? Buffer.allocUnsafeSlow(sizeBytes);
+  const count = await readFully(segment.context.fs, segment.file(), bytes, wanted.position);
+  return checkedBatches(view, { bytes: bytes.subarray(0, count), baseOffset: wanted.baseOffset }, options);
 }
 
 /**

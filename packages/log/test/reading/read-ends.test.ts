@@ -1,0 +1,54 @@
+/** A reader that goes on where it ended costs one read from the file, and gets what a search would have found. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { MemoryFs } from '../../src/disk/memory-fs.ts';
+import type { PartitionLog } from '../../src/partition/partition-log.ts';
+import { ReadEnds } from '../../src/reading/read-ends.ts';
+import type { Segment } from '../../src/segment/segment.ts';
+import { append, batchOfSize, expectData, flipByte, openTestLog, readAll } from '../support.ts';
+
+async function logOf(sizes: readonly number[]): Promise<{ fs: MemoryFs; log: PartitionLog }> {
+  const fs = new MemoryFs();
+  const { log } = await openTestLog(fs, { tailBytes: 0 });
+  for (const sizeBytes of sizes) append(log, batchOfSize(sizeBytes));
+  return { fs, log };
+}
+
+const read = (log: PartitionLog, fetchOffset: number, minOneBatch = true) =>
+  log.read({ fetchOffset, maxOffset: log.logEndOffset, maxBytes: 25_000, minOneBatch });
+
+test('each read but the first is one read from the file', async (context) => {
+  const { fs, log } = await logOf(Array.from({ length: 21 }, () => 10_000));
+  const reads = context.mock.method(fs, 'read');
+  const chunks: Uint8Array[] = [];
+  for (let offset = 0; offset < 20; offset += 2) chunks.push(...expectData(await read(log, offset)).chunks);
+  assert.equal(reads.mock.callCount(), 11);
+  const all = Buffer.concat(chunks);
+  assert.deepEqual(all, (await readAll(log)).subarray(0, all.length));
+});
+
+test('A27: a batch that is larger than the read comes whole, or not at all', async () => {
+  const { log } = await logOf([20_000, 60_000, 100]);
+  for (const minOneBatch of [true, false]) {
+    assert.equal(expectData(await read(log, 0)).nextOffset, 1);
+    assert.equal(expectData(await read(log, 1, minOneBatch)).nextOffset, minOneBatch ? 2 : 1);
+  }
+});
+
+test('B3: a damaged batch behind a read is not served', async () => {
+  const { fs, log } = await logOf([20_000, 20_000, 100]);
+  const { sizeBytes } = expectData(await read(log, 0));
+  flipByte(fs, '/data/topic-0/00000000000000000000.log', sizeBytes + 1_000);
+  assert.deepEqual(await read(log, 1), { kind: 'corrupt', baseOffset: 1 });
+});
+
+test('an end counts once, and not after a truncation or a compaction', () => {
+  const place = { segment: { baseOffset: 0 } as Segment, offset: 7, truncations: 0 };
+  const ends = new ReadEnds();
+  for (const other of [{ truncations: 1 }, { segment: { baseOffset: 0 } as Segment }]) {
+    ends.note(place, 500);
+    assert.equal(ends.take({ ...place, ...other }), null);
+  }
+  ends.note(place, 500);
+  assert.deepEqual([ends.take(place), ends.take(place)], [500, null]);
+});
