@@ -22,7 +22,7 @@ import type { RaftMessage } from './messages.ts';
 import { requestRead } from './reads.ts';
 import { appendAsLeader, maybeCommit } from './replication.ts';
 import { statusOf } from './status.ts';
-import { afterLeaderEvent, step, tick } from './step.ts';
+import { afterLeaderEvent, step, tick, ticksToNextAction } from './step.ts';
 import { cancelVoterChange, requestVoterChange } from './voter-changes.ts';
 import type {
   HardState,
@@ -52,6 +52,11 @@ export class RaftNode {
   /** One step of time. */
   tick(): void {
     tick(this.#core);
+  }
+
+  /** The ticks before this one only count: a driver may sleep through them, and give them before the next event. */
+  get ticksToNextAction(): number {
+    return ticksToNextAction(this.#core);
   }
 
   step(message: RaftMessage): void {

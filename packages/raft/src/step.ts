@@ -75,6 +75,23 @@ export function tick(core: RaftCore): void {
   afterLeaderEvent(core);
 }
 
+/**
+ * How many ticks from now is the first that may do more than count. Whoever drives the node may give those before it all at once,
+ * at the latest before the next event, and sleep meanwhile.
+ */
+export function ticksToNextAction(core: RaftCore): number {
+  const { leader, options } = core;
+  if (leader === null) {
+    if (core.leaderId === null || core.isDoubted) return 1;
+    return Math.max(1, Math.min(core.electionTimeoutTicks, options.electionTicks) - core.electionElapsedTicks);
+  }
+  if (leader.transfer !== null || leader.change !== null) return 1;
+  let ticks = options.heartbeatTicks - leader.heartbeatElapsedTicks;
+  for (const { silentTicks } of leader.peers.values())
+    if (silentTicks < options.electionTicks) ticks = Math.min(ticks, options.electionTicks - silentTicks);
+  return Math.max(1, ticks);
+}
+
 function stepFromLeader(core: RaftCore, message: Append | Heartbeat | InstallSnapshot | TimeoutNow): void {
   if (!mayLead(core, message.from)) return;
   if (message.term < core.term) {

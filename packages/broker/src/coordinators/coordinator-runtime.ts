@@ -8,17 +8,7 @@
  *
  * What a shard decides is its own affair (`@jackdaw/coordinator`): consumer groups and transactions use this.
  */
-import {
-  assert,
-  buggify,
-  during,
-  setRepeating,
-  sometimes,
-  type Clock,
-  type Offset,
-  type Scheduler,
-  type Timer,
-} from '@jackdaw/base';
+import { assert, buggify, during, sometimes, type Clock, type Offset, type Scheduler, type Timer } from '@jackdaw/base';
 import { maxTickIntervalMs, type CoordinatorRecord, type Now, type OpenRecords } from '@jackdaw/coordinator';
 import type { TransactionOfRecord, TransactionPart } from '@jackdaw/coordinator';
 import type { PartitionLog } from '@jackdaw/log';
@@ -102,6 +92,7 @@ function* entriesOf(shard: CoordinatorShard): Generator<LogEntry, void> {
   }
 }
 
+/** The shortest time between two ticks, and by how much a deadline may be late. */
 const tickMs = 50;
 /** How long after a load that failed the next one begins. */
 const loadAgainMs = 5_000;
@@ -111,14 +102,14 @@ const trimFactor = 4;
 export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   readonly #options: CoordinatorRuntimeOptions<Shard>;
   readonly #shards = new Map<number, Led<Shard>>();
-  readonly #timer: Timer;
+  #timer: Timer | null = null;
+  /** When the timer fires; infinite while none is set. */
+  #tickAtMs = Number.POSITIVE_INFINITY;
+  #allTickedMs = 0;
   #nextTrimCheckMs = 0;
 
   constructor(options: CoordinatorRuntimeOptions<Shard>) {
     this.#options = options;
-    this.#timer = setRepeating(options.scheduler, Math.min(tickMs, maxTickIntervalMs), () =>
-      during('coordinator tick', () => this.#tick()),
-    );
   }
 
   /** The shard of a partition that this broker leads, loaded or not. */
@@ -145,7 +136,13 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     return null;
   }
 
+  /** The time for a call to a shard. The call may set a deadline, so a tick follows. */
   now(): Now {
+    this.#tickWithin(tickMs);
+    return this.#now();
+  }
+
+  #now(): Now {
     const { clock, trustedWallMs } = this.#options;
     return { nowMs: clock.monotonicMs(), wallMs: clock.wallMs(), trustedWallMs: trustedWallMs() };
   }
@@ -168,7 +165,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   }
 
   close(): void {
-    this.#timer.cancel();
+    this.#timer?.cancel();
     for (const { shard } of this.#shards.values()) shard.onResigned();
     this.#shards.clear();
   }
@@ -188,6 +185,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
       lastSnapshotBytes: 0,
     };
     this.#shards.set(hosted.partition, led);
+    this.#tickWithin(tickMs);
     this.#load(led).catch((error: unknown) => {
       this.#options.onFailure(hosted.partition, error);
       led.loadAgainAtMs = this.#options.clock.monotonicMs() + loadAgainMs;
@@ -253,12 +251,28 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     return { error: result.error, endOffset: -1 };
   }
 
+  /** A broker that leads no shard has no timer. */
+  #tickWithin(delayMs: number): void {
+    const atMs = this.#options.clock.monotonicMs() + delayMs;
+    if (this.#tickAtMs <= atMs || this.#shards.size === 0) return;
+    this.#tickAtMs = atMs;
+    this.#timer?.cancel();
+    this.#timer = this.#options.scheduler.setTimer(delayMs, () => during('coordinator tick', () => this.#tick()));
+  }
+
   #tick(): void {
-    const now = this.now();
+    this.#tickAtMs = Number.POSITIVE_INFINITY;
+    const now = this.#now();
+    // Shards that only have to hear that the broker is alive hear it together, which takes one wake-up.
+    const isForAll = now.nowMs - this.#allTickedMs >= maxTickIntervalMs - tickMs;
+    if (isForAll) this.#allTickedMs = now.nowMs;
+    let nextMs = this.#allTickedMs + maxTickIntervalMs;
     for (const each of this.#shards.values()) {
-      if (each.isLoaded && each.shard.nextDeadlineMs() <= now.nowMs) each.shard.tick(now);
+      if (each.isLoaded && (isForAll || each.shard.nextDeadlineMs() <= now.nowMs)) each.shard.tick(now);
       if (each.loadAgainAtMs !== null && each.loadAgainAtMs <= now.nowMs && this.#isCurrent(each)) this.#loadAgain(each);
+      if (each.isLoaded) nextMs = Math.min(nextMs, each.shard.nextDeadlineMs());
     }
+    this.#tickWithin(Math.min(maxTickIntervalMs, Math.max(tickMs, nextMs - now.nowMs)));
     if (now.nowMs < this.#nextTrimCheckMs && !buggify('broker: size of a coordinator log looked at early')) return;
     this.#nextTrimCheckMs = now.nowMs + trimCheckMs;
     for (const led of this.#shards.values()) if (led.isLoaded && !led.isTrimming) this.#maybeTrim(led);

@@ -76,6 +76,10 @@ export class StallDetector implements TurnWatch {
     this.#last = first;
   }
 
+  get isBetweenWorks(): boolean {
+    return this.#work === null;
+  }
+
   begin(work: Work): Work | null {
     const outer = this.#work;
     if (outer === null) {
@@ -114,8 +118,8 @@ export class StallDetector implements TurnWatch {
   }
 
   /**
-   * To be called by a timer every `intervalMs`, at the top of a turn. Returns the stall that ended before the last look: what it
-   * spent on garbage is known only now.
+   * To be called between two pieces of work, `intervalMs` after the last look if all is well. Returns the stall that ended before
+   * that look: what it spent on garbage is known only now.
    */
   look(times: LoopTimes, intervalMs: number): { readonly lagMs: number; readonly stall: Stall | null } {
     this.#mark(this.#work ?? this.#resumed);

@@ -39,6 +39,11 @@ const systemRandom: Randomness = {
 const maxDescriptors = descriptorLimit();
 const loop = new LoopWatch();
 
+/** Calls `look` every 20 ms while the process has work, and now and then while it has none. Wakes nobody for it. */
+export function whileBusy(look: () => void): void {
+  loop.follow({ onLook: look });
+}
+
 export const systemPlatform: Platform = {
   clock: systemClock,
   scheduler: systemScheduler,

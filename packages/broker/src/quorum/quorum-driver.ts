@@ -7,7 +7,6 @@
  */
 import {
   during,
-  setRepeating,
   Slices,
   type Clock,
   type NodeId,
@@ -15,7 +14,6 @@ import {
   type RaftIndex,
   type Scheduler,
   type Term,
-  type Timer,
   buggify,
   sometimes,
 } from '@jackdaw/base';
@@ -31,6 +29,7 @@ import {
   type Voters,
 } from '@jackdaw/raft';
 import { PendingVoterChanges, type VoterChangeOptions, type VoterChangeOutcome } from './pending-voter-changes.ts';
+import { QuorumTicker } from './quorum-ticker.ts';
 import type { RaftStore } from './raft-store.ts';
 import type { ConnectedDirectories, RaftTransport } from './raft-transport.ts';
 
@@ -79,8 +78,6 @@ export class LeadershipLostError extends Error {
 
 const ticksInElectionTimeout = 20;
 const ticksInHeartbeat = 3;
-/** A stalled process must not live through an election timeout in one go: late ticks beyond this are dropped. */
-const maxTicksAtOnce = 3;
 const kiB = 1024;
 /** Those of Kafka's metrics by default. */
 const rateWindows = { count: 2, lengthMs: 30_000 };
@@ -96,14 +93,13 @@ export class QuorumDriver {
   readonly #options: QuorumOptions;
   readonly #node: RaftNode;
   readonly #tickMs: number;
+  readonly #ticker: QuorumTicker;
   readonly #waiters = new Map<RaftIndex, Waiter>();
   readonly #reads = new Map<number, { resolve(): void; reject(error: Error): void }>();
   readonly #voterChanges: PendingVoterChanges;
   /** Of the log, as last told. */
   #voters: Voters | null = null;
   #transport: RaftTransport | null = null;
-  #timer: Timer | null = null;
-  #lastTickMs: number;
   #nextReadId = 1;
   #isRunning = false;
   #isClosed = false;
@@ -123,8 +119,7 @@ export class QuorumDriver {
   constructor(options: QuorumOptions) {
     this.#options = options;
     this.#tickMs = options.electionTimeoutMs / ticksInElectionTimeout;
-    this.#lastTickMs = options.clock.monotonicMs();
-    this.#lastSnapshotMs = this.#lastTickMs;
+    this.#lastSnapshotMs = options.clock.monotonicMs();
     const { storage } = options.store;
     const snapshot = storage.snapshot();
     if (snapshot !== null) sometimes('broker: metadata begins with a snapshot');
@@ -142,6 +137,8 @@ export class QuorumDriver {
       maxUncommittedBytes: 64 * 1024 * kiB,
       maxEntryBytes: 8 * 1024 * kiB,
     });
+    const { clock, scheduler: timers } = options;
+    this.#ticker = new QuorumTicker({ node: this.#node, tickMs: this.#tickMs, clock, timers, onTicks: () => this.#run() });
     this.#termAtStart = this.#node.status().term;
     this.#lastIndexAtStart = this.#node.status().lastIndex;
     this.#voterChanges = new PendingVoterChanges(options.scheduler);
@@ -178,8 +175,7 @@ export class QuorumDriver {
 
   start(transport: RaftTransport): void {
     this.#transport = transport;
-    this.#lastTickMs = this.#options.clock.monotonicMs();
-    this.#timer = setRepeating(this.#options.scheduler, this.#tickMs, () => during('quorum tick', () => this.#onTimer()));
+    this.#ticker.start();
     // The only voter need not wait for anybody.
     const { voters } = this.#node.status();
     if (voters.length === 1 && voters[0]?.id === this.#options.nodeId) this.#node.campaign();
@@ -188,6 +184,7 @@ export class QuorumDriver {
 
   step(message: RaftMessage): void {
     if (this.#isClosed) return;
+    this.#ticker.catchUp();
     this.#node.step(message);
     this.#run();
   }
@@ -227,6 +224,7 @@ export class QuorumDriver {
    */
   onPeerGone(peer: NodeId, connected: ConnectedDirectories): void {
     if (this.#isClosed) return;
+    this.#ticker.catchUp();
     this.#node.reportGone(peer, connected);
     this.#run();
   }
@@ -246,6 +244,7 @@ export class QuorumDriver {
   /** Resolves when the state applied here is at least as new as the moment of the call (E6); only on the leader. */
   async confirmRead(): Promise<void> {
     const readId = this.#nextReadId++;
+    this.#ticker.catchUp();
     const asked = this.#node.requestRead(readId);
     if (asked.kind !== 'accepted') throw new LeadershipLostError('this node does not lead the quorum');
     const answered = new Promise<void>((resolve, reject) => this.#reads.set(readId, { resolve, reject }));
@@ -255,6 +254,7 @@ export class QuorumDriver {
 
   /** Changes who votes; only on the leader. Resolves when it is over, however it went, or the time is up. */
   async changeVoters(change: VoterChange, options: VoterChangeOptions): Promise<VoterChangeOutcome> {
+    this.#ticker.catchUp();
     const outcome = this.#voterChanges.begin(this.#node, change, options);
     this.#run();
     return await outcome;
@@ -296,6 +296,7 @@ export class QuorumDriver {
   }
 
   #orderHandOver(): boolean {
+    this.#ticker.catchUp();
     const successor = this.#node.successor();
     const isOrdered = successor !== null && this.#node.transferLeadership(successor);
     this.#run();
@@ -304,24 +305,15 @@ export class QuorumDriver {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#timer?.cancel();
+    this.#ticker.stop();
     this.#failWaiters('this node is stopping');
     this.#voterChanges.close();
     await this.#finished;
     await this.#options.store.close();
   }
 
-  #onTimer(): void {
-    const now = this.#options.clock.monotonicMs();
-    const due = Math.floor((now - this.#lastTickMs) / this.#tickMs);
-    if (due <= 0) return;
-    if (due > maxTicksAtOnce) sometimes('broker: late ticks of the quorum dropped');
-    this.#lastTickMs = due > maxTicksAtOnce ? now : this.#lastTickMs + due * this.#tickMs;
-    for (let i = 0; i < Math.min(due, maxTicksAtOnce); i++) this.#node.tick();
-    this.#run();
-  }
-
   #run(): void {
+    this.#ticker.plan();
     if (this.#isRunning) {
       // A Ready is being written; what may leave before it is durable leaves now.
       for (const message of this.#node.takeMessages()) this.#transport?.send(message);
@@ -335,7 +327,7 @@ export class QuorumDriver {
       },
       (error: unknown) => {
         this.#isClosed = true;
-        this.#timer?.cancel();
+        this.#ticker.stop();
         this.#endHandOver?.(false);
         this.#options.onFatal(error instanceof Error ? error : new Error(String(error)));
       },

@@ -2,16 +2,16 @@
  * One timer for all requests that wait: a hashed wheel in which setting and cancelling cost nothing much.
  *
  * Produce and Fetch requests nearly always end before their timeout; a Node timer for each of them would cost more than
- * the request. Deadlines are kept to one slot's width. The wheel stands still while it is empty.
+ * the request. Deadlines are kept to one slot's width. The wheel sleeps until the next slot that has something in it.
  */
-import { setRepeating, type Clock, type Timer, type Timers } from '@jackdaw/base';
+import { type Clock, type Timer, type Timers } from '@jackdaw/base';
 
 const slotMs = 20;
 const slotCount = 512;
 
 interface Entry {
-  dueMs: number;
-  callback: (() => void) | null;
+  readonly dueSlot: number;
+  readonly callback: () => void;
 }
 
 export class TimerWheel implements Timers {
@@ -20,7 +20,9 @@ export class TimerWheel implements Timers {
   readonly #slots: Set<Entry>[] = Array.from({ length: slotCount }, () => new Set<Entry>());
   #size = 0;
   #cursor = 0;
-  #interval: Timer | null = null;
+  #timer: Timer | null = null;
+  /** The slot for which the timer is set, counted from the start of the clock; infinite while none is set. */
+  #wakeSlot = Number.POSITIVE_INFINITY;
 
   constructor(clock: Clock, timers: Timers) {
     this.#clock = clock;
@@ -33,52 +35,63 @@ export class TimerWheel implements Timers {
 
   setTimer(delayMs: number, callback: () => void): Timer {
     const now = this.#clock.monotonicMs();
-    if (this.#size === 0) this.#start(now);
-    const entry: Entry = { dueMs: now + Math.max(0, delayMs), callback };
-    const slot = this.#slots[Math.ceil(entry.dueMs / slotMs) % slotCount] as Set<Entry>;
+    if (this.#size === 0) this.#cursor = Math.floor(now / slotMs);
+    const dueSlot = Math.max(this.#cursor + 1, Math.ceil((now + delayMs) / slotMs));
+    const entry: Entry = { dueSlot, callback };
+    const slot = this.#slots[dueSlot % slotCount] as Set<Entry>;
     slot.add(entry);
     this.#size++;
+    this.#wakeAt(Math.min(dueSlot, this.#cursor + slotCount), now);
     return {
       cancel: () => {
-        entry.callback = null;
-        if (slot.delete(entry)) this.#drop();
+        if (slot.delete(entry)) this.#size--;
       },
     };
   }
 
   close(): void {
-    this.#interval?.cancel();
+    this.#timer?.cancel();
+    this.#wakeSlot = Number.POSITIVE_INFINITY;
     for (const slot of this.#slots) slot.clear();
     this.#size = 0;
   }
 
-  #start(now: number): void {
-    this.#cursor = Math.floor(now / slotMs);
-    this.#interval = setRepeating(this.#timers, slotMs, () => this.#advance());
-  }
-
-  #drop(): void {
-    this.#size--;
-    if (this.#size === 0) this.#interval?.cancel();
+  /** The timer stays when its entry is cancelled: most are, and the next request then needs no new one. */
+  #wakeAt(slot: number, now: number): void {
+    if (slot >= this.#wakeSlot) return;
+    this.#wakeSlot = slot;
+    this.#timer?.cancel();
+    // Node's timers may fire up to a millisecond early.
+    this.#timer = this.#timers.setTimer(Math.max(0, Math.ceil(slot * slotMs - now)) + 1, () => this.#advance());
   }
 
   #advance(): void {
-    const now = this.#clock.monotonicMs();
-    const target = Math.floor(now / slotMs);
+    const target = Math.floor(this.#clock.monotonicMs() / slotMs);
+    // What callbacks set meanwhile is found afterwards.
+    this.#wakeSlot = Number.NEGATIVE_INFINITY;
     // After a stall of more than a round, one pass over all slots is enough.
     if (target - this.#cursor > slotCount) this.#cursor = target - slotCount;
-    while (this.#cursor < target && this.#size > 0) {
-      this.#cursor++;
-      for (const entry of this.#slots[this.#cursor % slotCount] as Set<Entry>) this.#fire(entry, now);
+    try {
+      while (this.#cursor < target && this.#size > 0) this.#fire(this.#slots[++this.#cursor % slotCount] as Set<Entry>, target);
+    } finally {
+      this.#wakeSlot = Number.POSITIVE_INFINITY;
+      if (this.#size > 0) this.#wakeAt(this.#nextSlot(), this.#clock.monotonicMs());
     }
   }
 
-  #fire(entry: Entry, now: number): void {
-    if (entry.dueMs > now) return;
-    const callback = entry.callback;
-    entry.callback = null;
-    this.#slots[Math.ceil(entry.dueMs / slotMs) % slotCount]?.delete(entry);
-    this.#drop();
-    callback?.();
+  /** Entries of a later round stay. */
+  #fire(slot: Set<Entry>, target: number): void {
+    for (const entry of slot) {
+      if (entry.dueSlot > target) continue;
+      slot.delete(entry);
+      this.#size--;
+      entry.callback();
+    }
+  }
+
+  #nextSlot(): number {
+    let slot = this.#cursor + 1;
+    while (this.#slots[slot % slotCount]?.size === 0) slot++;
+    return slot;
   }
 }

@@ -1,32 +1,8 @@
 /** Calls that share a stream: whose answer is whose, what is late, and when it is tried again. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Timers } from '@jackdaw/base';
 import { answeredWithin, callUntil, PendingCalls } from '../../src/rpc/pending-calls.ts';
-
-/** Timers that fire when the test lets time pass. */
-class ManualTimers implements Timers {
-  nowMs = 0;
-  readonly #pending = new Map<() => void, number>();
-
-  setTimer(delayMs: number, callback: () => void): { cancel: () => void } {
-    this.#pending.set(callback, this.nowMs + delayMs);
-    return { cancel: () => void this.#pending.delete(callback) };
-  }
-
-  get open(): number {
-    return this.#pending.size;
-  }
-
-  pass(ms: number): void {
-    this.nowMs += ms;
-    for (const [callback, dueMs] of [...this.#pending]) {
-      if (dueMs > this.nowMs) continue;
-      this.#pending.delete(callback);
-      callback();
-    }
-  }
-}
+import { ManualTimers } from '../time/manual-timers.ts';
 
 const silent = (): Error => new Error('silent');
 
@@ -67,12 +43,12 @@ test('a broker that does not answer itself in time is over as well, and one that
 
 test('a call is tried again until its deadline, and not after an error that stays', async () => {
   const timers = new ManualTimers();
-  const clock = { monotonicMs: () => timers.nowMs, wallMs: () => 0 };
+  const clock = { monotonicMs: () => timers.clock.monotonicMs(), wallMs: () => 0 };
   const retries = { clock, timers, timeoutMs: 100, firstPauseMs: 5, maxPauseMs: 20, isWanted: () => true };
   const isWorthRetrying = (error: unknown): boolean => String(error).includes('again');
   const triedAt: number[] = [];
   const attempt = (message: string) => (): Promise<never> => {
-    triedAt.push(timers.nowMs);
+    triedAt.push(timers.clock.monotonicMs());
     return Promise.reject(new Error(message));
   };
   const run = callUntil({ ...retries, isWorthRetrying }, attempt('again'), (last) => new Error(`late: ${String(last)}`));

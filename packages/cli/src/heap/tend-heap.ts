@@ -5,6 +5,7 @@
  * made for programs with more of the one and less of the other.
  */
 import { setFlagsFromString } from 'node:v8';
+import { fromBroker } from '../broker-package.ts';
 import { BufferCollector } from './buffer-collector.ts';
 import { YoungGeneration } from './young-generation.ts';
 
@@ -19,16 +20,21 @@ const flags = [
   // its turn on busy cores: 0.34 s in small collections for 0.47 in three million records of 100 bytes.
   '--no-parallel-scavenge',
 ];
-const lookEveryMs = 50;
+/** At least; the watch of the event loop makes 40 of it. */
+const lookEveryMs = 35;
 
 /** For a process that is nothing but a broker; a program that embeds one keeps its own settings. Does not keep the process. */
-export function tendHeap(): void {
+export async function tendHeap(): Promise<void> {
   for (const flag of flags) setFlagsFromString(flag);
   const buffers = new BufferCollector();
   const young = new YoungGeneration();
-  const look = (): void => {
+  const whileBusy = await fromBroker('whileBusy');
+  let nextMs = 0;
+  whileBusy(() => {
+    const nowMs = performance.now();
+    if (nowMs < nextMs) return;
+    nextMs = nowMs + lookEveryMs;
     buffers.look();
     young.look();
-  };
-  setInterval(look, lookEveryMs).unref();
+  });
 }

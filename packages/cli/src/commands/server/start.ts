@@ -27,7 +27,7 @@ export const command: Command = defineCommand({
     ),
   run: async (args, context) => {
     const loaded = await loadServerConfig(args, context);
-    tendHeap();
+    await tendHeap();
     const crashLoop = new CrashLoop(loaded.config.logDirs[0] ?? loaded.config.metadataLogDir, () => performance.now());
     crashLoop.expectEnded();
     process.on('uncaughtExceptionMonitor', (error) => crashLoop.onCrash(error));

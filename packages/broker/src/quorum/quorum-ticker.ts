@@ -1,0 +1,91 @@
+/**
+ * Gives a Raft node its ticks, and sleeps through those that only count: an idle follower wakes for the leader's heartbeats and
+ * for nothing else.
+ *
+ * The node sees what it would see with a timer for each tick, as long as {@link QuorumTicker.catchUp} comes before each event and
+ * {@link QuorumTicker.plan} after it.
+ */
+import { during, sometimes, type Clock, type Timer, type Timers } from '@jackdaw/base';
+
+export interface TickerOptions {
+  readonly node: { tick(): void; readonly ticksToNextAction: number };
+  readonly tickMs: number;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** The timer has given ticks. */
+  readonly onTicks: () => void;
+}
+
+/** The longest sleep, a little more than the time between two heartbeats. */
+const maxSleptTicks = 5;
+/** A stalled process must not live through an election timeout in one go: ticks that are later than this are dropped. */
+const maxLateTicks = 2;
+
+export class QuorumTicker {
+  readonly #options: TickerOptions;
+  #timer: Timer | null = null;
+  #lastTickMs = 0;
+  /** When the timer fires; infinite while none is set. */
+  #wakeMs = Number.POSITIVE_INFINITY;
+  #plannedTicks = 1;
+  #isRunning = false;
+
+  constructor(options: TickerOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#isRunning = true;
+    this.#lastTickMs = this.#options.clock.monotonicMs();
+    this.plan();
+  }
+
+  stop(): void {
+    this.#isRunning = false;
+    this.#timer?.cancel();
+  }
+
+  /** Gives the ticks that only count and are due. The one that acts is the timer's: messages that have arrived come first. */
+  catchUp(): void {
+    if (this.#isRunning) this.#give(Math.min(this.#dueTicks(), this.#plannedTicks - 1));
+  }
+
+  /** Sets the timer for the next tick that may act. */
+  plan(): void {
+    if (!this.#isRunning) return;
+    const { node, tickMs, clock, timers } = this.#options;
+    this.#plannedTicks = Math.min(node.ticksToNextAction, maxSleptTicks);
+    const wakeMs = this.#lastTickMs + this.#plannedTicks * tickMs;
+    if (Math.abs(wakeMs - this.#wakeMs) < tickMs / 2) return;
+    this.#wakeMs = wakeMs;
+    this.#timer?.cancel();
+    // Node's timers may fire up to a millisecond early.
+    const delayMs = Math.max(0, Math.ceil(wakeMs - clock.monotonicMs())) + 1;
+    this.#timer = timers.setTimer(delayMs, () => during('quorum tick', () => this.#onTimer()));
+  }
+
+  #onTimer(): void {
+    this.#wakeMs = Number.POSITIVE_INFINITY;
+    const due = this.#dueTicks();
+    const most = this.#plannedTicks + maxLateTicks;
+    this.#give(Math.min(due, most));
+    if (due > most) {
+      sometimes('broker: late ticks of the quorum dropped');
+      this.#lastTickMs = this.#options.clock.monotonicMs();
+    }
+    this.plan();
+    this.#options.onTicks();
+  }
+
+  #dueTicks(): number {
+    return Math.floor((this.#options.clock.monotonicMs() - this.#lastTickMs) / this.#options.tickMs);
+  }
+
+  #give(ticks: number): void {
+    for (let i = 0; i < ticks; i++) {
+      this.#lastTickMs += this.#options.tickMs;
+      this.#plannedTicks = Math.max(1, this.#plannedTicks - 1);
+      this.#options.node.tick();
+    }
+  }
+}
