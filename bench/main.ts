@@ -1,5 +1,5 @@
 /**
- * The benchmark: rows P1 to P19 of docs/performance.md, each side in turn, by the same clients; a table, and the JSON that
+ * The benchmark: rows P1 to P22 of docs/performance.md, each side in turn, by the same clients; a table, and the JSON that
  * it is made from. `npm run bench -- --help` says how it is called.
  */
 import { join } from 'node:path';

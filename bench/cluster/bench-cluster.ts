@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { Cluster, createTopics, deleteTopics, type ClusterMetadata, type NewTopic } from '@jackdaw/client';
 import { BenchError, messageOf } from '../run/bench-error.ts';
 import { BrokerProcess } from './broker-process.ts';
+import { cpuSeconds } from '../measure/proc.ts';
 import { makeEncryption, type Encryption } from './encryption.ts';
 import { makeDirectory, removeDirectory } from './leftovers.ts';
 import { freePorts } from '@jackdaw/testing';
@@ -49,6 +50,7 @@ export class BenchCluster {
   readonly #directory: string;
   /** Those that are still there, of the ones that were made here. */
   readonly #topics = new Set<string>();
+  readonly #killed = new Set<BrokerProcess>();
   #admin: Cluster | undefined;
 
   private constructor(side: Side, parts: Omit<ClusterParts, 'timeoutMs'>) {
@@ -142,7 +144,7 @@ export class BenchCluster {
     const admin = await this.admin();
     let last = 'no answer';
     while (performance.now() < deadline) {
-      for (const broker of this.brokers) broker.expectAlive();
+      for (const broker of this.brokers) if (!this.#killed.has(broker)) broker.expectAlive();
       try {
         const metadata = await admin.fetchMetadata(topics);
         if (isWanted(metadata)) return metadata;
@@ -153,6 +155,22 @@ export class BenchCluster {
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
     throw new BenchError(`${this.side.title}: ${what}: not within ${this.side.startTimeoutMs} ms (${last})`);
+  }
+
+  /** Until the brokers together take less than half a core, or for as long as a start may take. */
+  async whenQuiet(): Promise<void> {
+    const used = (): number => Object.values(cpuSeconds(this.pids)).reduce((sum: number, part: number) => sum + part);
+    for (const deadline = performance.now() + this.side.startTimeoutMs; performance.now() < deadline;) {
+      const before = used();
+      await new Promise((resolve) => setTimeout(resolve, 1_000));
+      if (used() - before < 0.5) return;
+    }
+  }
+
+  /** SIGKILL for one, which stays away. */
+  async kill(nodeId: number): Promise<void> {
+    this.#killed.add(this.broker(nodeId));
+    await this.broker(nodeId).stop('SIGKILL');
   }
 
   /** SIGTERM for all, then a start on the data that they left; resolves when the cluster serves again. */

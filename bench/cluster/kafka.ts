@@ -28,6 +28,15 @@ export const kafka: Side = {
   command: (node) => ({ file: 'java', args: kafkaBrokerArguments(propertiesFile(node)), hasProbe: false }),
 };
 
+/** As durable as Jackdaw is by default. */
+export const kafkaFsync: Side = {
+  ...kafka,
+  id: 'kafka-fsync',
+  title: `Kafka ${kafkaVersion}, fsync`,
+  syncs: 'every batch by every in-sync replica before it is acknowledged (log.flush.interval.messages=1); the metadata log',
+  format: (node, plan) => kafka.format(node, { ...plan, settings: ['log.flush.interval.messages=1', ...plan.settings] }),
+};
+
 function propertiesFile({ directory }: NodePlan): string {
   return join(directory, 'server.properties');
 }

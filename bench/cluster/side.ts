@@ -43,7 +43,7 @@ export interface Side {
   command(node: NodePlan, plan: ClusterPlan): LaunchCommand;
 }
 
-export type SideId = 'jackdaw' | 'page-cache' | 'kafka' | 'release';
+export type SideId = 'jackdaw' | 'page-cache' | 'kafka' | 'kafka-fsync' | 'release';
 
 /** The settings of a node, in the words that both sides understand. */
 export function nodeSettings(node: NodePlan, { nodes, voters, settings }: ClusterPlan): string[] {

@@ -47,7 +47,7 @@ test('the table has a line for each figure that was measured', () => {
   assert.match(lines[0] ?? '', /^\| row \| figure .*Jackdaw, fsync ÷ Kafka 4\.3\.1 .*goal .*reached +\|$/);
   assert.match(
     lines[2] ?? '',
-    /produce 1 KiB +\| MB\/s \| 100 ± 10 % .*\| 50\.0 +\| 2\.00 .*≥ 1 ×; page cache ≥ 1\.5 × +\| yes, yes/,
+    /produce 1 KiB +\| MB\/s \| 100 ± 10 % .*\| 50\.0 +\| 2\.00 .*≥ 1 ×; equally durable ≥ 1\.5 × +\| yes, yes/,
   );
   assert.match(lines[3] ?? '', /event-loop delay.* – /);
   assert.equal(new Set(lines.map(({ length }) => length)).size, 1, 'columns are aligned');

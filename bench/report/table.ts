@@ -56,7 +56,7 @@ export function isReached(figure: MeasuredFigure, side: SideInfo, peer: SideInfo
   const own = figure.values[side.id] ?? [];
   if (figure.goal === undefined || figure.better === 'neither' || own.length === 0) return undefined;
   const isAsGood = (is: number, wanted: number): boolean => (figure.better === 'more' ? is >= wanted : is <= wanted);
-  const wantedRatio = ratioGoal(figure.goal, side);
+  const wantedRatio = ratioGoal(figure.goal, side, peer);
   const reachedRatio = peer === undefined ? undefined : ratio(figure, side, peer);
   const answers: boolean[] = [];
   if (figure.goal.value !== undefined) answers.push(isAsGood(median(own), figure.goal.value));
@@ -64,8 +64,8 @@ export function isReached(figure: MeasuredFigure, side: SideInfo, peer: SideInfo
   return answers.length === 0 ? undefined : answers.every(Boolean);
 }
 
-function ratioGoal(goal: Goal, side: SideInfo): number | undefined {
-  return side.id === 'page-cache' ? (goal.pageCacheRatio ?? goal.ratio) : goal.ratio;
+function ratioGoal(goal: Goal, side: SideInfo, peer: SideInfo | undefined): number | undefined {
+  return side.id === 'page-cache' || peer?.id === 'kafka-fsync' ? (goal.pageCacheRatio ?? goal.ratio) : goal.ratio;
 }
 
 function verdicts(figure: MeasuredFigure, ours: readonly SideInfo[], peer: SideInfo | undefined): string {
@@ -79,7 +79,7 @@ function goalText({ goal, better }: MeasuredFigure): string {
   const sign = better === 'more' ? '≥' : '≤';
   const parts: string[] = [];
   if (goal.ratio !== undefined) parts.push(`${sign} ${goal.ratio} ×`);
-  if (goal.pageCacheRatio !== undefined) parts.push(`page cache ${sign} ${goal.pageCacheRatio} ×`);
+  if (goal.pageCacheRatio !== undefined) parts.push(`equally durable ${sign} ${goal.pageCacheRatio} ×`);
   if (goal.value !== undefined) parts.push(`${sign} ${goal.value}`);
   return parts.join('; ');
 }

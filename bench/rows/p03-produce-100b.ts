@@ -20,8 +20,15 @@ export const produce100B: Work = {
   rows: ['P3'],
   sides: everySide,
   figures: [
-    { row: 'P3', key: 'produce100.records', label: what, unit: 'records/s', better: 'more', goal: { ratio: 1.5 } },
-    ...usageFigures({ row: 'P3', prefix: 'produce100', what, cpuGoal: { ratio: 0.4 } }),
+    {
+      row: 'P3',
+      key: 'produce100.records',
+      label: what,
+      unit: 'records/s',
+      better: 'more',
+      goal: { ratio: 1, pageCacheRatio: 1.5 },
+    },
+    ...usageFigures({ row: 'P3', prefix: 'produce100', what, cpuGoal: { ratio: 0.75, pageCacheRatio: 0.5 } }),
   ],
   isOnWarmCluster: true,
   async run(context) {

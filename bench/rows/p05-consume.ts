@@ -19,7 +19,7 @@ export const consume1Kib: Work = {
   title: 'consumer-perf, 1 KiB records, 6 partitions, just produced',
   rows: ['P5'],
   sides: shippedSides,
-  figures: figuresOf('consume', 'consume 1 KiB, cached'),
+  figures: figuresOf('consume', 'consume 1 KiB, cached', 0.6),
   isOnWarmCluster: true,
   async run(context) {
     const cluster = await context.shared();
@@ -32,7 +32,7 @@ export const consumeAfterRestart: Work = {
   title: 'the same, after a restart of the brokers',
   rows: ['P5'],
   sides: shippedSides,
-  figures: figuresOf('consumeCold', 'consume 1 KiB, after a restart'),
+  figures: figuresOf('consumeCold', 'consume 1 KiB, after a restart', 1),
   async run(context) {
     const cluster = await context.own({ nodes: 3 });
     const topic = await filledTopic(context, cluster);
@@ -43,10 +43,10 @@ export const consumeAfterRestart: Work = {
   },
 };
 
-function figuresOf(prefix: string, what: string): FigureSpec[] {
+function figuresOf(prefix: string, what: string, cpuRatio: number): FigureSpec[] {
   return [
     { row: 'P5', key: `${prefix}.mb`, label: what, unit: 'MB/s', better: 'more', goal: { ratio: 1 } },
-    ...usageFigures({ row: 'P5', prefix, what, cpuGoal: { ratio: 1.5 } }),
+    ...usageFigures({ row: 'P5', prefix, what, cpuGoal: { ratio: cpuRatio } }),
   ];
 }
 

@@ -28,7 +28,14 @@ export const manyPartitions: Work = {
   sides: shippedSides,
   figures: kinds.flatMap(({ prefix, what }): FigureSpec[] => [
     { row: 'P7', key: `${prefix}.p50`, label: `${what}: ack p50 at 20 MB/s`, unit: 'ms', better: 'less' },
-    { row: 'P7', key: `${prefix}.p99`, label: `${what}: ack p99 at 20 MB/s`, unit: 'ms', better: 'less', goal: { ratio: 1 } },
+    {
+      row: 'P7',
+      key: `${prefix}.p99`,
+      label: `${what}: ack p99 at 20 MB/s`,
+      unit: 'ms',
+      better: 'less',
+      goal: { ratio: 1, value: 100 },
+    },
     { row: 'P7', key: `${prefix}.rate`, label: `${what}: reached`, unit: 'records/s', better: 'neither' },
     {
       ...{ row: 'P7', key: `${prefix}.idleCpu`, label: `${what}: idle CPU, all nodes`, unit: 'cores', better: 'less' },
@@ -38,7 +45,7 @@ export const manyPartitions: Work = {
       ...{ row: 'P7', key: `${prefix}.idleMemory`, label: `${what}: idle memory of a node`, unit: 'MB', better: 'less' },
       goal: { ratio: 0.4 },
     },
-    ...usageFigures({ row: 'P7', prefix, what: `${what}, 20 MB/s`, memoryGoal: { ratio: 0.4 } }),
+    ...usageFigures({ row: 'P7', prefix, what: `${what}, 20 MB/s`, memoryGoal: { ratio: 0.4 }, loopGoal: { value: 50 } }),
   ]),
   async run(context) {
     await manyTopics(context);

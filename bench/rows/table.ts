@@ -22,6 +22,9 @@ import { encrypted } from './p16-encrypted.ts';
 import { smallAppends } from './p17-small-appends.ts';
 import { largeGroup } from './p18-large-group.ts';
 import { shareGroup } from './p19-share-group.ts';
+import { tailReaders } from './p20-tail-readers.ts';
+import { manyTopics } from './p21-many-topics.ts';
+import { idle } from './p22-idle.ts';
 import { severalBrokers } from './several-brokers.ts';
 
 export const works: readonly Work[] = [
@@ -33,6 +36,7 @@ export const works: readonly Work[] = [
   transactions,
   loadSweep,
   consume1Kib,
+  tailReaders,
   consumeAfterRestart,
   encrypted,
   startUp,
@@ -41,6 +45,8 @@ export const works: readonly Work[] = [
   smallAppends,
   largeGroup,
   shareGroup,
+  manyTopics,
+  idle,
   crashRestart,
   failover,
   growth,
@@ -69,6 +75,9 @@ export const rowIds: readonly RowId[] = [
   'P17',
   'P18',
   'P19',
+  'P20',
+  'P21',
+  'P22',
   'load',
   'cores',
   'console',

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { jackdaw, jackdawPageCache, releaseIn } from '../cluster/jackdaw.ts';
-import { kafka } from '../cluster/kafka.ts';
+import { kafka, kafkaFsync } from '../cluster/kafka.ts';
 import type { Side } from '../cluster/side.ts';
 import { rowIds, works, worksFor } from '../rows/table.ts';
 import { BenchError } from './bench-error.ts';
@@ -20,10 +20,11 @@ export const usage = `Jackdaw beside Apache Kafka, on this machine, by the same 
   npm run bench -- --list                the rows
   npm run bench -- report                writes results.md and the pictures anew from bench/results
 
-ROW…             P1 to P19, load (latency against load), cores (one and two brokers), console, micro, or the name of a
+ROW…             P1 to P22, load (latency against load), cores (one and two brokers), console, micro, or the name of a
                  work as --list has it; default: all
 --peer kafka     measures Apache Kafka too (needs Java and Maven, fetches its jars once)
---peer DIR        measures another release of Jackdaw: its tree, built
+--peer kafka-fsync  the same with log.flush.interval.messages=1: as durable as Jackdaw
+--peer DIR       measures another release of Jackdaw: its tree, built
 --sides A,B      which of Jackdaw's modes: jackdaw (fsync, as it ships), page-cache; default both
 --rounds N       each side in turn, so many times; default 3
 --scale X        multiplies amounts of work, where less still measures the same; default 1
@@ -128,9 +129,10 @@ function sidesOf(text: string, peer: string | undefined): Side[] {
     return side;
   });
   if (peer === undefined) return chosen;
-  if (peer === kafka.id) return [...chosen, kafka];
+  const named = [kafka, kafkaFsync].find(({ id }) => id === peer);
+  if (named !== undefined) return [...chosen, named];
   if (!peer.includes('/'))
-    throw new BenchError(`there is no peer "${peer}"`, `there is ${kafka.id}, or the directory of a release`);
+    throw new BenchError(`there is no peer "${peer}"`, `there is ${kafka.id}, ${kafkaFsync.id}, or the directory of a release`);
   return [...chosen, releaseIn(resolve(peer))];
 }
 

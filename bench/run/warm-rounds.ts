@@ -96,7 +96,9 @@ class WarmClusters {
   async of(side: Side): Promise<BenchCluster> {
     const running = this.#running.get(side.id);
     if (running !== undefined) return running;
-    const { progress, plan, profileDirectory, onWarm } = this.#options;
+    const { progress, works, profileDirectory, onWarm } = this.#options;
+    const hasReaders = works.some(({ rows }) => rows.includes('P5') || rows.includes('P20'));
+    const plan = hasReaders ? this.#options.plan : { ...this.#options.plan, reads: 0 };
     progress.head(`${side.title}: three nodes`);
     const cluster = await BenchCluster.start(side, { nodes: 3, isProfiled: profileDirectory !== undefined });
     this.#running.set(side.id, cluster);

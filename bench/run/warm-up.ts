@@ -7,7 +7,7 @@ import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import type { WarmUp } from '../report/bench-record.ts';
 import { largeBatches } from '../rows/p01-p02-produce-1kib.ts';
 import { freshTopic } from '../rows/topics.ts';
-import { produce } from '../tools/kafka-tools.ts';
+import { consume, produce } from '../tools/kafka-tools.ts';
 
 export interface WarmUpPlan {
   readonly runRecords: number;
@@ -15,12 +15,14 @@ export interface WarmUpPlan {
   readonly leastRuns: number;
   /** Who is not steady by then is measured all the same, and it is said. */
   readonly mostRuns: number;
+  /** How often the records of the last run are read: the code that serves consumers is compiled apart from the rest. */
+  readonly reads: number;
 }
 
 /** Runs of 1 GB. */
-export const fullWarmUp: WarmUpPlan = { runRecords: 1_000_000, leastRuns: 6, mostRuns: 14 };
+export const fullWarmUp: WarmUpPlan = { runRecords: 1_000_000, leastRuns: 6, mostRuns: 14, reads: 10 };
 /** Without a peer, for a look at one's own last figures. */
-export const shortWarmUp: WarmUpPlan = { runRecords: 22_500, leastRuns: 2, mostRuns: 2 };
+export const shortWarmUp: WarmUpPlan = { runRecords: 22_500, leastRuns: 2, mostRuns: 2, reads: 0 };
 
 const recordBytes = 1024;
 const steadyRuns = 3;
@@ -35,12 +37,17 @@ export function isSteady(rates: readonly number[]): boolean {
 
 export async function warmUp(cluster: BenchCluster, plan: WarmUpPlan, progress: (text: string) => void): Promise<WarmUp> {
   const rates: number[] = [];
-  while (rates.length < plan.leastRuns || (rates.length < plan.mostRuns && !isSteady(rates))) {
+  const needsMore = (): boolean => rates.length < plan.leastRuns || (rates.length < plan.mostRuns && !isSteady(rates));
+  while (needsMore()) {
     const title = `warming up, run ${rates.length + 1}`;
     const topic = await freshTopic(cluster, { name: 'warm', partitions: 6 });
     const load = { topic, records: plan.runRecords, recordBytes, properties: largeBatches };
     const { mbPerSecond } = await produce(cluster, load, (text) => progress(`${title}: ${text}`));
     rates.push(Math.round(mbPerSecond * 10) / 10);
+    for (let read = 1; read <= plan.reads && !needsMore(); read++) {
+      progress(`warming up, read ${read} of ${plan.reads}`);
+      await consume(cluster, load);
+    }
     await cluster.dropTopics();
   }
   return { gigabytes: (rates.length * plan.runRecords * recordBytes) / 1e9, mbPerSecond: rates, isSteady: isSteady(rates) };

@@ -26,6 +26,9 @@ export type RowId =
   | 'P17'
   | 'P18'
   | 'P19'
+  | 'P20'
+  | 'P21'
+  | 'P22'
   | 'load'
   | 'cores'
   | 'console';
@@ -33,7 +36,7 @@ export type RowId =
 /** What to reach, as a multiple of the peer's median, as a value, or both. */
 export interface Goal {
   readonly ratio?: number;
-  /** In page-cache mode, where it is another one. */
+  /** Where both sides are equally durable, if it is another one: in page-cache mode, or beside a Kafka that syncs. */
   readonly pageCacheRatio?: number;
   readonly value?: number;
 }
@@ -82,9 +85,9 @@ export interface WorkContext {
 }
 
 export const bytesPerGb = 1e9;
-/** What is measured on Jackdaw as it ships is measured on a release of it, too. */
+/** What is measured on Jackdaw as it ships is measured on a release of it, too; and likewise for Kafka with other settings. */
 export function isMeasuredOn({ sides }: Pick<Work, 'sides'>, { id }: Pick<Side, 'id'>): boolean {
-  return sides.includes(id === 'release' ? 'jackdaw' : id);
+  return sides.includes(id === 'release' ? 'jackdaw' : id === 'kafka-fsync' ? 'kafka' : id);
 }
 
 export const everySide: readonly SideId[] = ['jackdaw', 'page-cache', 'kafka'];
