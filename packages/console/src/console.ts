@@ -17,10 +17,11 @@ import {
   readJson,
   UserClients,
   writeJson,
+  type ClusterState,
 } from '@jackdaw/http';
 import { ClusterStats } from './stats/cluster-stats.ts';
 import { PartitionCounts } from './stats/partition-counts.ts';
-import type { ClusterChange, ClusterState, ConsoleHost, ConsoleUser, QuorumState } from './host.ts';
+import type { ClusterChange, ConsoleHost, ConsoleUser, QuorumState } from './host.ts';
 import { isAnswered, type Call, type Parts, type Route } from './http/call.ts';
 import { EventStreams } from './http/event-streams.ts';
 import { expectWrite } from './http/guards.ts';

@@ -1,54 +1,14 @@
 /**
  * What the console needs of the broker that serves it. The broker implements this; nothing here knows how.
- *
- * Metadata is read where it is, in the broker's image: the types below name the part of it that the console looks at.
  */
 import type { Buffer } from 'node:buffer';
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
 import type { BrokerSocket } from '@jackdaw/client';
+import type { BrokerState, ClusterState, PartitionState, TopicState } from '@jackdaw/http';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
 import type { SeenEvents } from './timeline/missed-events.ts';
 import type { ScannedPart, ScanRequest } from './messages/scan.ts';
-
-export interface PartitionState {
-  readonly replicas: readonly number[];
-  readonly isr: readonly number[];
-  /** −1 while there is none. */
-  readonly leader: number;
-  readonly addingReplicas: readonly number[];
-  readonly removingReplicas: readonly number[];
-}
-
-export interface TopicState {
-  readonly id: string;
-  readonly name: string;
-  readonly partitions: ReadonlyMap<number, PartitionState>;
-}
-
-export interface BrokerState {
-  readonly brokerId: number;
-  readonly fenced: boolean;
-  readonly inControlledShutdown: boolean;
-  readonly rack: string | null;
-  readonly endPoints: readonly { readonly name: string; readonly host: string; readonly port: number }[];
-}
-
-export interface ClusterState {
-  readonly topicsById: ReadonlyMap<string, TopicState>;
-  readonly topicIdsByName: ReadonlyMap<string, string>;
-  readonly brokers: ReadonlyMap<number, BrokerState>;
-  /** By resource. */
-  readonly configs: ReadonlyMap<
-    string,
-    { readonly resourceType: number; readonly resourceName: string; readonly overrides: ReadonlyMap<string, string> }
-  >;
-  readonly features: ReadonlyMap<string, number>;
-  readonly access: { readonly users: ReadonlyMap<string, unknown> };
-  /** How much of the metadata log is in it. */
-  readonly appliedIndex: number;
-  topicByName(name: string): TopicState | null;
-}
 
 /** An entry of the access control lists, in Kafka's numbers. */
 export interface AclState {

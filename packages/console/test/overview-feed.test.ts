@@ -1,10 +1,11 @@
 /** What open pages cost: the overview is worked out once for all of them, and only when there is something new. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { PartitionState } from '@jackdaw/http';
 import type { Overview } from '../src/contract.ts';
 import type { ClusterStats } from '../src/stats/cluster-stats.ts';
 import { PartitionCounts } from '../src/stats/partition-counts.ts';
-import type { ClusterChange, ConsoleHost, PartitionState } from '../src/host.ts';
+import type { ClusterChange, ConsoleHost } from '../src/host.ts';
 import { ChangeFeed } from '../src/change-feed.ts';
 import { OverviewFeed } from '../src/overview-feed.ts';
 

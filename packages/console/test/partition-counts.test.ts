@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, Prng } from '@jackdaw/base';
+import type { PartitionState } from '@jackdaw/http';
 import { PartitionCounts } from '../src/stats/partition-counts.ts';
-import type { ClusterChange, ConsoleHost, PartitionState } from '../src/host.ts';
+import type { ClusterChange, ConsoleHost } from '../src/host.ts';
 
 const brokers = [1, 2, 3];
 

@@ -1,8 +1,9 @@
 /** What the timeline tells of changes of the metadata: one incident for each fail-over, with the time since its first sign. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { BrokerState, ClusterState, PartitionState, TopicState } from '@jackdaw/http';
 import type { TimelineEvent } from '../src/contract.ts';
-import type { BrokerState, ClusterChange, ClusterState, PartitionState, TopicState } from '../src/host.ts';
+import type { ClusterChange } from '../src/host.ts';
 import { Timeline } from '../src/timeline/timeline.ts';
 
 const noAccess: ClusterChange['access'] = { acls: new Map(), removedAcls: [], users: new Set(), quotas: new Map() };

@@ -1,39 +1,12 @@
 /**
  * What the gateway needs of the broker that serves it. The broker implements this; nothing here knows how.
  *
- * Metadata is read where it is, in the broker's image: the types below name the part of it that the gateway looks at. Records go
- * by a Kafka client that speaks for the caller.
+ * Metadata is read where it is, in the broker's image. Records go by a Kafka client that speaks for the caller.
  */
 import type { IncomingMessage } from 'node:http';
-import type { ClientsHost, HttpUser } from '@jackdaw/http';
+import type { ClientsHost, ClusterState, HttpUser } from '@jackdaw/http';
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import type { ConversionTask, Converted } from './records/data-conversion.ts';
-
-export interface PartitionState {
-  readonly replicas: readonly number[];
-  readonly isr: readonly number[];
-  /** −1 while there is none. */
-  readonly leader: number;
-}
-
-export interface TopicState {
-  readonly id: string;
-  readonly name: string;
-  readonly partitions: ReadonlyMap<number, PartitionState>;
-}
-
-export interface BrokerState {
-  readonly brokerId: number;
-  readonly fenced: boolean;
-  readonly rack: string | null;
-  readonly endPoints: readonly { readonly name: string; readonly host: string; readonly port: number }[];
-}
-
-export interface ClusterState {
-  readonly topicsById: ReadonlyMap<string, TopicState>;
-  readonly brokers: ReadonlyMap<number, BrokerState>;
-  topicByName(name: string): TopicState | null;
-}
 
 /** Not written to the audit log. What the user then does is checked again, and logged, by the broker that handles it. */
 export type MayDo = (operation: 'CREATE' | 'DESCRIBE' | 'READ' | 'WRITE', topic: string) => boolean;

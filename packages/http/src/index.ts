@@ -1,6 +1,7 @@
 /**
  * What the HTTP applications of a broker share. Each of them brings its routes and says who may call them.
  */
+export type { BrokerState, ClusterState, PartitionState, TopicState } from './cluster-state.ts';
 export { openEventStream, type EventStream } from './event-stream.ts';
 export {
   fieldsOf,

@@ -1,9 +1,9 @@
 /**
  * Brokers as rows: what the metadata knows of each, and what it has last said of itself.
  */
+import type { BrokerState } from '@jackdaw/http';
 import type { BrokerRow } from '../contract.ts';
 import type { BrokerStats } from '../stats/stats.ts';
-import type { BrokerState } from '../host.ts';
 import type { Parts } from '../http/call.ts';
 
 export function brokerRows({ host, stats, counts }: Pick<Parts, 'host' | 'stats' | 'counts'>): BrokerRow[] {

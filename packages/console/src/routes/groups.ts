@@ -11,11 +11,21 @@ import {
   type GroupDescription,
   type TopicPartition,
 } from '@jackdaw/client';
-import { ApiError, badRequest, fieldsOf, isOn, notFound, optionalText, pageOf, textOf, wholesOf } from '@jackdaw/http';
+import {
+  ApiError,
+  badRequest,
+  fieldsOf,
+  isOn,
+  notFound,
+  optionalText,
+  pageOf,
+  textOf,
+  wholesOf,
+  type ClusterState,
+} from '@jackdaw/http';
 import type { GroupDetail, GroupRow, ShareDetail } from '../contract.ts';
 import type { ClusterStats, KnownGroup } from '../stats/cluster-stats.ts';
 import type { Lag } from '../stats/topic-table.ts';
-import type { ClusterState } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
 import { carryOutReset, planReset } from '../groups/offset-reset.ts';
 import { locksOf, membersOf, shareGroupOf } from '../groups/share-groups.ts';

@@ -12,9 +12,8 @@ import {
   type Reassignment,
   type TopicPartition,
 } from '@jackdaw/client';
-import { ApiError, badRequest, fieldsOf, notFound, textOf, wholeIn, wholesOf } from '@jackdaw/http';
+import { ApiError, badRequest, fieldsOf, notFound, textOf, wholeIn, wholesOf, type PartitionState } from '@jackdaw/http';
 import type { Moves } from '../contract.ts';
-import type { PartitionState } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
 import { brokerIdOf } from './configs.ts';
 import { done, topicOf } from './topics.ts';

@@ -1,9 +1,9 @@
 /**
  * The partition map: which broker holds what, leads what, and is in sync. From memory.
  */
-import { pageOf } from '@jackdaw/http';
+import { pageOf, type TopicState } from '@jackdaw/http';
 import type { PartitionCell, PartitionMap } from '../contract.ts';
-import type { ConsoleHost, TopicState } from '../host.ts';
+import type { ConsoleHost } from '../host.ts';
 import type { Route } from '../http/call.ts';
 import type { Rights } from '../rights.ts';
 

@@ -2,10 +2,21 @@
  * Topics: the list from memory; changes by the same requests as every client's.
  */
 import { createPartitions, createTopics, deleteTopics, listScheduledRecords, type Outcome } from '@jackdaw/client';
-import { ApiError, badRequest, fieldsOf, isOn, optionalWhole, pageOf, textOf, textsOf, wholeOf } from '@jackdaw/http';
+import {
+  ApiError,
+  badRequest,
+  fieldsOf,
+  isOn,
+  optionalWhole,
+  pageOf,
+  textOf,
+  textsOf,
+  wholeOf,
+  type TopicState,
+} from '@jackdaw/http';
 import type { TopicDetail, TopicRow, WaitingRecord } from '../contract.ts';
 import type { ClusterStats } from '../stats/cluster-stats.ts';
-import type { ConsoleHost, TopicSettings, TopicState } from '../host.ts';
+import type { ConsoleHost, TopicSettings } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
 import { retentionText } from './retention.ts';
 import { visibleTopics } from './partitions.ts';

@@ -3,7 +3,8 @@
  * counted once, in slices, and from then on those that change.
  */
 import { Slices } from '@jackdaw/base';
-import type { ClusterChange, ConsoleHost, PartitionState, TopicState } from '../host.ts';
+import type { PartitionState, TopicState } from '@jackdaw/http';
+import type { ClusterChange, ConsoleHost } from '../host.ts';
 
 export interface Counts {
   readonly partitions: number;

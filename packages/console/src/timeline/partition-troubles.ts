@@ -2,7 +2,8 @@
  * What is missing of partitions, and because of which broker: replicas that are not in sync, and leaders. A state machine from
  * changes of the metadata to what they mean for each broker.
  */
-import type { BrokerState, ClusterChange, PartitionState } from '../host.ts';
+import type { BrokerState, PartitionState } from '@jackdaw/http';
+import type { ClusterChange } from '../host.ts';
 
 /** Partitions by the broker that is the cause. */
 type Counts = ReadonlyMap<number, number>;

@@ -1,8 +1,9 @@
 /**
  * Changes of configurations, rights, users and quotas as sentences. Who made them is not in the metadata.
  */
+import type { ClusterState } from '@jackdaw/http';
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
-import type { AclState, ClusterChange, ClusterState } from '../host.ts';
+import type { AclState, ClusterChange } from '../host.ts';
 import type { TimelineKind } from '../contract.ts';
 
 export interface SettingsChange {

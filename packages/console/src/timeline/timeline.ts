@@ -6,8 +6,9 @@
  * breath, such as a leader elected for each of a hundred partitions, is one event that grows: it is told again under the same
  * id. What happened while this broker was not there it takes over from another one.
  */
+import type { BrokerState, ClusterState } from '@jackdaw/http';
 import type { TimelineEvent } from '../contract.ts';
-import type { BrokerState, ClusterChange, ClusterState, QuorumState } from '../host.ts';
+import type { ClusterChange, QuorumState } from '../host.ts';
 import type { Happening } from './happening.ts';
 import { PartitionTroubles, type PartitionUpdate } from './partition-troubles.ts';
 import { settingsChanges, type IsSecret } from './settings-changes.ts';

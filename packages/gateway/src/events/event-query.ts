@@ -2,9 +2,9 @@
  * The parameters of an event stream, from the URL and from the id of the last event.
  */
 import type { IncomingMessage } from 'node:http';
+import type { TopicState } from '@jackdaw/http';
 import { timeOf } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import type { TopicState } from '../host.ts';
 import { dataFormats, type DataFormat } from '../records/data-formats.ts';
 import { partitionIn } from '../topics/find-topic.ts';
 import { maxFollowed, offsetsIn, type Offsets } from './positions.ts';

@@ -6,8 +6,8 @@
  */
 import { Slices } from '@jackdaw/base';
 import { Consumer, fetchBatches, isRetriable, KafkaError, listOffsets, TimeoutError, type Cluster } from '@jackdaw/client';
+import type { TopicState } from '@jackdaw/http';
 import { isAnswered, type Call, type Route } from '../http/call.ts';
-import type { TopicState } from '../host.ts';
 import { topicOf } from '../topics/find-topic.ts';
 import { eventQueryOf, type EventQuery } from './event-query.ts';
 import { eventText } from './event-text.ts';

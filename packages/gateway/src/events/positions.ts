@@ -4,8 +4,8 @@
  *
  * It begins with a part of the topic's id, because the offsets mean nothing after the topic was deleted and created again.
  */
+import type { TopicState } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import type { TopicState } from '../host.ts';
 
 /** Each event carries it, and a browser sends it back in a header. */
 export const maxFollowed = 1_000;

@@ -4,11 +4,18 @@
  */
 import { Slices } from '@jackdaw/base';
 import { createTopics, deleteTopics, type NewTopic } from '@jackdaw/client';
-import { fieldsOf, optionalWhole, textOf, type Fields } from '@jackdaw/http';
+import {
+  fieldsOf,
+  optionalWhole,
+  textOf,
+  type Fields,
+  type BrokerState,
+  type PartitionState,
+  type TopicState,
+} from '@jackdaw/http';
 import { noContent, ok, type Answer, type Call, type Route } from '../http/call.ts';
 import { baseUrlOf } from '../http/base-url.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import type { BrokerState, PartitionState, TopicState } from '../host.ts';
 import { partitionIn, topicOf } from './find-topic.ts';
 import { liveBrokers, topicNames } from './topic-routes.ts';
 

@@ -2,9 +2,9 @@
  * Finds the topic of a path. A user who may not see it is refused by the broker, which writes that to the audit log.
  */
 import { KafkaError } from '@jackdaw/client';
+import type { TopicState } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { Call } from '../http/call.ts';
-import type { TopicState } from '../host.ts';
 
 export async function topicOf(call: Call): Promise<TopicState> {
   const { host, may, ask, parameters } = call;

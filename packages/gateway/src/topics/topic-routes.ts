@@ -3,8 +3,8 @@
  */
 import { Slices } from '@jackdaw/base';
 import { describeConfigs, KafkaError, listOffsets } from '@jackdaw/client';
+import type { PartitionState } from '@jackdaw/http';
 import { ok, type Answer, type Call, type Route } from '../http/call.ts';
-import type { PartitionState } from '../host.ts';
 import { partitionIn, topicOf } from './find-topic.ts';
 
 export const topicRoutes: readonly Route[] = [
