@@ -2,21 +2,34 @@
  * A schema from a file or standard input, with the options that say what it is.
  */
 import { extname } from 'node:path';
+import type { Argv } from 'yargs';
 import type { Context } from '../command.ts';
 import { UsageError } from '../failure.ts';
 import { readTextFile, withoutMark } from '../input/encoding.ts';
 import { flag, repeated, text } from '../input/options.ts';
+import { registryOption } from './registry-client.ts';
 
-export const schemaOptions = {
-  type: text('type', 'avro, json or protobuf; default: by the name of the file, else avro'),
-  reference: repeated('A schema that this one refers to: name=subject:version'),
-  normalize: flag('Compare and store the schema in its normal form'),
-} as const;
+/** Of the commands that send a schema for a subject. */
+export function withSchema<T>(yargs: Argv<T>): Argv<T & SubjectSchemaArguments> {
+  return yargs
+    .positional('subject', { type: 'string', demandOption: true, describe: 'Such as orders-value, for values of orders' })
+    .positional('file', { type: 'string', describe: 'File with the schema; default: standard input' })
+    .option('type', text('type', 'avro, json or protobuf; default: by the name of the file, else avro'))
+    .option('reference', repeated('A schema that this one refers to: name=subject:version'))
+    .option('normalize', flag('Compare and store the schema in its normal form'))
+    .option('schema-registry', registryOption);
+}
 
 export interface SchemaArguments {
   readonly file: string | undefined;
   readonly type: string | undefined;
   readonly reference: readonly string[] | undefined;
+}
+
+export interface SubjectSchemaArguments extends SchemaArguments {
+  readonly subject: string;
+  readonly normalize: boolean | undefined;
+  readonly 'schema-registry': string | undefined;
 }
 
 /** As the registry takes it. */

@@ -3,8 +3,8 @@
  */
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
-import { registryOf, registryOption, RegistryRefusal, type RegistryClient } from '../../schema/registry-client.ts';
-import { readSchema, schemaOptions, type SentSchema } from '../../schema/schema-file.ts';
+import { registryOf, RegistryRefusal, type RegistryClient } from '../../schema/registry-client.ts';
+import { readSchema, withSchema, type SentSchema, type SubjectSchemaArguments } from '../../schema/schema-file.ts';
 
 interface Verdict {
   readonly is_compatible: boolean;
@@ -12,16 +12,11 @@ interface Verdict {
 }
 
 export const command = defineCommand({
-  build: (yargs) =>
-    yargs
-      .positional('subject', { type: 'string', demandOption: true, describe: 'Such as orders-value' })
-      .positional('file', { type: 'string', describe: 'File with the schema; default: standard input' })
-      .options(schemaOptions)
-      .option('schema-registry', registryOption),
+  build: (yargs) => withSchema(yargs),
   run: async (args, context) => {
     const sent = await readSchema(args, context);
     const registry = await registryOf(context, args['schema-registry']);
-    const { is_compatible: isCompatible, messages = [] } = await verdictOn(registry, args.subject, sent);
+    const { is_compatible: isCompatible, messages = [] } = await verdictOn(registry, sent, args);
     await context.out.sheet({
       data: { subject: args.subject, isCompatible, messages },
       name: String(isCompatible),
@@ -35,8 +30,13 @@ export const command = defineCommand({
 });
 
 /** A subject without versions takes any schema; older registries call it unknown. */
-async function verdictOn(registry: RegistryClient, subject: string, sent: SentSchema): Promise<Verdict> {
-  const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions?verbose=true`;
+async function verdictOn(
+  registry: RegistryClient,
+  sent: SentSchema,
+  { subject, normalize }: SubjectSchemaArguments,
+): Promise<Verdict> {
+  const query = normalize === true ? 'verbose=true&normalize=true' : 'verbose=true';
+  const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions?${query}`;
   try {
     return await registry.ask<Verdict>(path, { method: 'POST', body: sent });
   } catch (error) {

@@ -2,21 +2,16 @@
  * `jackdaw schema register`: adds a version to a subject. What is there already keeps its id.
  */
 import { defineCommand } from '../../command.ts';
-import { registryOf, registryOption } from '../../schema/registry-client.ts';
-import { readSchema, schemaOptions } from '../../schema/schema-file.ts';
+import { registryOf } from '../../schema/registry-client.ts';
+import { readSchema, withSchema } from '../../schema/schema-file.ts';
 import { pathOf, versionListing, type DescribedSchema } from '../../schema/schema-version.ts';
 
 export const command = defineCommand({
-  build: (yargs) =>
-    yargs
-      .positional('subject', { type: 'string', demandOption: true, describe: 'Such as orders-value, for values of orders' })
-      .positional('file', { type: 'string', describe: 'File with the schema; default: standard input' })
-      .options(schemaOptions)
-      .option('schema-registry', registryOption),
+  build: (yargs) => withSchema(yargs),
   run: async (args, context) => {
     const sent = await readSchema(args, context);
     const registry = await registryOf(context, args['schema-registry']);
-    const query = args.normalize ? '?normalize=true' : '';
+    const query = args.normalize === true ? '?normalize=true' : '';
     const { id } = await registry.ask<{ id: number }>(`${pathOf(args.subject)}/versions${query}`, { method: 'POST', body: sent });
     // Registries of other makers say no more than the id.
     const described = await registry.ask<DescribedSchema>(`${pathOf(args.subject)}${query}`, { method: 'POST', body: sent });
