@@ -32,6 +32,8 @@ export interface WriteRoute {
   readonly path: string;
   /** The answer is the body. */
   readonly write: (state: RegistryState, call: Call) => Decision<unknown> | Steps<Decision<unknown>>;
+  /** Only of the route that registers: the answer if the subject has the schema already, else null. */
+  readonly registered?: (state: RegistryState, call: Call) => object | null;
 }
 
 /** The text of a schema, which is not JSON in every format. */

@@ -35,7 +35,8 @@ export interface RegistryHost extends EventLoop {
 }
 
 export interface ReadRecords {
-  readonly records: readonly RegistryRecord[];
+  /** To be walked once. */
+  readonly records: Iterable<RegistryRecord>;
   /** The offset after the last of them. */
   readonly next: number;
   readonly isEnd: boolean;

@@ -18,14 +18,14 @@ export type Decide<Answer> = (state: RegistryState) => Decision<Answer> | Steps<
 
 interface Write {
   readonly decide: Decide<unknown>;
-  readonly resolve: (answer: never) => void;
+  readonly resolve: (decision: never) => void;
   readonly reject: (error: Error) => void;
   attempts: number;
 }
 
 interface Appended {
   readonly write: Write;
-  readonly answer: unknown;
+  readonly decision: Decision<unknown>;
   readonly committed: Promise<void>;
 }
 
@@ -34,8 +34,15 @@ interface Read {
   readonly reject: (error: Error) => void;
 }
 
+interface Sizes {
+  readonly subjects: number;
+  readonly schemas: number;
+}
+
 /** Requests that wait for the loop. */
 const maxWaiting = 10_000;
+/** At the clock, while the topic is read. */
+const recordsBetweenLooks = 4;
 const maxWritesTogether = 100;
 /** After this time, the writes that are decided are committed and answered before the next one is decided. */
 const maxTogetherMs = 20;
@@ -54,6 +61,7 @@ export class SchemaLog {
   #isRunning = false;
   /** Whether the state has records that are not committed yet. */
   #isAhead = false;
+  #sizes: Sizes | null = null;
   #reads: Read[] = [];
   #writes: Write[] = [];
 
@@ -68,6 +76,11 @@ export class SchemaLog {
     return this.#isAhead ? null : this.#state;
   }
 
+  /** Of the last state that was whole and committed; null before the first one. */
+  get sizes(): Sizes | null {
+    return this.#sizes;
+  }
+
   /** Calls `question` with a state that has everything committed before this call. `question` must not keep the state. */
   read<Answer>(question: (state: RegistryState) => Answer): Promise<Answer> {
     return new Promise<Answer>((resolve, reject) => {
@@ -77,9 +90,12 @@ export class SchemaLog {
     });
   }
 
-  /** Rejects with a {@link NotLeaderError} when there is something to write and another broker leads. */
-  write<Answer>(decide: Decide<Answer>): Promise<Answer> {
-    return new Promise<Answer>((resolve, reject) => this.#add(this.#writes, { decide, resolve, reject, attempts: 0 }));
+  /**
+   * Resolves when the decision is committed. Rejects with a {@link NotLeaderError} when there is something to write and another
+   * broker leads.
+   */
+  write<Answer>(decide: Decide<Answer>): Promise<Decision<Answer>> {
+    return new Promise<Decision<Answer>>((resolve, reject) => this.#add(this.#writes, { decide, resolve, reject, attempts: 0 }));
   }
 
   /** Finishes the work of a request that changes nothing. Others have their turn between its steps. */
@@ -116,6 +132,7 @@ export class SchemaLog {
         for (const { reject } of [...reads, ...writes]) reject(storeError(error));
         continue;
       }
+      this.#noteSizes();
       for (const { ask } of reads) ask(this.#state);
       if (writes.length > 0) await this.#writeWhenReady(writes);
     }
@@ -124,15 +141,23 @@ export class SchemaLog {
 
   async #catchUp(): Promise<void> {
     const slices = new Slices('schemas of the registry', this.#host);
+    let reading = this.#host.read(this.#next);
     for (;;) {
-      const read = await this.#host.read(this.#next);
+      const read = await reading;
       if (read === null) {
         if (this.#next === 0) throw new Error('it has no start');
         this.#startOver();
+        reading = this.#host.read(0);
         continue;
       }
+      if (!read.isEnd) {
+        // The next records are on their way while these are replayed. That may fail before somebody waits for it.
+        reading = this.#host.read(read.next);
+        reading.catch(() => undefined);
+      }
+      let count = 0;
       for (const record of read.records) {
-        if (slices.isOver) await new Promise<void>(slices.next);
+        if (count++ % recordsBetweenLooks === 0 && slices.isOver) await new Promise<void>(slices.next);
         this.#state.replay(record);
       }
       this.#next = read.next;
@@ -163,7 +188,8 @@ export class SchemaLog {
     try {
       await Promise.all(appended.map(({ committed }) => committed));
       this.#isAhead = false;
-      for (const { write, answer } of appended) write.resolve(answer as never);
+      this.#noteSizes();
+      for (const { write, decision } of appended) write.resolve(decision as never);
     } catch (error) {
       // The state has records that may not have been committed, so it is read again from the topic.
       this.#startOver();
@@ -174,7 +200,8 @@ export class SchemaLog {
   /** False: somebody else has written to the topic since it was read, and the write has to be decided again. */
   async #append(write: Write, appended: Appended[]): Promise<boolean> {
     try {
-      const { records, answer } = await this.#decide(write.decide);
+      const decision = await this.#decide(write.decide);
+      const { records } = decision;
       const reason = records.length === 0 ? null : this.#host.whyReadOnly();
       if (reason !== null) throw registryErrors.notPermitted(reason);
       const committed = records.length === 0 ? Promise.resolve() : this.#host.append(records, this.#next);
@@ -188,7 +215,7 @@ export class SchemaLog {
       }
       // It may reject before somebody waits for it.
       committed.catch(() => undefined);
-      appended.push({ write, answer, committed });
+      appended.push({ write, decision, committed });
       this.#isAhead ||= records.length > 0;
       this.#next += records.length;
       for (const record of records) this.#state.replay(record);
@@ -207,6 +234,10 @@ export class SchemaLog {
       }
     }
     return decision;
+  }
+
+  #noteSizes(): void {
+    this.#sizes = { subjects: this.#state.subjectCount, schemas: this.#state.contents.size };
   }
 
   #startOver(): void {

@@ -2,7 +2,7 @@
  * The schema registry of one broker: Confluent's REST API over the topic `_schemas`. Every broker answers; what changes something
  * goes to the leader of the topic.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { during } from '@jackdaw/base';
 import { ApiError, badRequest, notFound, parametersIn, problemOf, readJson } from '@jackdaw/http';
@@ -37,6 +37,14 @@ export interface NewSchema {
   readonly references: readonly SchemaReference[];
 }
 
+export interface RegistryStats {
+  /** New versions that this broker has committed since it started. */
+  readonly registrations: number;
+  /** With what is deleted softly. */
+  readonly subjects: number;
+  readonly schemas: number;
+}
+
 const routes: readonly Route[] = [
   { method: 'GET', path: '/', read: () => ({}) },
   { method: 'POST', path: '/', read: () => ({}) },
@@ -44,6 +52,8 @@ const routes: readonly Route[] = [
   ...schemaRoutes,
   ...settingRoutes,
 ];
+
+const patterns = routes.map((route) => ({ route, pattern: route.path.slice(1).split('/') }));
 
 /** For all work in the other thread that one request needs. */
 const maxWorkMs = 10_000;
@@ -55,6 +65,8 @@ export class SchemaRegistry {
   readonly #host: RegistryHost;
   readonly #log: SchemaLog;
   readonly #deferred = new DeferredSchemas();
+  #registrations = 0;
+  #isRefreshing = false;
 
   constructor(host: RegistryHost, formats: Formats) {
     this.#host = host;
@@ -103,6 +115,20 @@ export class SchemaRegistry {
   /** Resolves when everything in the topic is known. */
   readAll(): Promise<void> {
     return this.#log.read(() => undefined);
+  }
+
+  /** Begins to read what is new in the topic. If it cannot be reached, what is known remains. */
+  refresh(): void {
+    if (this.#isRefreshing) return;
+    this.#isRefreshing = true;
+    const end = (): void => void (this.#isRefreshing = false);
+    this.readAll().then(end, end);
+  }
+
+  /** As of the last read or write. Null until the topic has been read to its end. */
+  stats(): RegistryStats | null {
+    const { sizes } = this.#log;
+    return sizes === null ? null : { registrations: this.#registrations, ...sizes };
   }
 
   /** Null: nobody has registered it. */
@@ -190,8 +216,17 @@ export class SchemaRegistry {
   }
 
   async #write(route: WriteRoute, call: Call, forward: () => Promise<RegistryAnswer>): Promise<RegistryAnswer> {
+    const { registered } = route;
+    if (registered !== undefined && this.#host.leadership() === 'elsewhere' && this.#host.whyReadOnly() === null) {
+      // The leader compares a new schema with the older ones in any case, so that is not done here as well.
+      const known = await this.#log.read((state) => during(workOf(route), () => registered(state, call)));
+      if (known !== null) return answerOf(known);
+      if (this.#host.leadership() === 'elsewhere') return forward();
+    }
     try {
-      return answerOf(await this.#log.write((state) => during(workOf(route), () => route.write(state, call))));
+      const { records, answer } = await this.#log.write((state) => during(workOf(route), () => route.write(state, call)));
+      if (registered !== undefined && records.length > 0) this.#registrations++;
+      return answerOf(answer);
     } catch (error) {
       if (error instanceof NotLeaderError) return forward();
       throw error;
@@ -210,8 +245,8 @@ export class SchemaRegistry {
 }
 
 function findRoute(method: string, parts: readonly string[]): { readonly route: Route; readonly parameters: Call['parameters'] } {
-  const found = routes.flatMap((route) => {
-    const parameters = parametersIn(route.path.slice(1).split('/'), parts);
+  const found = patterns.flatMap(({ route, pattern }) => {
+    const parameters = parametersIn(pattern, parts);
     return parameters === null ? [] : [{ route, parameters }];
   });
   // Newer clients first ask for associations between topics and subjects. After this answer they use the topic's name.
@@ -250,8 +285,8 @@ function isSteps(body: unknown): body is Steps<unknown> {
   return typeof body === 'object' && body !== null && 'next' in body && typeof body.next === 'function';
 }
 
+/** Most schemas have only their text to hash, and one call is much cheaper than a hash object. */
 const md5: Md5 = (parts) => {
-  const hash = createHash('md5');
-  for (const part of parts) hash.update(part);
-  return hash.digest('hex');
+  const only = parts.length === 1 ? parts[0] : undefined;
+  return hash('md5', only ?? Buffer.concat(parts.map((part) => Buffer.from(part))));
 };

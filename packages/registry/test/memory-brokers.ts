@@ -68,6 +68,11 @@ export class MemoryBrokers {
     return bodyOrCode(await this.ask(method, path, { body }));
   }
 
+  /** The body of the answer to a POST at the first broker. Without HTTP, so requests arrive in the order of the calls. */
+  async answer(url: string, body: unknown): Promise<unknown> {
+    return parsed((await this.#registries[0]!.answer({ method: 'POST', url, body }, this.caller)).text);
+  }
+
   /** By somebody else. */
   append(...records: readonly RegistryRecord[]): void {
     this.records.push(...records);

@@ -37,6 +37,30 @@ test('any broker answers; a write goes to the leader, and what is registered alr
   });
 });
 
+test('writes that come during a commit share the next one, see each other, and are not answered before it', async () => {
+  await withBrokers(1, async (brokers) => {
+    const commits: (() => void)[] = [];
+    brokers.commit = () => new Promise((resolve) => void commits.push(resolve));
+    const until = async (isSo: () => boolean): Promise<void> => {
+      while (!isSo()) await brokers.ask('GET', '/nothing');
+    };
+    let answered = 0;
+    const register = (schema: string): Promise<unknown> =>
+      brokers.answer('/subjects/s/versions', { schema }).finally(() => answered++);
+    const first = register('a');
+    await until(() => commits.length === 1);
+    const others = ['a [b]', 'a [b]', 'a [c]'].map(register);
+    commits[0]?.();
+    await first;
+    await until(() => commits.length === 3);
+    await brokers.ask('GET', '/nothing');
+    assert.equal(answered, 1);
+    for (const commit of commits) commit();
+    const versions = (await Promise.all(others)).map((answer) => (answer as { readonly version: number }).version);
+    assert.deepEqual(versions, [2, 2, 3]);
+  });
+});
+
 test('an id that a broker does not know is looked for in the topic; a known one is not', async () => {
   await withBrokers(2, async (brokers) => {
     assert.equal(await brokers.get('/schemas/ids/7'), 40403);

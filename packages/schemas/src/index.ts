@@ -25,7 +25,7 @@ export {
   type Deleted,
 } from './registry/queries.ts';
 export type { RegistryRecord, Scope } from './registry/records.ts';
-export { lookUp, problemsOf, register, type Registered, type SchemaRequest } from './registry/register.ts';
+export { lookUp, problemsOf, register, registeredAs, type Registered, type SchemaRequest } from './registry/register.ts';
 export { errorCodes, RegistryError, registryErrors } from './registry/registry-error.ts';
 export { RegistryState, type SchemaVersion } from './registry/registry-state.ts';
 export { latestVersion, type Formats } from './registry/schema-parser.ts';

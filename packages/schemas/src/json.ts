@@ -17,6 +17,8 @@ const maxDigits = 1_000;
 /** Long enough to be recognized, short enough for a sentence. */
 const maxExcerptLength = 40;
 const numberPattern = /-?(?:0|[1-9]\d*)(?<fraction>(?:\.\d+)?(?:[eE][+-]?\d+)?)/y;
+/** A text that is the same with and without JSON's escapes, as most names are. */
+const plainText = /^[ !#-[\]-~]*$/;
 
 export function parseJson(text: string): Json {
   const reader = new JsonReader(text);
@@ -44,7 +46,9 @@ export function writeJson(value: Json, level = 0): string {
   if (typeof value === 'number') return writeNumber(value);
   if (isArray(value)) return `[${value.map((item) => writeJson(item, level + 1)).join(',')}]`;
   if (!isObject(value)) return String(value);
-  return `{${[...value].map(([name, item]) => `${writeText(name)}:${writeJson(item, level + 1)}`).join(',')}}`;
+  const properties: string[] = [];
+  for (const [name, item] of value) properties.push(`${writeText(name)}:${writeJson(item, level + 1)}`);
+  return `{${properties.join(',')}}`;
 }
 
 function checkLevel(level: number): void {
@@ -53,6 +57,7 @@ function checkLevel(level: number): void {
 
 /** Control characters have upper-case digits in Jackson, and half of a pair is no character. */
 function writeText(text: string): string {
+  if (plainText.test(text)) return `"${text}"`;
   return `"${text.replace(/["\\\p{Cc}\p{Cs}]/gu, escaped)}"`;
 }
 
@@ -132,7 +137,13 @@ class JsonReader {
 
   #string(): string {
     const start = this.#at;
-    let end = start + 1;
+    let end = this.#text.indexOf('"', start + 1);
+    const inner = this.#text.slice(start + 1, end);
+    if (end >= 0 && plainText.test(inner)) {
+      this.#at = end + 1;
+      return inner;
+    }
+    end = start + 1;
     while (end < this.#text.length && this.#text[end] !== '"') end += this.#text[end] === '\\' ? 2 : 1;
     this.#at = end + 1;
     try {
@@ -157,7 +168,8 @@ class JsonReader {
 
   #skipSpace(): void {
     for (;;) {
-      while (' \t\n\r'.includes(this.#text[this.#at] ?? '-')) this.#at++;
+      while (isSpace(this.#text.charCodeAt(this.#at))) this.#at++;
+      if (this.#text[this.#at] !== '/') return;
       const end = this.#isWord('//') ? '\n' : this.#isWord('/*') ? '*/' : null;
       if (end === null) return;
       const found = this.#text.indexOf(end, this.#at);
@@ -170,6 +182,10 @@ class JsonReader {
     const found = rest === '' ? 'the text ends' : `there is ${JSON.stringify(rest)}`;
     return new InvalidSchemaError(`not JSON: at character ${this.#at} ${found}, not ${expected}`);
   }
+}
+
+function isSpace(code: number): boolean {
+  return code === 0x20 || code === 0x0a || code === 0x09 || code === 0x0d;
 }
 
 const words: readonly (readonly [string, Json])[] = [

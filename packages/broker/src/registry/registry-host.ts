@@ -4,16 +4,7 @@
  */
 import type { EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
 import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
-import {
-  decodeRecords,
-  eachBatch,
-  batchSizeInBytes,
-  ErrorCode,
-  errorName,
-  isControlBatch,
-  type Codecs,
-  type ReadSchemaLogResponseDraft,
-} from '@jackdaw/protocol';
+import { ErrorCode, errorName, type Codecs, type ReadSchemaLogResponseDraft } from '@jackdaw/protocol';
 import {
   SchemaRegistry,
   type Caller,
@@ -34,6 +25,7 @@ import type { OtherRegistry } from './other-registry.ts';
 import { schemaFormats } from './schema-formats.ts';
 import type { SchemaTopic } from './schema-topic.ts';
 import type { RegistryUser } from './subject-rights.ts';
+import { recordsIn } from './topic-records.ts';
 
 export interface BrokerRegistryOptions extends EventLoop {
   readonly nodeId: NodeId;
@@ -58,8 +50,6 @@ const callTimeoutMs = 30_000;
 const workTimeoutMs = 5_000;
 const workHeapMb = 256;
 const program = new URL('../../schema-thread.cjs', import.meta.url);
-/** Of a batch in the topic, which others can write, too. */
-const maxDecompressedBytes = 256 * 1024 * 1024;
 
 export function newRegistry(options: BrokerRegistryOptions): SchemaRegistry {
   return new SchemaRegistry(new BrokerRegistryHost(options), schemaFormats);
@@ -134,7 +124,11 @@ class BrokerRegistryHost implements RegistryHost {
     const { topic, peers, timers, userOf } = this.#options;
     const { principal, address } = userOf(caller);
     const request = {
-      ...{ method, url, address, principalType: principal.type, principalName: principal.name },
+      method,
+      url,
+      address,
+      principalType: principal.type,
+      principalName: principal.name,
       body: body === undefined ? null : Buffer.from(JSON.stringify(body)),
     };
     const deadlineMs = this.#deadline();
@@ -183,7 +177,7 @@ class BrokerRegistryHost implements RegistryHost {
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
     if (errorCode !== ErrorCode.NONE) return errorCode;
     const chunks = records instanceof Uint8Array ? [records] : records;
-    return { records: chunks.flatMap((chunk) => this.#recordsIn(chunk, from)), next: nextOffset, isEnd };
+    return { records: recordsIn(chunks, from, this.#options.codecs), next: nextOffset, isEnd };
   }
 
   async #ask(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> {
@@ -203,20 +197,4 @@ class BrokerRegistryHost implements RegistryHost {
       throw error;
     }
   }
-
-  #recordsIn(chunk: Uint8Array, from: Offset): RegistryRecord[] {
-    const records: RegistryRecord[] = [];
-    for (const position of eachBatch(chunk)) {
-      const batch = chunk.subarray(position, position + batchSizeInBytes(chunk, position));
-      if (isControlBatch(batch, 0)) continue;
-      for (const { offset, key, value } of decodeRecords(batch, this.#options.codecs, { maxDecompressedBytes })) {
-        if (offset >= from && key !== null) records.push({ key: textOf(key), value: value === null ? null : textOf(value) });
-      }
-    }
-    return records;
-  }
-}
-
-function textOf({ buffer, byteOffset, byteLength }: Uint8Array): string {
-  return Buffer.from(buffer, byteOffset, byteLength).toString();
 }

@@ -118,7 +118,9 @@ export class SchemaTopic {
     if (refusal !== ErrorCode.NONE) throw new Error(sentenceOf(refusal));
     const timestamp = this.#options.clock.wallMs();
     const drafts = records.map(({ key, value }) => ({
-      ...{ timestamp, headers: [], key: Buffer.from(key) },
+      timestamp,
+      headers: [],
+      key: Buffer.from(key),
       value: value === null ? null : Buffer.from(value),
     }));
     const result = led.hosted.append(led.leader, encodeBatch({ records: drafts }));

@@ -11,6 +11,7 @@ import {
   lookUp,
   problemsOf,
   register,
+  registeredAs,
   registryErrors,
   RegistryError,
   subjectsWith,
@@ -33,7 +34,7 @@ export const subjectRoutes: readonly Route[] = [
   { method: 'DELETE', path: '/subjects/:subject', write: removeSubject },
   { method: 'GET', path: '/subjects/:subject/metadata', read: findWithMetadata },
   { method: 'GET', path: '/subjects/:subject/versions', read: listVersions },
-  { method: 'POST', path: '/subjects/:subject/versions', write: registerSchema },
+  { method: 'POST', path: '/subjects/:subject/versions', write: registerSchema, registered: findRegistered },
   { method: 'GET', path: '/subjects/:subject/versions/:version', read: describeOne },
   { method: 'DELETE', path: '/subjects/:subject/versions/:version', write: removeVersion },
   {
@@ -100,6 +101,12 @@ function* registerSchema(state: RegistryState, call: Call): Steps<Decision<objec
   expectMay(call, 'write', subjectOf(call));
   const { records, answer } = yield* register(state, schemaRequestOf(call));
   return { records, answer: describeVersion(answer) };
+}
+
+function findRegistered(state: RegistryState, call: Call): object | null {
+  expectMay(call, 'write', subjectOf(call));
+  const found = registeredAs(state, schemaRequestOf(call));
+  return found === null ? null : describeVersion(found);
 }
 
 function removeSubject(state: RegistryState, call: Call): Decision<readonly number[]> {

@@ -105,11 +105,13 @@ function parseNamed(json: JsonObject, outerSpace: string | null, context: ParseC
   checkName(name.simple, context.names);
   checkSpace(name, context.names);
   if (isPrimitiveName(name.full)) throw new InvalidSchemaError(`a type cannot be named "${name.full}", as one of Avro's own`);
-  const common = { name, doc: textOf(json, 'doc') };
+  // No object here begins with a spread: V8 would give each of them a shape of its own, which is slow to make and to read.
+  const doc = textOf(json, 'doc');
   if (type === 'enum') {
     const symbols = parseSymbols(json, name, context);
     return {
-      ...common,
+      name,
+      doc,
       type,
       ...symbols,
       properties: propertiesOf(json, reserved.enum),
@@ -117,10 +119,10 @@ function parseNamed(json: JsonObject, outerSpace: string | null, context: ParseC
     };
   }
   const rest = () => ({ properties: propertiesOf(json, reserved.type), aliases: typeAliases(json, name, context) });
-  if (type === 'fixed') return { ...common, type, size: parseSize(json, name), ...rest() };
+  if (type === 'fixed') return { name, doc, type, size: parseSize(json, name), ...rest() };
   const fields = parseFields(json, name, context);
   const fieldsByName = new Map(fields.map((field) => [field.name, field]));
-  return { ...common, type: 'record', isError: type === 'error', fields, fieldsByName, ...rest() };
+  return { name, doc, type: 'record', isError: type === 'error', fields, fieldsByName, ...rest() };
 }
 
 function parseSymbols(json: JsonObject, name: Name, { names }: ParseContext): Pick<EnumParts, 'symbols' | 'defaultSymbol'> {
@@ -222,8 +224,9 @@ function aliasesOf(json: JsonObject): string[] {
 }
 
 function propertiesOf(json: JsonObject, without: ReadonlySet<string>): JsonObject {
-  const kept = [...json].filter(([name]) => !without.has(name));
-  return kept.length === 0 ? none : new Map(kept);
+  let kept: Map<string, Json> | null = null;
+  for (const [name, value] of json) if (!without.has(name)) (kept ??= new Map()).set(name, value);
+  return kept ?? none;
 }
 
 function textOf(json: JsonObject, property: string): string | null {

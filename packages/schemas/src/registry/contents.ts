@@ -67,12 +67,14 @@ export class Contents {
       (probable as Counted).uses++;
       return probable;
     }
-    const same = this.#byText.get(fields.text) ?? [];
-    let content = same.find((one) => isSame(one, fields));
+    const { type, text, references, metadata, ruleSet } = fields;
+    const same = this.#byText.get(text);
+    let content = same?.find((one) => isSame(one, fields));
     if (content === undefined) {
-      content = { ...this.describe(fields), uses: 0 };
-      if (same.length === 0) this.#byText.set(fields.text, same);
-      same.push(content);
+      // No spread copy, and no push to an empty list: both would take more memory for each schema.
+      content = { type, text, references, metadata, ruleSet, guid: guidOf(fields, this.#md5), uses: 0 };
+      if (same === undefined) this.#byText.set(text, [content]);
+      else same.push(content);
       this.#byGuid.set(content.guid, content);
     }
     content.uses++;
@@ -92,7 +94,7 @@ export class Contents {
 function isSame(a: ContentFields, b: ContentFields): boolean {
   return (
     a.type === b.type &&
-    areSameReferences(a.references, b.references) &&
+    (a.references === b.references || areSameReferences(a.references, b.references)) &&
     areSameObjects(a.metadata, b.metadata) &&
     areSameObjects(a.ruleSet, b.ruleSet)
   );

@@ -17,17 +17,30 @@ export type ParsedRecord = {
   | { readonly type: 'NOOP' }
 );
 
+interface SchemaPlace {
+  /** As we write it. */
+  readonly key: string;
+  readonly subject: string;
+  readonly version: number;
+}
+
 const noReferences: readonly SchemaReference[] = [];
+/** Exactly what `schemaKey` writes for a subject without escapes. Nearly all keys of a topic are of this form. */
+const plainSchemaKey = /^\{"keytype":"SCHEMA","subject":"([ !#-[\]-~]+)","version":([1-9]\d{0,8}),"magic":1\}$/;
 
 /** Null: it says nothing that is known here. */
 export function parseRecord(record: RegistryRecord): ParsedRecord | null {
-  const key = fieldsIn(record.key);
   const value = record.value === null ? null : fieldsIn(record.value);
-  if (key === null || (value === null && record.value !== null)) return null;
+  if (value === null && record.value !== null) return null;
+  const plain = plainSchemaKey.exec(record.key);
+  if (plain !== null) return parseSchema({ key: record.key, subject: plain[1] ?? '', version: Number(plain[2]) }, value);
+  const key = fieldsIn(record.key);
+  if (key === null) return null;
   const scope = typeof key['subject'] === 'string' && key['subject'] !== '' ? key['subject'] : null;
   switch (key['keytype']) {
     case 'SCHEMA':
-      return parseSchema(scope ?? '', key, value);
+      if (!isWhole(key['version'])) return null;
+      return parseSchema({ key: schemaKey(scope ?? '', key['version']), subject: scope ?? '', version: key['version'] }, value);
     case 'CONFIG':
       return {
         type: 'CONFIG',
@@ -54,11 +67,8 @@ export function parseRecord(record: RegistryRecord): ParsedRecord | null {
 }
 
 /** A topic may have a million of these: no spread copies here, nor in what is called. */
-function parseSchema(subject: string, key: JsonObject, value: JsonObject | null): ParsedRecord | null {
-  const version = key['version'];
-  if (!isWhole(version)) return null;
-  const ours = schemaKey(subject, version);
-  if (value === null) return { type: 'SCHEMA', key: ours, subject, version, fields: null };
+function parseSchema({ key, subject, version }: SchemaPlace, value: JsonObject | null): ParsedRecord | null {
+  if (value === null) return { type: 'SCHEMA', key, subject, version, fields: null };
   const { id, schema, schemaType, references, metadata, ruleSet, deleted } = value;
   if (!isWhole(id) || typeof schema !== 'string') return null;
   const fields = {
@@ -72,7 +82,7 @@ function parseSchema(subject: string, key: JsonObject, value: JsonObject | null)
     schema,
     deleted: deleted === true,
   };
-  return { type: 'SCHEMA', key: ours, subject, version, fields };
+  return { type: 'SCHEMA', key, subject, version, fields };
 }
 
 function parseMode(scope: Scope, value: JsonObject | null): ParsedRecord | null {

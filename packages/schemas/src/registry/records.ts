@@ -41,11 +41,15 @@ export function settingKey(keytype: 'CONFIG' | 'MODE', scope: Scope): string {
 export function schemaRecord(fields: SchemaFields): RegistryRecord {
   const { subject, version, id, schemaType, references, metadata, ruleSet, schema, deleted } = fields;
   const value = {
-    ...{ subject, version, id, schemaType },
+    subject,
+    version,
+    id,
+    schemaType,
     ...(references.length > 0 && { references }),
     ...(metadata !== null && { metadata }),
     ...(ruleSet !== null && { ruleSet }),
-    ...{ schema, deleted },
+    schema,
+    deleted,
   };
   return { key: schemaKey(subject, version), value: JSON.stringify(value) };
 }

@@ -32,14 +32,13 @@ interface Prepared extends ContentFields {
 }
 
 export function* register(state: RegistryState, request: SchemaRequest): Steps<Decision<Registered>> {
+  // Before anything else is asked: producers register what they have, and go on where nothing new is taken.
+  const same = registeredAs(state, request);
+  if (same !== null) return { records: [], answer: same };
+
   const { subject } = request;
-  expectSubject(subject);
   const versions = state.versions(subject);
   const live = versions.filter(({ isDeleted }) => !isDeleted);
-  // Before anything else is asked: producers register what they have, and go on where nothing new is taken.
-  const same = findSame(state, live, request);
-  if (same !== null && (request.id === null || request.id === same.id)) return { records: [], answer: same };
-
   const isImport = expectMode(state, request);
   const prepared = prepare(state, request, { isNew: !isImport });
   const next = (versions.at(-1)?.version ?? 0) + 1;
@@ -50,18 +49,28 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
     const problems = yield* incompatibilities(state, prepared, { versions: live, level });
     if (problems.length > 0) throw incompatible(subject, problems);
   }
-  const { schema: _, ...fields } = isImport ? prepared : withRulesOf(live.at(-1), prepared);
+  const fields = withRulesOf(isImport ? undefined : live.at(-1), prepared);
   const { context } = parseSubject(subject);
   const known = state.contents.find(fields);
   const id = request.id ?? (known === null ? null : state.idOf(context, known)) ?? state.maxId(context) + 1;
   if (request.id !== null) expectFreeId(state, subject, { id, fields });
-  const { type: schemaType, text: schema, ...others } = fields;
+  const { type: schemaType, text: schema, references, metadata, ruleSet } = fields;
   const records = [
     ...(contextPrefix(context) === '' || state.contexts.has(context) ? [] : [contextRecord(context)]),
     ...replacedVersions(state, versions, { id, version }),
-    ...state.withStrayKeys(schemaRecord({ subject, version, id, schemaType, schema, ...others, deleted: false })),
+    ...state.withStrayKeys(
+      schemaRecord({ subject, version, id, schemaType, schema, references, metadata, ruleSet, deleted: false }),
+    ),
   ];
   return { records, answer: { subject, version, id, content: known ?? state.contents.describe(fields) } };
+}
+
+/** The version that `register` would answer with, without a record. Null: it would write, or refuse. */
+export function registeredAs(state: RegistryState, request: SchemaRequest): SchemaVersion | null {
+  expectSubject(request.subject);
+  const live = state.versions(request.subject).filter(({ isDeleted }) => !isDeleted);
+  const same = findSame(state, live, request);
+  return request.id === null || request.id === same?.id ? same : null;
 }
 
 /** Null: the subject does not have it. */
@@ -135,9 +144,10 @@ function isWrittenOut(state: RegistryState, { content }: SchemaVersion, request:
 }
 
 /** Clients encrypt fields by these rules: a version without them would write the fields openly. */
-function withRulesOf(previous: SchemaVersion | undefined, prepared: Prepared): Prepared {
+function withRulesOf(previous: SchemaVersion | undefined, prepared: Prepared): ContentFields {
   const { metadata = null, ruleSet = null } = previous?.content ?? {};
-  return { ...prepared, metadata: prepared.metadata ?? metadata, ruleSet: prepared.ruleSet ?? ruleSet };
+  const { type, text, references } = prepared;
+  return { type, text, references, metadata: prepared.metadata ?? metadata, ruleSet: prepared.ruleSet ?? ruleSet };
 }
 
 /** Deleted versions of the same schema: the new one stands for them, unless somebody refers to them. */

@@ -64,6 +64,11 @@ export class RegistryState {
     return this.#subjectNames.all;
   }
 
+  /** The length of `subjects`, without sorting them. */
+  get subjectCount(): number {
+    return this.#subjects.size;
+  }
+
   /** Ascending, with those that are deleted softly. */
   versions(subject: string): readonly SchemaVersion[] {
     return this.#subjects.get(subject) ?? nothing;
@@ -157,16 +162,19 @@ export class RegistryState {
     const probable = sameId?.[0]?.content ?? null;
     if (probable !== null && probable.text !== schema) return false;
     const content = this.contents.take({ type: schemaType, text: schema, references, metadata, ruleSet }, probable);
-    const isReplaced = (this.#subjects.get(subject)?.at(-1)?.version ?? 0) >= version;
-    if (isReplaced) this.#remove(subject, (one) => one.version === version);
-    const versions = this.#subjects.get(subject);
+    let versions = this.#subjects.get(subject);
+    const isReplaced = (versions?.at(-1)?.version ?? 0) >= version;
+    if (isReplaced) {
+      this.#remove(subject, (one) => one.version === version);
+      versions = this.#subjects.get(subject);
+      sameId = context.versionsById.get(id);
+    }
     const stored = { subject: versions?.[0]?.subject ?? subject, version, id, content, isDeleted: deleted };
     if (versions === undefined) {
       this.#subjects.set(subject, [stored]);
       this.#subjectNames.onAdded(subject);
     } else if (isReplaced) versions.splice(versions.findLastIndex((one) => one.version < version) + 1, 0, stored);
     else versions.push(stored);
-    sameId = context.versionsById.get(id);
     if (sameId === undefined) context.versionsById.set(id, [stored]);
     else sameId.push(stored);
     context.ids.set(content, id);

@@ -58,6 +58,20 @@ test('what other registries wrote under other bytes goes when it is written agai
   assert.deepEqual([ledger.state.subjects, ledger.state.configs.size], [[], 0]);
 });
 
+test('a key of our own is the only one of its version, whatever characters the subject has', () => {
+  for (const subject of ['plain-value', 'a"b', 'a\\b', 'größe', '[]~ !#']) {
+    const { state } = new Ledger();
+    const key = JSON.stringify({ keytype: 'SCHEMA', subject, version: 12, magic: 1 });
+    assert.equal(state.replay({ key, value: '{"id":3,"schema":"a"}' }), true, subject);
+    assert.equal(state.version(subject, 12)?.id, 3, subject);
+    assert.deepEqual(state.withStrayKeys({ key, value: null }), [{ key, value: null }], subject);
+  }
+  const { state } = new Ledger();
+  const keyOf = (subject: string): string => `{"keytype":"SCHEMA","subject":"${subject}","version":1,"magic":1}`;
+  state.replay({ key: keyOf('\\u0061'), value: '{"id":3,"schema":"a"}' });
+  assert.equal(state.withStrayKeys({ key: keyOf('a'), value: null }).length, 2, 'another spelling of the subject');
+});
+
 test('records that say nothing known, and ids that were given twice, change nothing', () => {
   const { state } = new Ledger();
   const schema = (version: number, id: number, text: string): boolean => {

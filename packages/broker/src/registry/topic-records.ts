@@ -1,0 +1,61 @@
+/**
+ * Turns batches of `_schemas` into the registry's records. A start reads the whole topic, so the texts of a record are made only
+ * when it has its turn: a megabyte of them at once would outlive a garbage collection, and be copied into the old generation.
+ */
+import {
+  batchBaseOffset,
+  batchRecordsCount,
+  batchSizeInBytes,
+  eachBatch,
+  isControlBatch,
+  RecordCursor,
+  uncompressedRecords,
+  type Codecs,
+} from '@jackdaw/protocol';
+import type { RegistryRecord } from '@jackdaw/schemas';
+
+interface Batch {
+  /** Uncompressed. */
+  readonly records: Buffer;
+  readonly baseOffset: number;
+}
+
+/** Of a batch in the topic, which others can write, too. */
+const maxDecompressedBytes = 256 * 1024 * 1024;
+
+/** Those with a key, from an offset on. Throws at once if a batch is damaged, so that nobody replays a part of them. */
+export function recordsIn(chunks: readonly Uint8Array[], from: number, codecs: Codecs): Iterable<RegistryRecord> {
+  const batches: Batch[] = [];
+  for (const chunk of chunks) {
+    for (const position of eachBatch(chunk)) {
+      if (isControlBatch(chunk, position)) continue;
+      batches.push(checkedBatch(chunk.subarray(position, position + batchSizeInBytes(chunk, position)), codecs));
+    }
+  }
+  return eachRecord(batches, from);
+}
+
+function checkedBatch(batch: Uint8Array, codecs: Codecs): Batch {
+  const { buffer, byteOffset, byteLength } = uncompressedRecords(batch, codecs, { maxDecompressedBytes });
+  const records = Buffer.from(buffer, byteOffset, byteLength);
+  const baseOffset = batchBaseOffset(batch, 0);
+  let count = 0;
+  for (const cursor = new RecordCursor(records); !cursor.isAtEnd(); cursor.advance()) count++;
+  if (count === batchRecordsCount(batch, 0)) return { records, baseOffset };
+  throw new Error(`the batch at offset ${baseOffset} claims ${batchRecordsCount(batch, 0)} records, and has ${count}`);
+}
+
+function* eachRecord(batches: readonly Batch[], from: number): Generator<RegistryRecord> {
+  for (const { records, baseOffset } of batches) {
+    const cursor = new RecordCursor(records);
+    while (!cursor.isAtEnd()) {
+      cursor.advance();
+      const { offsetDelta, keyPosition, keyLength, valuePosition, valueLength } = cursor;
+      if (baseOffset + offsetDelta < from || keyLength < 0) continue;
+      yield {
+        key: records.toString(undefined, keyPosition, keyPosition + keyLength),
+        value: valueLength < 0 ? null : records.toString(undefined, valuePosition, valuePosition + valueLength),
+      };
+    }
+  }
+}

@@ -1,0 +1,33 @@
+/** Batches of `_schemas` as the registry reads them. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { encodeBatch } from '@jackdaw/protocol';
+import { nodeCodecs } from '../../src/codecs/codecs.ts';
+import { recordsIn } from '../../src/registry/topic-records.ts';
+
+function batchAt(offset: number, ...pairs: readonly (readonly [key: string | null, value: string | null])[]): Buffer {
+  const bytesOf = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text));
+  const records = pairs.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value), timestamp: 0, headers: [] }));
+  const batch = Buffer.from(encodeBatch({ records }));
+  batch.writeBigInt64BE(BigInt(offset));
+  return batch;
+}
+
+test('records come from the wanted offset on, with tombstones, and without those that have no key', () => {
+  const chunks = [
+    Buffer.concat([batchAt(4, ['a', '1'], ['b', 'größe']), batchAt(6, [null, '2'])]),
+    batchAt(9, ['c', null], ['d', '']),
+  ];
+  assert.deepEqual(Array.from(recordsIn(chunks, 5, nodeCodecs)), [
+    { key: 'b', value: 'größe' },
+    { key: 'c', value: null },
+    { key: 'd', value: '' },
+  ]);
+});
+
+test('a damaged batch is refused before the first record is given', () => {
+  const damaged = batchAt(1, ['b', '2']);
+  const countPosition = 57;
+  damaged.writeInt32BE(2, countPosition);
+  assert.throws(() => recordsIn([batchAt(0, ['a', '1']), damaged], 0, nodeCodecs), /offset 1 claims 2 records, and has 1/);
+});
