@@ -21,7 +21,7 @@ const served = new Map<string, Set<string>>();
 
 before(async () => {
   // Two nodes at least, so that there is a follower.
-  const config = { 'admin.port': 0, 'authorizer.class.name': 'StandardAuthorizer' };
+  const config = { 'admin.port': 0, 'schema.registry.port': 0, 'authorizer.class.name': 'StandardAuthorizer' };
   const topics = { orders: {}, later: { configs: { 'jackdaw.schedule.enable': 'true' } } };
   cluster = await startCluster({ brokers: 3, secure: true, topics, config });
   await cluster.produce('orders', ['one']);
@@ -29,13 +29,15 @@ before(async () => {
   await commitOffsets(await cluster.client(), 'billing', { offsets: [{ topic: 'orders', partition: 0, offset: 1 }] });
   await copyTopics();
   await fetchAsShareMember();
+  // So that the API port has counted a request.
+  await (await fetch(`http://127.0.0.1:${cluster.broker(1).broker?.registryPort}/subjects`)).text();
   const waiting = waitForRecords();
   await cluster.waitFor('a request that waits', async () => {
     for (const { broker } of cluster.brokers) {
       const response = await fetch(`http://127.0.0.1:${broker?.adminPort}/metrics`);
       for (const line of (await response.text()).split('\n')) note(line);
     }
-    return served.has('jackdaw_waiting_requests');
+    return ['jackdaw_waiting_requests', 'jackdaw_registry_subjects'].every((name) => served.has(name));
   });
   await cluster.produce('orders', ['two']);
   await waiting;

@@ -84,6 +84,11 @@ export class Gateway {
     }
   }
 
+  /** What is open now. */
+  stats(): { readonly eventStreams: number; readonly consumers: number } {
+    return { eventStreams: this.#parts.streams.size, consumers: this.#parts.consumers.size };
+  }
+
   /** Ends streams and consumers of users with a new password, or who were deleted. */
   endThoseOf(names: ReadonlySet<string>): void {
     this.#parts.streams.endThoseOf(names);

@@ -36,6 +36,7 @@ export interface MetricParts {
   readonly dispatcher: () => Pick<Dispatcher, 'openRequests' | 'waitingRequests'>;
   readonly listeners: () => readonly { readonly name: string; readonly listener: Listener }[];
   readonly certificates: () => readonly CertificateStats[];
+  readonly web: MetricSources['web'];
 }
 
 export function metricSources(parts: MetricParts): MetricSources {
@@ -72,6 +73,8 @@ export function metricSources(parts: MetricParts): MetricSources {
     }),
     transactions: () => transactionStats(parts),
     shares: () => shareStats(services),
+    web: parts.web,
+    registry: () => services.registry.stats(),
     mirrors: () => services.mirrors.stats(),
     schedules: () => scheduleStats(services),
     groupOffsets: () => groupOffsets(services),

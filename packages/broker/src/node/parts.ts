@@ -344,6 +344,7 @@ export class NodeParts {
         dispatcher: () => this.dispatcher,
         listeners: () => ports.listeners.named,
         certificates: () => security.certificates(),
+        web: () => this.web?.stats() ?? null,
       }),
       perPartition: config.metricsPerPartition,
       ...{ includeProcess: options.includeProcessMetrics ?? true, platform },

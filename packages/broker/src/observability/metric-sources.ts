@@ -3,6 +3,7 @@
  * numbers and implement these; none of them knows Prometheus. Counters only grow while the broker runs.
  */
 
+import type { RegistryStats } from '@jackdaw/registry';
 import type { CertificateStats } from '../security/broker-security.ts';
 import type { LoginCounts } from '../security/listener-guard.ts';
 
@@ -214,6 +215,20 @@ export interface SchedulePartitionStats {
   readonly lateMs: number;
 }
 
+/** Requests to the API port that have ended. */
+export interface HttpRequestStats {
+  /** Never a client's text. */
+  readonly application: string;
+  readonly status: number;
+  readonly count: number;
+}
+
+export interface WebStats {
+  readonly requests: readonly HttpRequestStats[];
+  readonly eventStreams: number;
+  readonly consumers: number;
+}
+
 /** Requests to one API that wait for replicas, records, a group or the controller. */
 export interface WaitingRequestStats {
   /** The API's name, never a client's text. */
@@ -243,6 +258,10 @@ export interface MetricSources {
   shares(): ShareStats;
   mirrors(): readonly MirrorStats[];
   schedules(): readonly SchedulePartitionStats[];
+  /** Null without an API port. */
+  web(): WebStats | null;
+  /** Null until this broker has read the schemas. */
+  registry(): RegistryStats | null;
   /** Committed offsets of groups that this broker coordinates; may be empty. */
   groupOffsets(): Iterable<GroupOffsetStats>;
   listeners(): Iterable<ListenerStats>;

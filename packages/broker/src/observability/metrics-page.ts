@@ -14,6 +14,7 @@ import { scheduleFamilies } from './schedule-families.ts';
 import { shareFamilies } from './share-families.ts';
 import { familyParts, histogramText, labelsText, type Family, type HistogramFamily, type Labels } from './text-format.ts';
 import { topicFamilies } from './topic-families.ts';
+import { webFamilies } from './web-families.ts';
 
 /** With `metrics.per.partition=auto`, no series for single partitions above this many local ones. */
 export const maxAutoPartitions = 2_000;
@@ -34,7 +35,7 @@ export function* pageParts({ perPartition, apis, families, histograms, ...conten
   const sources = yield* counted(content.sources);
   const ofCoordinators = [...coordinatorFamilies(sources), ...shareFamilies(sources)];
   const ofParts = [...scalarFamilies(sources), ...ofCoordinators, ...mirrorFamilies(sources), ...scheduleFamilies(sources)];
-  const few = [...ofParts, ...families, ...requestFamilies(apis)];
+  const few = [...ofParts, ...webFamilies(sources), ...families, ...requestFamilies(apis)];
   for (const family of few) yield* familyParts(family);
   for (const histogram of histograms) yield histogramText(histogram);
   const topics = yield* labelled(sources.topics(), ({ topic }) => ({ topic }));

@@ -11,7 +11,7 @@ import type {
   ReadSchemaLogRequest,
   ReadSchemaLogResponseDraft,
 } from '@jackdaw/protocol';
-import type { Caller, SchemaRegistry } from '@jackdaw/registry';
+import type { Caller, RegistryStats, SchemaRegistry } from '@jackdaw/registry';
 import type { GroupService } from '../groups/group-service.ts';
 import type { PeerClient } from '../peers/peer-client.ts';
 import type { AccessControl } from '../security/access-control.ts';
@@ -36,6 +36,7 @@ export class RegistryService {
   readonly #topic: SchemaTopic;
   readonly #users = new WeakMap<Caller, RegistryUser>();
   #loading: Promise<SchemaRegistry> | null = null;
+  #loaded: SchemaRegistry | null = null;
   #close: (() => void) | null = null;
 
   constructor(options: RegistryServiceOptions) {
@@ -51,6 +52,12 @@ export class RegistryService {
   /** Loads it, and reads all schemas. */
   async warmUp(): Promise<void> {
     await (await this.get()).readAll();
+  }
+
+  /** Does not load it. Has it read what is new, so that the next call is up to date on a broker that nobody asks. */
+  stats(): RegistryStats | null {
+    this.#loaded?.refresh();
+    return this.#loaded?.stats() ?? null;
   }
 
   callerOf(user: RegistryUser): Caller {
@@ -81,7 +88,7 @@ export class RegistryService {
   async #load(): Promise<SchemaRegistry> {
     const { newRegistry } = await import('./registry-host.ts');
     const { config } = this.#options;
-    return newRegistry({
+    this.#loaded = newRegistry({
       ...this.#options,
       topic: this.#topic,
       others: new OtherRegistry({ ...this.#options, groupId: config.view.string('schema.registry.group.id') ?? '' }),
@@ -90,5 +97,6 @@ export class RegistryService {
       },
       userOf: (caller) => expectDefined(this.#users.get(caller), 'a caller that this service did not make'),
     });
+    return this.#loaded;
   }
 }

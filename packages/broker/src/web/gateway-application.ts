@@ -6,7 +6,7 @@ import type { WebApplication } from './web-server.ts';
 
 export function gatewayApplication(gateway: Gateway): WebApplication {
   return {
-    name: 'the HTTP gateway',
+    name: 'gateway',
     takes: (path) => gateway.takes(path),
     handle: (request, response) => gateway.handle(request, response),
     isEndless: (request) => gateway.isEndless(request),

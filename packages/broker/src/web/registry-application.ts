@@ -13,7 +13,7 @@ const firstParts: ReadonlySet<string> = new Set([
 
 export function registryApplication(service: RegistryService, callers: WebCallers): WebApplication {
   return {
-    name: 'the schema registry',
+    name: 'registry',
     takes: (path) => firstParts.has(path.split('/', 2)[1] ?? ''),
     handle: async (request: IncomingMessage, response: ServerResponse) => {
       const registry = await service.get();

@@ -9,6 +9,7 @@ import { areLoginsNeeded, hostNamesOf } from '../console/console-host.ts';
 import { ConsoleLogins } from '../console/console-logins.ts';
 import type { ClientListeners } from '../net/client-listeners.ts';
 import type { BrokerLog } from '../observability/broker-log.ts';
+import type { WebStats } from '../observability/metric-sources.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { MetadataState } from '../quorum/metadata-state.ts';
 import { apiName, type HttpTls } from '../security/broker-security.ts';
@@ -59,6 +60,13 @@ export class WebCore {
   /** 0 before it is bound. */
   get port(): number {
     return this.#server?.port ?? 0;
+  }
+
+  /** Null before the port is bound. */
+  stats(): WebStats | null {
+    return this.#server === null || this.#gateway === null
+      ? null
+      : { requests: this.#server.requests(), ...this.#gateway.stats() };
   }
 
   /** Takes the port; callers are told to wait. */

@@ -8,11 +8,13 @@ import type { Timers } from '@jackdaw/base';
 import { writeJson } from '@jackdaw/http';
 import { closed, listening, newHttpServer } from '../net/http-port.ts';
 import type { HttpTls } from '../security/broker-security.ts';
+import type { HttpRequestStats } from '../observability/metric-sources.ts';
 import type { Cors } from './cors.ts';
+import { RequestCounts } from './request-counts.ts';
 import type { WebCallers } from './web-callers.ts';
 
 export interface WebApplication {
-  /** "the schema registry" */
+  /** Its label in the metrics. */
   readonly name: string;
   /** The first one that takes the path gets the request. */
   takes(path: string): boolean;
@@ -40,6 +42,7 @@ export interface WebServerOptions {
 export interface WebServer {
   /** The port that is bound. */
   readonly port: number;
+  requests(): readonly HttpRequestStats[];
   /** Ends open connections and frees the port. */
   close(): Promise<void>;
 }
@@ -54,6 +57,7 @@ const timeoutCheckMs = 1_000;
 
 /** Binds the address; rejects with the system's error when it is taken. */
 export async function startWebServer(options: WebServerOptions): Promise<WebServer> {
+  const counts = new RequestCounts();
   const server = newHttpServer(
     options.tls,
     {
@@ -65,7 +69,10 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
       connectionsCheckingInterval: timeoutCheckMs,
     },
     (request, response) => {
-      answer(options, request, response).catch((error: unknown) => {
+      const path = (request.url ?? '/').split('?', 1)[0] ?? '/';
+      const application = options.applications.find((one) => one.takes(path));
+      counts.watch(application?.name ?? 'none', response);
+      answer(options, application, { request, response }).catch((error: unknown) => {
         options.onError(error);
         response.destroy();
       });
@@ -76,6 +83,7 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   const { port } = server.address() as AddressInfo;
   return {
     port,
+    requests: () => counts.stats(),
     close: async () => {
       for (const application of options.applications) application.close();
       await closed(server);
@@ -83,8 +91,12 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   };
 }
 
-async function answer(options: WebServerOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const { applications, callers, cors, isOpen } = options;
+async function answer(
+  options: WebServerOptions,
+  application: WebApplication | undefined,
+  { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
+): Promise<void> {
+  const { callers, cors, isOpen } = options;
   response.setHeader('x-content-type-options', 'nosniff');
   cors.mark(request, response);
   if (cors.answerPreflight(request, response)) return;
@@ -93,8 +105,6 @@ async function answer(options: WebServerOptions, request: IncomingMessage, respo
     refuse(request, response, { status: 503, message: 'this broker is starting or stopping' });
     return;
   }
-  const path = (request.url ?? '/').split('?', 1)[0] ?? '/';
-  const application = applications.find((one) => one.takes(path));
   if (application === undefined) {
     refuse(request, response, { status: 404, message: 'HTTP 404 Not Found' });
     return;

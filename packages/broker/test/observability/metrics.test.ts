@@ -139,6 +139,8 @@ const sources: MetricSources = {
       },
     ],
   }),
+  web: () => null,
+  registry: () => null,
   mirrors: () => [{ mirror: 'old', copiedBytes: 70, topics: [{ topic: 'jobs', lagRecords: 3, stoppedPartitions: 1 }] }],
   schedules: () => [{ topic: 'later', partition: 0, waitingRecords: 5, lateMs: 1_500 }],
   groupOffsets: () => [{ group: 'g"1', topic: 'orders', partition: 0, committedOffset: 20, lagRecords: 5 }],

@@ -32,6 +32,10 @@ export class Consumers {
     this.#clients = clients;
   }
 
+  get size(): number {
+    return this.#entries.size;
+  }
+
   async create(options: InstanceOptions): Promise<void> {
     const key = keyOf(options);
     if (this.#entries.has(key)) {

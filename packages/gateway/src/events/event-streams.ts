@@ -13,6 +13,10 @@ export class EventStreams {
   /** With the names of their users. */
   readonly #open = new Map<ServerResponse, string>();
 
+  get size(): number {
+    return this.#open.size;
+  }
+
   /** Throws when there are too many. */
   add(response: ServerResponse, { principal }: HttpUser): void {
     if (this.#open.size >= maxStreams) {

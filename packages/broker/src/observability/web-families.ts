@@ -1,0 +1,29 @@
+/**
+ * Metric families of the API port: its requests, the schema registry and the HTTP gateway. A broker without the port has none of
+ * them, unless it leads `_schemas` and registers for the others.
+ */
+import type { CountedSources } from './metric-sources.ts';
+import type { Family } from './text-format.ts';
+
+export function webFamilies(sources: CountedSources): Family[] {
+  const web = sources.web();
+  const registry = sources.registry();
+  const requests = web?.requests ?? [];
+  return [
+    {
+      ...{ name: 'jackdaw_http_requests_total', help: 'Requests to the API port that have ended', type: 'counter' },
+      samples: () => requests.map(({ application, status, count }) => ({ labels: { application, status }, value: count })),
+    },
+    single('jackdaw_gateway_event_streams', 'Open event streams', web?.eventStreams),
+    single('jackdaw_gateway_consumers', 'Consumers that were created over HTTP', web?.consumers),
+    single('jackdaw_registry_registrations_total', 'New versions that this broker has committed', registry?.registrations),
+    single('jackdaw_registry_subjects', 'Subjects, with those that are deleted softly', registry?.subjects),
+    single('jackdaw_registry_schemas', 'Different schemas of these subjects', registry?.schemas),
+  ];
+}
+
+/** Without a value it is not on the page. */
+function single(name: string, help: string, value: number | undefined): Family {
+  const type = name.endsWith('_total') ? 'counter' : 'gauge';
+  return { name, help, type, samples: () => (value === undefined ? [] : [{ labels: {}, value }]) };
+}

@@ -1,0 +1,29 @@
+/**
+ * Counts the requests to the API port, for the metrics. Applications and statuses come from the broker's own code, so a client
+ * cannot add series.
+ */
+import type { ServerResponse } from 'node:http';
+import type { HttpRequestStats } from '../observability/metric-sources.ts';
+
+/** The connection ended before the answer began. Proxies log such requests with the same number. */
+const unanswered = 499;
+
+export class RequestCounts {
+  /** By application, then by status. */
+  readonly #counts = new Map<string, Map<number, number>>();
+
+  /** Counts the request when its response has ended. */
+  watch(application: string, response: ServerResponse): void {
+    response.once('close', () => {
+      const status = response.headersSent ? response.statusCode : unanswered;
+      const byStatus = this.#counts.get(application) ?? new Map<number, number>();
+      this.#counts.set(application, byStatus.set(status, (byStatus.get(status) ?? 0) + 1));
+    });
+  }
+
+  stats(): HttpRequestStats[] {
+    return [...this.#counts].flatMap(([application, byStatus]) =>
+      Array.from(byStatus, ([status, count]) => ({ application, status, count })),
+    );
+  }
+}
