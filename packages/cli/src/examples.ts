@@ -224,6 +224,13 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   ['user password', [['user password alice', 'asks for the new one']]],
+  [
+    'user import',
+    [
+      ['user import __cluster_metadata-0 --dry-run', "who is in a copy of Kafka's metadata directory"],
+      ['user import __cluster_metadata-0 --only alice --replace', 'although alice has a password here'],
+    ],
+  ],
   ['user delete', [['user delete alice', '']]],
   ['quota list', [['quota list --user alice', 'with the quotas of single clients']]],
   [

@@ -309,6 +309,11 @@ export const groups: readonly CommandGroup[] = [
       { usage: 'list', aliases: ['ls'], describe: 'List users', load: () => import('./commands/user/list.ts') },
       { usage: 'create <name>', describe: 'Create a user', load: () => import('./commands/user/create.ts') },
       { usage: 'password <name>', describe: 'Give a user another password', load: () => import('./commands/user/password.ts') },
+      {
+        usage: 'import <files..>',
+        describe: 'Take over the users of a Kafka, with their passwords',
+        load: () => import('./commands/user/import.ts'),
+      },
       { usage: 'delete <names..>', aliases: ['rm'], describe: 'Delete users', load: () => import('./commands/user/delete.ts') },
     ],
   },

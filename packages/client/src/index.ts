@@ -154,11 +154,14 @@ export {
 } from './admin/schedules.ts';
 export {
   deleteUser,
+  importUsers,
   listUsers,
   scramMechanismNames,
   setPassword,
+  type ImportedUser,
   type NewPassword,
   type ScramMechanismName,
+  type StoredUser,
   type User,
 } from './admin/users.ts';
 export {

@@ -123,3 +123,4 @@ export {
   unifyCollisionChars,
 } from './topic-name.ts';
 export { allCoordinatorTopics, coordinatorTopicNamed, coordinatorTopics, type CoordinatorTopic } from './coordinator-topics.ts';
+export { hasImportedUser } from './controller/import-users.ts';

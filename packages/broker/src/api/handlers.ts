@@ -65,6 +65,7 @@ import { shareAcknowledgeHandler } from './79-share-acknowledge.ts';
 import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts';
 import { unregisterControllerHandler } from './94-unregister-controller.ts';
 import { alterPartitionReassignmentsHandler, listPartitionReassignmentsHandler } from './reassignments.ts';
+import { importUsersHandler } from './import-users.ts';
 import { alterScheduledRecordsHandler, listScheduledRecordsHandler } from './scheduled-records.ts';
 import { saslHandshakeHandler, saslAuthenticateHandler } from './sasl.ts';
 import type { ApiHandler } from './handler.ts';
@@ -154,6 +155,7 @@ export const handlers: readonly ApiHandler[] = [
   unregisterControllerHandler,
   listScheduledRecordsHandler,
   alterScheduledRecordsHandler,
+  importUsersHandler,
 ];
 
 /** What the broker says that it serves. */

@@ -64,6 +64,7 @@ export const controllerApis = {
   allocateNodeId: api(allocateNodeIdKey, allocateNodeIdRequest, allocateNodeIdResponse),
   /** From `jackdaw.version` 2 on. */
   registerFirstUsers: api(registerFirstUsersKey, registerFirstUsersRequest, registerFirstUsersResponse),
+  importUsers: ofKafka(apis.importUsers),
   /** Changes of voters, answered by the quorum's leader: from `kraft.version` 1 on. */
   addRaftVoter: ofKafka(apis.addRaftVoter),
   removeRaftVoter: ofKafka(apis.removeRaftVoter),

@@ -16,6 +16,7 @@ import {
   type AlterUserScramCredentialsResponse,
   type DescribeUserScramCredentialsResponse,
   type FindCoordinatorResponse,
+  type ImportUsersResponse,
   type InitProducerIdResponse,
 } from '@jackdaw/protocol';
 import type { BrokerServices } from '../../src/api/broker-services.ts';
@@ -112,6 +113,12 @@ test('records that wait are neither listed nor changed before every broker knows
     assert.equal(errorName(answer?.errorCode ?? 0), 'UNSUPPORTED_VERSION');
     assert.match(answer?.errorMessage ?? '', remedy);
   }
+});
+
+test('users are not imported before every broker knows the call', async () => {
+  const answer = await ask<ImportUsersResponse>(ApiKey.ImportUsers, { users: [], replaces: false, validateOnly: false });
+  assert.equal(errorName(answer.errorCode), 'UNSUPPORTED_VERSION');
+  assert.match(answer.errorMessage ?? '', /^importing users needs the feature level jackdaw.version 2; .* features upgrade$/);
 });
 
 test('a transactional producer tries again until the feature level is raised, and the log says what it waits for', async () => {

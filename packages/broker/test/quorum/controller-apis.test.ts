@@ -19,6 +19,7 @@ const sinceLaterLevels = new Set([
   'alterUserScramCredentials',
   'allocateNodeId',
   'registerFirstUsers',
+  'importUsers',
   'addRaftVoter',
   'removeRaftVoter',
   'updateRaftVoter',

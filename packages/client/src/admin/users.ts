@@ -3,8 +3,7 @@
  */
 import type { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
-import { ErrorCode } from '@jackdaw/protocol';
-import { apis } from '@jackdaw/protocol';
+import { apis, ErrorCode, userImportOutcomes, type ImportUsersRequest } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import { saltedPassword, type ScramMechanism } from '../security/scram.ts';
@@ -28,6 +27,23 @@ export interface NewPassword {
   /** Rounds of hashing: 4,096 to 16,384. */
   readonly iterations: number;
 }
+
+/** A user as a cluster stores it: salts and keys, from which the password does not follow. */
+export type StoredUser = ImportUsersRequest['users'][number];
+
+export interface ImportedUser extends Outcome {
+  readonly mechanisms: readonly ScramMechanismName[];
+  readonly outcome: keyof typeof userImportOutcomes;
+}
+
+export interface ImportOptions {
+  /** Users that exist get the imported passwords. Default false. */
+  readonly replaces?: boolean;
+  readonly validateOnly?: boolean;
+}
+
+/** The records of a request must fit an entry of the quorum's log. */
+const maxUsersInRequest = 200;
 
 /** All users, or those of the names that there are. */
 export async function listUsers(cluster: Cluster, names?: readonly string[]): Promise<User[]> {
@@ -67,6 +83,35 @@ export async function deleteUser(cluster: Cluster, { name, mechanisms: known }: 
     if (outcome.error !== undefined) return outcome;
   }
   return outcome;
+}
+
+/** Takes over the users of another cluster. Only Jackdaw can. */
+export async function importUsers(
+  cluster: Cluster,
+  users: readonly StoredUser[],
+  { replaces = false, validateOnly = false }: ImportOptions = {},
+): Promise<ImportedUser[]> {
+  const outcomes = Object.keys(userImportOutcomes) as ImportedUser['outcome'][];
+  const imported: ImportedUser[] = [];
+  for (let start = 0; start < users.length; start += maxUsersInRequest) {
+    const some = users.slice(start, start + maxUsersInRequest);
+    const { results } = await cluster.retrying(
+      async () => {
+        const body = await cluster.callAny(apis.importUsers, { users: some, replaces, validateOnly });
+        expectSuccess(body.errorCode, body.errorMessage);
+        return body;
+      },
+      { what: 'import users' },
+    );
+    for (const [i, { name, outcome, errorCode, errorMessage }] of results.entries()) {
+      imported.push({
+        ...outcomeOf(name, errorCode, errorMessage),
+        mechanisms: Object.keys(mechanismsOf(some[i]?.credentials ?? [])) as ScramMechanismName[],
+        outcome: outcomes.find((one) => userImportOutcomes[one] === outcome) ?? 'refused',
+      });
+    }
+  }
+  return imported;
 }
 
 interface Alteration {

@@ -27,6 +27,7 @@ import {
   type DeleteTopicsRequest,
   type ElectLeadersRequest,
   type ExpireDelegationTokenRequest,
+  type ImportUsersRequest,
   type IncrementalAlterConfigsRequest,
   type RegisterFirstUsersRequest,
   type RenewDelegationTokenRequest,
@@ -58,6 +59,7 @@ import {
 } from './delegation-tokens.ts';
 import { deleteTopics, failedDeleteTopics } from './delete-topics.ts';
 import { electLeaders, failedElectLeaders } from './elect-leaders.ts';
+import { failedImportUsers, importUsers } from './import-users.ts';
 import { creationInParts, deletionInParts, electionInParts, type Division } from './large-requests.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 import { failedRegisterFirstUsers, registerFirstUsers } from './register-first-users.ts';
@@ -110,6 +112,7 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
   [ApiKey.AlterClientQuotas, leveled<AlterClientQuotasRequest>(alterClientQuotas, failedAlterClientQuotas)],
   [allocateNodeIdKey, atomic<AllocateNodeIdRequest>(allocateNodeId, failedAllocateNodeId)],
   [registerFirstUsersKey, atomic<RegisterFirstUsersRequest>(registerFirstUsers, failedRegisterFirstUsers)],
+  [ApiKey.ImportUsers, atomic<ImportUsersRequest>(importUsers, failedImportUsers)],
   [ApiKey.AssignReplicasToDirs, divisible<AssignReplicasToDirsRequest>(assignReplicasToDirs, failedAssignReplicasToDirs)],
 ]);
 

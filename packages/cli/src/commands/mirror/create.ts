@@ -50,7 +50,7 @@ export const command = defineCommand({
     } finally {
       await source.close();
     }
-    context.out.note('not copied: users and their passwords, delegation tokens, transactional ids');
+    context.out.note('not copied: users (`jackdaw user import` takes them over), delegation tokens, transactional ids');
     if (args['dry-run']) return;
     const settings = new Map([
       ...keptProperties(properties),

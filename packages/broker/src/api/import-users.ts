@@ -1,0 +1,32 @@
+/**
+ * ImportUsers v0, which only Jackdaw has: takes over users of another cluster; carried out by the controller.
+ *
+ * The answer waits until this broker knows the change, so that the users can log in here at once.
+ */
+import { hasImportedUser, jackdawLevels } from '@jackdaw/metadata';
+import { apis, userImportOutcomes } from '@jackdaw/protocol';
+import { controllerApis } from '../quorum/controller-apis.ts';
+import { refusalBelow } from '../quorum/feature-level.ts';
+import { to } from '../security/access-guard.ts';
+import { imageWaitMs } from './acl-changes.ts';
+import { defineHandler } from './handler.ts';
+import { controllerTimeoutMs, whenImageShows } from './image-waits.ts';
+
+const changes: ReadonlySet<number | undefined> = new Set([userImportOutcomes.created, userImportOutcomes.replaced]);
+
+export const importUsersHandler = defineHandler({
+  api: apis.importUsers,
+  access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
+  handle: async (broker, request) => {
+    const refusal = refusalBelow(jackdawLevels.guarded, broker.image(), 'importing users');
+    if (refusal !== null) return { throttleTimeMs: 0, ...refusal, results: [] };
+    // The users of this broker's configuration exist already, and must not lose their names to imported ones.
+    await broker.configuredUsers.handOver();
+    const answer = await broker.controller.call(controllerApis.importUsers, request, controllerTimeoutMs(broker));
+    const changed = request.validateOnly ? [] : request.users.filter((_user, i) => changes.has(answer.results[i]?.outcome));
+    const deadlineMs = broker.clock.monotonicMs() + imageWaitMs;
+    await whenImageShows(broker, (image) => changed.every((user) => hasImportedUser(image, user)), deadlineMs);
+    return answer;
+  },
+  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal, results: [] }),
+});

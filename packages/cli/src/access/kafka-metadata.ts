@@ -1,0 +1,210 @@
+/**
+ * Reads the metadata of a Kafka with KRaft from its files: the newest snapshot (KIP-630), then the log from where that ends.
+ *
+ * Whatever is missing or damaged is an error. A record that is left out could be the one that has deleted a user.
+ */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import {
+  batchBaseOffset,
+  batchCodec,
+  batchLastOffset,
+  batchMagic,
+  batchMaxTimestamp,
+  codecNone,
+  CorruptRecordError,
+  decodeRecords,
+  isControlBatch,
+  ProtocolError,
+  Reader,
+  type Codecs,
+  type DecodedRecord,
+} from '@jackdaw/protocol';
+import { CommandError } from '../failure.ts';
+import { readSegment, type SegmentBatch } from '../segment-file.ts';
+
+export interface KafkaRecord {
+  readonly type: number;
+  readonly version: number;
+  /** Stands at the record's first field. */
+  readonly reader: Reader;
+}
+
+export interface MetadataRead {
+  readonly files: readonly string[];
+  /** When the last batch was written: later changes are not in these files. */
+  readonly writtenMs: number;
+}
+
+interface MetadataFile {
+  readonly path: string;
+  readonly isSnapshot: boolean;
+  /** Where a segment begins, or a snapshot ends. Null for a snapshot whose name does not say it. */
+  readonly offset: number | null;
+}
+
+type OnRecord = (record: KafkaRecord) => void;
+
+const partitionName = '__cluster_metadata-0';
+/** Kafka's ControlRecordType. */
+const controlTypes = { leaderChange: 2, snapshotHeader: 3, snapshotFooter: 4 } as const;
+/** The first field of each record (`AbstractApiMessageSerde`). */
+const frameVersion = 1;
+const whatToGive = `give the directory ${partitionName} of a Kafka controller, or the newest *.checkpoint file in it`;
+const whatToRepeat = 'copy the files again, or take those of another controller';
+/** Kafka does not compress its metadata, and `recordsOf` refuses what is. */
+const noCodecs = {} as Codecs;
+
+/** `paths` are files, or directories with some. Throws CommandError, also for a ProtocolError of `onRecord`. */
+export function readKafkaMetadata(paths: readonly string[], onRecord: OnRecord): MetadataRead {
+  const all = paths
+    .flatMap((path) => reading(path, () => filesAt(path).map(identify)))
+    .sort((a, b) => (a.offset ?? -1) - (b.offset ?? -1));
+  const snapshot = all.findLast(({ isSnapshot }) => isSnapshot);
+  const unnamed = all.find(({ offset }) => offset === null);
+  if (unnamed !== undefined && all.length > 1) {
+    throw failure(
+      unnamed.path,
+      'its name does not say at which offset this snapshot ends',
+      'give it alone, or under its own name',
+    );
+  }
+  const position = { nextOffset: snapshot?.offset ?? 0, writtenMs: 0 };
+  const segments = all.filter(({ isSnapshot }) => !isSnapshot);
+  const first = segments.findLastIndex(({ offset }) => (offset ?? 0) <= position.nextOffset);
+  const needed = segments.slice(Math.max(0, first));
+  if (snapshot !== undefined) position.writtenMs = readSnapshot(snapshot.path, onRecord);
+  for (const { path } of needed) readLog(path, position, onRecord);
+  const files = [...(snapshot === undefined ? [] : [snapshot]), ...needed].map(({ path }) => path);
+  return { files, writtenMs: position.writtenMs };
+}
+
+function filesAt(path: string): string[] {
+  if (!statSync(path).isDirectory()) return [path];
+  if (existsSync(join(path, partitionName))) return filesAt(join(path, partitionName));
+  const files = readdirSync(path)
+    .filter((name) => /^\d{20}(-\d{10}\.checkpoint|\.log)$/.test(name))
+    .map((name) => join(path, name))
+    // A segment is empty from its creation to the next record.
+    .filter((file) => !file.endsWith('.log') || statSync(file).size > 0);
+  if (files.length === 0)
+    throw failure(path, 'it has no snapshot (*.checkpoint) and no segment (*.log) with records', whatToGive);
+  return files;
+}
+
+/** By its first batch: people rename what they copy. */
+function identify(path: string): MetadataFile {
+  if (!statSync(path).isFile()) throw failure(path, 'it is neither a file nor a directory', whatToGive);
+  const first: SegmentBatch[] = [];
+  try {
+    readSegment(path, Infinity, (batch) => first.push(batch) === 0);
+  } catch (error) {
+    if (!(error instanceof CorruptRecordError)) throw error;
+  }
+  const [batch] = first;
+  if (batch === undefined || batchMagic(batch.bytes, 0) !== 2) {
+    throw failure(path, `its ${statSync(path).size} bytes do not begin with a batch of Kafka's records`, whatToGive);
+  }
+  if (!batch.hasValidCrc) throw damagedAt(path, 0);
+  const type = controlTypeOf(path, batch);
+  if (type === controlTypes.snapshotHeader) {
+    const named = /^(\d{20})-\d{10}\.checkpoint$/.exec(basename(path));
+    return { path, isSnapshot: true, offset: named === null ? null : Number(named[1]) };
+  }
+  const offset = batchBaseOffset(batch.bytes, 0);
+  // The first leader of a quorum says so before anything else.
+  if (offset === 0 && type !== controlTypes.leaderChange) throw notMetadata(path);
+  return { path, isSnapshot: false, offset };
+}
+
+/** Returns when it was written. */
+function readSnapshot(path: string, onRecord: OnRecord): number {
+  const last = { type: null as number | null, writtenMs: 0 };
+  eachBatchOf(path, (batch) => {
+    last.type = controlTypeOf(path, batch);
+    last.writtenMs = batchMaxTimestamp(batch.bytes, 0);
+    if (last.type === null) for (const record of recordsOf(path, batch)) onRecord(unframed(path, record));
+  });
+  if (last.type !== controlTypes.snapshotFooter) throw failure(path, 'the snapshot is cut off: it has no footer', whatToRepeat);
+  return last.writtenMs;
+}
+
+function readLog(path: string, position: { nextOffset: number; writtenMs: number }, onRecord: OnRecord): void {
+  eachBatchOf(path, (batch) => {
+    const { bytes } = batch;
+    const { nextOffset } = position;
+    if (batchLastOffset(bytes, 0) < nextOffset) return;
+    const records = isControlBatch(bytes, 0) ? [] : recordsOf(path, batch).filter(({ offset }) => offset >= nextOffset);
+    const framed = records.map((record) => unframed(path, record));
+    const baseOffset = batchBaseOffset(bytes, 0);
+    if (baseOffset > nextOffset) {
+      throw failure(path, `offsets ${nextOffset} to ${baseOffset - 1} are in none of the files`, whatToGive);
+    }
+    for (const record of framed) onRecord(record);
+    position.nextOffset = batchLastOffset(bytes, 0) + 1;
+    position.writtenMs = batchMaxTimestamp(bytes, 0);
+  });
+}
+
+function eachBatchOf(path: string, onBatch: (batch: SegmentBatch) => void): void {
+  let reached = 0;
+  const { validBytes, trailingBytes } = reading(path, () => {
+    try {
+      return readSegment(path, Infinity, (batch) => {
+        if (!batch.hasValidCrc) throw damagedAt(path, batch.position);
+        onBatch(batch);
+        reached = batch.position + batch.bytes.length;
+        return true;
+      });
+    } catch (error) {
+      if (!(error instanceof CorruptRecordError || error instanceof ProtocolError)) throw error;
+      throw failure(path, `the batch at byte ${reached} cannot be read: ${error.message}`, whatToRepeat);
+    }
+  });
+  if (trailingBytes === 0) return;
+  throw failure(path, `it is cut off: the ${trailingBytes} bytes from byte ${validBytes} on are no whole batch`, whatToRepeat);
+}
+
+/** Null for a batch of ordinary records. */
+function controlTypeOf(path: string, batch: SegmentBatch): number | null {
+  if (!isControlBatch(batch.bytes, 0)) return null;
+  // A version and the type, of two bytes each.
+  const key = recordsOf(path, batch)[0]?.key;
+  if (key?.length !== 4) throw notMetadata(path);
+  return new Reader(key, 2).int16();
+}
+
+function recordsOf(path: string, { bytes }: SegmentBatch): DecodedRecord[] {
+  if (batchCodec(bytes, 0) !== codecNone) throw notMetadata(path);
+  return decodeRecords(bytes, noCodecs, { maxDecompressedBytes: 0 });
+}
+
+function unframed(path: string, { key, value }: DecodedRecord): KafkaRecord {
+  if (key !== null || value?.[0] !== frameVersion) throw notMetadata(path);
+  const reader = new Reader(value, 1);
+  return { type: reader.unsignedVarint(), version: reader.unsignedVarint(), reader };
+}
+
+/** Errors of the file system, and of a first batch, get the name of the file. */
+function reading<T>(path: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof CorruptRecordError) throw failure(path, error.message, whatToRepeat);
+    if (error instanceof CommandError || !(error instanceof Error && 'syscall' in error)) throw error;
+    const isMissing = 'code' in error && error.code === 'ENOENT';
+    throw failure(path, isMissing ? 'there is no such file or directory' : error.message, whatToGive);
+  }
+}
+
+function damagedAt(path: string, position: number): CommandError {
+  return failure(path, `the batch at byte ${position} is damaged: its checksum is wrong`, whatToRepeat);
+}
+
+function notMetadata(path: string): CommandError {
+  return failure(path, "it has the records of a topic, not Kafka's metadata", whatToGive);
+}
+
+function failure(path: string, problem: string, hint: string): CommandError {
+  return new CommandError('INVALID_METADATA_FILE', `${path}: ${problem}`, { hint });
+}

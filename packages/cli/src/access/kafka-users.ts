@@ -1,0 +1,66 @@
+/**
+ * The SCRAM users in the metadata files of a Kafka, as they are after the last record. No API of Kafka gives their keys.
+ */
+import type { StoredUser } from '@jackdaw/client';
+import { decodeWhole, removeUserScramCredentialRecord, userScramCredentialRecord, type MessageSchema } from '@jackdaw/protocol';
+import { CommandError } from '../failure.ts';
+import { readKafkaMetadata, type KafkaRecord, type MetadataRead } from './kafka-metadata.ts';
+
+type Credential = StoredUser['credentials'][number];
+
+interface Change {
+  readonly name: string;
+  readonly mechanism: number;
+  /** Null: it is removed. */
+  readonly credential: Credential | null;
+}
+
+/** Records between the first and one of the others count together or not at all (KIP-868). */
+const transactionRecords = { begin: 23, end: 24, abort: 25 } as const;
+
+/** Sorted by name. Throws CommandError. */
+export function readKafkaUsers(paths: readonly string[]): MetadataRead & { readonly users: StoredUser[] } {
+  const users = new Map<string, Map<number, Credential>>();
+  const apply = ({ name, mechanism, credential }: Change): void => {
+    const credentials = users.get(name) ?? new Map<number, Credential>();
+    if (credential === null) credentials.delete(mechanism);
+    else credentials.set(mechanism, credential);
+    if (credentials.size === 0) users.delete(name);
+    else users.set(name, credentials);
+  };
+  let pending: Change[] | null = null;
+  const read = readKafkaMetadata(paths, (record) => {
+    if (record.type === transactionRecords.begin) pending = [];
+    else if (record.type === transactionRecords.end || record.type === transactionRecords.abort) {
+      if (record.type === transactionRecords.end) for (const change of pending ?? []) apply(change);
+      pending = null;
+    } else {
+      const change = changeOf(record);
+      if (change === null) return;
+      if (pending === null) apply(change);
+      else pending.push(change);
+    }
+  });
+  const listed = Array.from(users, ([name, credentials]) => ({
+    name,
+    credentials: [...credentials.values()].sort((a, b) => a.mechanism - b.mechanism),
+  }));
+  return { ...read, users: listed.sort((a, b) => (a.name < b.name ? -1 : 1)) };
+}
+
+function changeOf(record: KafkaRecord): Change | null {
+  if (record.type === userScramCredentialRecord.key) {
+    const { name, ...credential } = decoded(userScramCredentialRecord, record);
+    return { name, mechanism: credential.mechanism, credential };
+  }
+  if (record.type !== removeUserScramCredentialRecord.key) return null;
+  return { ...decoded(removeUserScramCredentialRecord, record), credential: null };
+}
+
+function decoded<B, D>(schema: MessageSchema<B, D>, { version, reader }: KafkaRecord): B {
+  const [, newest] = schema.versions;
+  if (version <= newest) return decodeWhole(schema, version, reader);
+  throw new CommandError('UNSUPPORTED', `a ${schema.name} has version ${version}; this command reads up to version ${newest}`, {
+    hint: 'use a newer release of Jackdaw, or give the users new passwords: `jackdaw user create NAME`',
+  });
+}

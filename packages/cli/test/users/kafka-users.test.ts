@@ -1,0 +1,109 @@
+/** Which users the metadata files of a Kafka have, and what is said of files that are damaged or something else. */
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { readKafkaUsers } from '../../src/access/kafka-users.ts';
+import { CommandError } from '../../src/failure.ts';
+import {
+  batch,
+  credentialOf,
+  directoryFor,
+  record,
+  removal,
+  snapshotBatches,
+  user,
+  writeSegment,
+  writeSnapshot,
+} from './metadata-files.ts';
+
+const [first, second] = [credentialOf('first'), credentialOf('second')];
+const [begin, end, abort, noOp] = [record(23), record(24), record(25), record(20)];
+
+function passwordsIn(...paths: string[]): string[] {
+  return readKafkaUsers(paths).users.flatMap(({ name, credentials }) =>
+    credentials.map(({ salt }) => `${name} ${Buffer.from(salt).toString().replace('salt-of-', '')}`),
+  );
+}
+
+function refusalOf(...paths: string[]): string {
+  try {
+    return `read: ${passwordsIn(...paths).join()}`;
+  } catch (error) {
+    assert.ok(error instanceof CommandError, String(error));
+    return `${error.message}; ${error.hint}`;
+  }
+}
+
+test('a snapshot gives its users under any name, and records of other kinds are passed over', (context) => {
+  const directory = directoryFor(context);
+  const values = [record(99), user('bob', second), user('alice', first), user('alice', credentialOf('short', 1))];
+  const file = join(directory, 'copy');
+  writeFileSync(file, Buffer.concat(snapshotBatches(values)));
+  assert.deepEqual(passwordsIn(file), ['alice short', 'alice first', 'bob second']);
+  assert.equal(readKafkaUsers([file]).writtenMs, Date.UTC(2026, 0, 2));
+  assert.match(refusalOf(file, writeSegment(directory, 0, [])), /copy: its name does not say at which offset/);
+});
+
+test('a directory gives the users of its newest snapshot with what the log has changed since', (context) => {
+  const logDirectory = directoryFor(context);
+  const directory = join(logDirectory, '__cluster_metadata-0');
+  mkdirSync(directory);
+  const young = writeSegment(directory, 0, [user('gone', first), removal('gone'), user('alice', first)]);
+  assert.deepEqual(passwordsIn(directory), ['alice first']);
+  assert.deepEqual(passwordsIn(young), ['alice first']);
+  writeSnapshot(directory, 2, [user('gone', first)]);
+  const snapshot = writeSnapshot(directory, 12, [user('alice', first), user('bob', first), user('carol', first)]);
+  const older = writeSegment(directory, 10, [user('before', first), user('alice', second)]);
+  const newer = writeSegment(directory, 13, [removal('bob'), noOp]);
+  writeFileSync(join(directory, '00000000000000000016.log'), '');
+  writeFileSync(join(directory, '00000000000000000016-0000000001.checkpoint.part'), 'half');
+  for (const paths of [[directory], [logDirectory], [newer, snapshot, older]]) {
+    assert.deepEqual(passwordsIn(...paths), ['alice second', 'carol first']);
+  }
+  assert.match(refusalOf(snapshot, newer), /13\.log: offsets 12 to 12 are in none of the files; give the directory/);
+  assert.match(refusalOf(older, newer), /10\.log: offsets 0 to 9 are in none of the files/);
+});
+
+test('changes of a transaction count only if it has ended well', (context) => {
+  const kept = [begin, user('alice', first), end];
+  const dropped = [begin, user('bob', first), removal('alice'), abort];
+  const file = writeSegment(directoryFor(context), 0, [...kept, ...dropped, user('carol', first), begin, user('dave', first)]);
+  assert.deepEqual(passwordsIn(file), ['alice first', 'carol first']);
+});
+
+test('what is no metadata of Kafka is named, with what to give instead', (context) => {
+  const directory = directoryFor(context);
+  const refusalOfBytes = (bytes: Uint8Array | string): string => {
+    writeFileSync(join(directory, 'file'), bytes);
+    return refusalOf(join(directory, 'file'));
+  };
+  assert.match(refusalOf(directory), /has no snapshot .* give the directory __cluster_metadata-0/);
+  assert.match(refusalOf(join(directory, 'none')), /none: there is no such file or directory; give/);
+  assert.match(refusalOfBytes(''), /its 0 bytes do not begin with a batch/);
+  assert.match(refusalOfBytes('0\n1\norders 0 1234567\n'), /its 21 bytes do not begin with a batch/);
+  for (const offset of [0, 500]) assert.match(refusalOfBytes(batch(offset, [Buffer.from('order')])), /the records of a topic/);
+  assert.match(refusalOf(writeSnapshot(directory, 1, [record(11, Uint8Array.of(9))])), /the batch at byte \d+ cannot be read/);
+  assert.match(refusalOf(writeSnapshot(directory, 1, [record(11, Uint8Array.of(0), 1)])), /has version 1; .* up to version 0/);
+});
+
+test('a snapshot that is cut off anywhere is refused, and a damaged byte never gives other users', (context) => {
+  const file = writeSnapshot(directoryFor(context), 5, [user('alice', first)]);
+  const whole = readFileSync(file);
+  const { users } = readKafkaUsers([file]);
+  for (let position = 0; position < whole.length; position++) {
+    writeFileSync(file, whole.subarray(0, position));
+    assert.match(refusalOf(file), /cut off|do not begin with a batch/, `cut at ${position}`);
+    const damaged = Buffer.from(whole);
+    damaged.writeUInt8(whole.readUInt8(position) ^ 0x41, position);
+    writeFileSync(file, damaged);
+    // The checksum of a batch leaves out its offset and its leader's epoch.
+    if (refusalOf(file).startsWith('read:')) assert.deepEqual(readKafkaUsers([file]).users, users, `damage at ${position}`);
+  }
+});
+
+test('a segment that ends within a batch is refused: that batch may delete a user', (context) => {
+  const file = writeSegment(directoryFor(context), 0, [user('alice', first), removal('alice')]);
+  writeFileSync(file, readFileSync(file).subarray(0, -1));
+  assert.match(refusalOf(file), /it is cut off: the \d+ bytes from byte \d+ on are no whole batch; copy the files again/);
+});

@@ -1,0 +1,111 @@
+/**
+ * ImportUsers (Jackdaw's own): users of another cluster become users of this one, with the keys that were stored there.
+ *
+ * A user is taken whole or not at all. One that is replaced also loses the mechanisms that the request does not name: else its
+ * former password would still open. Asked again, it changes nothing.
+ */
+
+import { userImportOutcomes, type ImportUsersRequest, type ImportUsersResponseDraft } from '@jackdaw/protocol';
+import { scramMechanisms, type AccessRecord } from '../access/access-records.ts';
+import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
+import type { MetadataImage } from '../image.ts';
+import { scramIterations } from './alter-user-scram-credentials.ts';
+import { apiError, noError, type ApiError } from './api-error.ts';
+import type { OperationResult } from './operation.ts';
+
+type User = ImportUsersRequest['users'][number];
+type Credential = User['credentials'][number];
+
+/** In one request: their records must fit an entry of the quorum's log. */
+const maxUsers = 1_000;
+/** Kafka's tools make salts of about 26 bytes. */
+const maxSaltBytes = 256;
+/** Keys are as long as a digest of the mechanism's hash. */
+const keyBytes: ReadonlyMap<number, number> = new Map([
+  [scramMechanisms['SCRAM-SHA-256'], 32],
+  [scramMechanisms['SCRAM-SHA-512'], 64],
+]);
+
+export function importUsers(image: MetadataImage, request: ImportUsersRequest): OperationResult<ImportUsersResponseDraft> {
+  const refusal = refusalOf(image, request);
+  if (refusal !== null) return { records: [], response: failedImportUsers(refusal), events: [] };
+  const records: AccessRecord[] = [];
+  const results = request.users.map((user) => {
+    const { name, credentials } = user;
+    const problem = problemOf(user);
+    if (problem !== null) return { name, outcome: userImportOutcomes.refused, ...problem };
+    const outcome = outcomeOf(image, user, request.replaces);
+    if (outcome === 'created' || outcome === 'replaced') {
+      for (const credential of credentials) records.push({ type: 'userScramCredential', name, ...credential });
+      for (const mechanism of image.access.users.get(name)?.keys() ?? []) {
+        if (credentials.some((one) => one.mechanism === mechanism)) continue;
+        records.push({ type: 'removeUserScramCredential', name, mechanism });
+      }
+    }
+    return { name, outcome: userImportOutcomes[outcome], ...noError };
+  });
+  return { records: request.validateOnly ? [] : records, response: { throttleTimeMs: 0, ...noError, results }, events: [] };
+}
+
+export function failedImportUsers(error: ApiError): ImportUsersResponseDraft {
+  return { throttleTimeMs: 0, ...error, results: [] };
+}
+
+/** Whether the user logs in with these credentials, and with no others. */
+export function hasImportedUser({ access }: MetadataImage, { name, credentials }: User): boolean {
+  const known = access.users.get(name);
+  if (known?.size !== credentials.length) return false;
+  return credentials.every((given) => {
+    const own = known.get(given.mechanism);
+    if (own?.iterations !== given.iterations) return false;
+    return (['salt', 'storedKey', 'serverKey'] as const).every((field) => isSame(own[field], given[field]));
+  });
+}
+
+function outcomeOf(image: MetadataImage, user: User, replaces: boolean): keyof typeof userImportOutcomes {
+  if (!image.access.users.has(user.name)) return 'created';
+  if (hasImportedUser(image, user)) return 'same';
+  return replaces ? 'replaced' : 'kept';
+}
+
+function refusalOf(image: MetadataImage, { users }: ImportUsersRequest): ApiError | null {
+  if (jackdawLevel(image) < jackdawLevels.guarded) {
+    return apiError('UNSUPPORTED_VERSION', `This needs the feature level ${jackdawVersionFeature} ${jackdawLevels.guarded}.`);
+  }
+  if (users.length > maxUsers) {
+    return apiError('INVALID_REQUEST', `The request has ${users.length} users; the limit is ${maxUsers}. Send them in parts.`);
+  }
+  const isUnique = new Set(users.map(({ name }) => name)).size === users.length;
+  return isUnique ? null : apiError('DUPLICATE_RESOURCE', 'The request names a user twice.');
+}
+
+function problemOf({ name, credentials }: User): ApiError | null {
+  if (name === '') return unacceptable('the name is empty');
+  if (credentials.length === 0) return unacceptable('the user has no credential');
+  if (new Set(credentials.map(({ mechanism }) => mechanism)).size < credentials.length) {
+    return unacceptable('the user has two credentials for one mechanism');
+  }
+  return credentials.map(problemOfCredential).find((problem) => problem !== null) ?? null;
+}
+
+function problemOfCredential({ mechanism, salt, storedKey, serverKey, iterations }: Credential): ApiError | null {
+  const wanted = keyBytes.get(mechanism);
+  if (wanted === undefined) {
+    return apiError('UNSUPPORTED_SASL_MECHANISM', `mechanism ${mechanism} is neither 1 (SCRAM-SHA-256) nor 2 (SCRAM-SHA-512)`);
+  }
+  const { min, max } = scramIterations;
+  if (iterations < min || iterations > max) return unacceptable(`${iterations} iterations, and ${min} to ${max} are allowed`);
+  if (salt.length === 0 || salt.length > maxSaltBytes) {
+    return unacceptable(`a salt of ${salt.length} bytes, and 1 to ${maxSaltBytes} are allowed`);
+  }
+  const wrong = [storedKey, serverKey].find(({ length }) => length !== wanted);
+  return wrong === undefined ? null : unacceptable(`a key of ${wrong.length} bytes, and its mechanism has keys of ${wanted}`);
+}
+
+function unacceptable(text: string): ApiError {
+  return apiError('UNACCEPTABLE_CREDENTIAL', text);
+}
+
+function isSame(a: Uint8Array, b: Uint8Array): boolean {
+  return a.length === b.length && a.every((byte, i) => byte === b[i]);
+}

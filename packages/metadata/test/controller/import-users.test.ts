@@ -1,0 +1,76 @@
+/** Users of another cluster are taken whole, with the keys that they have there, and replace nobody unless that is asked for. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ApiKey, errorName, userImportOutcomes, type ImportUsersRequest, type ImportUsersResponse } from '@jackdaw/protocol';
+import { jackdawVersionFeature } from '../../src/index.ts';
+import { TestController } from '../fixtures.ts';
+
+type User = ImportUsersRequest['users'][number];
+
+/** The number stands for the password. */
+function credential(mechanism: number, password: number): User['credentials'][number] {
+  const key = new Uint8Array(mechanism === 1 ? 32 : 64).fill(password);
+  return { mechanism, salt: Uint8Array.of(7), storedKey: key, serverKey: key, iterations: 4_096 };
+}
+
+function ask(cluster: TestController, users: User[], options: Partial<ImportUsersRequest> = {}): string[] {
+  const request = { users, replaces: false, validateOnly: false, ...options };
+  const { errorCode, errorMessage, results } = cluster.handle(ApiKey.ImportUsers, request).response as ImportUsersResponse;
+  if (errorCode !== 0) return [`${errorName(errorCode)}: ${errorMessage}`];
+  return results.map((result) => result.errorMessage ?? Object.keys(userImportOutcomes)[result.outcome] ?? '');
+}
+
+function passwords(cluster: TestController): string[] {
+  return [...cluster.committed.access.users].flatMap(([name, all]) =>
+    Array.from(all, ([mechanism, { storedKey }]) => `${name} ${mechanism} ${storedKey[0]}`),
+  );
+}
+
+test('a user that exists keeps its password, and one that is replaced keeps none of the former ones', () => {
+  const cluster = TestController.withBrokers([1]);
+  const first = { name: 'alice', credentials: [credential(1, 10), credential(2, 10)] };
+  const second = { name: 'alice', credentials: [credential(2, 20)] };
+  assert.deepEqual(ask(cluster, [first], { validateOnly: true }), ['created']);
+  assert.deepEqual(passwords(cluster), []);
+  assert.deepEqual(ask(cluster, [first]), ['created']);
+  assert.deepEqual(ask(cluster, [first], { replaces: true }), ['same']);
+  assert.deepEqual(ask(cluster, [second]), ['kept']);
+  assert.deepEqual(ask(cluster, [second], { replaces: true, validateOnly: true }), ['replaced']);
+  assert.deepEqual(passwords(cluster), ['alice 1 10', 'alice 2 10']);
+  assert.deepEqual(ask(cluster, [second], { replaces: true }), ['replaced']);
+  assert.deepEqual(passwords(cluster), ['alice 2 20']);
+});
+
+test('a user with a credential that cannot be one is refused whole, and the others are taken', () => {
+  const cluster = TestController.withBrokers([1]);
+  const good = credential(1, 10);
+  const odd = [{ mechanism: 3 }, { mechanism: 1 }, { iterations: 4_095 }, { iterations: 16_385 }, { salt: new Uint8Array(0) }];
+  const users = [...odd, { serverKey: new Uint8Array(32) }, {}].map((fields, i) => ({
+    name: `user-${i}`,
+    credentials: [good, { ...credential(2, 10), ...fields }],
+  }));
+  assert.deepEqual(ask(cluster, [...users, { name: '', credentials: [good] }, { name: 'none', credentials: [] }]), [
+    'mechanism 3 is neither 1 (SCRAM-SHA-256) nor 2 (SCRAM-SHA-512)',
+    'the user has two credentials for one mechanism',
+    '4095 iterations, and 4096 to 16384 are allowed',
+    '16385 iterations, and 4096 to 16384 are allowed',
+    'a salt of 0 bytes, and 1 to 256 are allowed',
+    'a key of 32 bytes, and its mechanism has keys of 64',
+    'created',
+    'the name is empty',
+    'the user has no credential',
+  ]);
+  assert.deepEqual(passwords(cluster), ['user-6 1 10', 'user-6 2 10']);
+});
+
+test('nobody is imported by a request that is too large or names a user twice, or below the feature level', () => {
+  const cluster = TestController.withBrokers([]);
+  const alice = { name: 'alice', credentials: [credential(1, 10)] };
+  const many = Array.from({ length: 1_001 }, (_, i) => ({ ...alice, name: `user-${i}` }));
+  assert.match(ask(cluster, many).join(), /^INVALID_REQUEST: .* 1001 users; the limit is 1000/);
+  assert.match(ask(cluster, [alice, alice]).join(), /^DUPLICATE_RESOURCE/);
+  cluster.committed.replay({ type: 'featureLevel', name: jackdawVersionFeature, featureLevel: 1 });
+  cluster.failOver();
+  assert.match(ask(cluster, [alice]).join(), /^UNSUPPORTED_VERSION: .*jackdaw.version 2/);
+  assert.deepEqual(passwords(cluster), []);
+});
