@@ -1,5 +1,5 @@
 /**
- * When which records are due: millions of them, with 16 bytes each. The earliest comes first, and of those the lowest offset.
+ * When which records are due, with 16 bytes each. The earliest comes first, and of those the lowest offset.
  */
 import type { Offset } from '@jackdaw/base';
 

@@ -30,7 +30,9 @@ import {
   type Writer,
   type WrittenNote,
 } from './notes.ts';
-import { PendingHeap, type PendingRecord } from './pending-heap.ts';
+import type { PendingRecord } from './pending-heap.ts';
+import { offsetsPerRange, PendingIndex, rangeOf } from './pending-index.ts';
+import { partOfText, SplitMap } from './split-map.ts';
 
 /** Records with one writer and one target. */
 export interface Route {
@@ -59,7 +61,7 @@ export interface SchedulePartitionOptions {
 
 interface OpenRoute extends Route {
   round: RoundNote | null;
-  heap: PendingHeap;
+  readonly heap: PendingIndex;
   /** Taken out of the heap for a round whose note is not in the log yet. */
   taken: readonly PendingRecord[];
   /** Refused together; each part goes by itself. */
@@ -78,7 +80,8 @@ interface Entry {
 const retriedOut = 'The record was retried as often as jackdaw.retry.delays says.';
 /** Until a letter that its topic refuses is tried again. */
 const letterPauseMs = 60_000;
-const minToSweep = 10_000;
+/** After so many records that were replaced or dropped, a range of offsets is swept. */
+const discardsPerSweep = offsetsPerRange / 4;
 const nobody: Writer = { principal: '', host: '' };
 
 export class SchedulePartition {
@@ -91,14 +94,15 @@ export class SchedulePartition {
   /** Of transactions that are open. */
   readonly #staged = new Map<number, Entry[]>();
   /** Only records with a `deliver-id` are in these. */
-  readonly #byId = new Map<string, Offset>();
-  readonly #idOf = new Map<Offset, string>();
+  readonly #byId = new SplitMap<string, Offset>(partOfText);
+  readonly #idOf = new SplitMap<Offset, string>(rangeOf);
   /** Replaced or delivered, and still in a heap; those at its top are removed at once. */
   readonly #gone = new Set<Offset>();
   /** Gone before this leader has read so in the log. */
   readonly #cancelled = new Set<Offset>();
   /** Of those that cannot be delivered, when it is not that they were retried too often. */
   readonly #reasons = new Map<Offset, string>();
+  #discardsSinceSweep = 0;
   #allowance: { records: number; atMs: number } = { records: 0, atMs: -Infinity };
 
   constructor(options: SchedulePartitionOptions) {
@@ -295,7 +299,7 @@ export class SchedulePartition {
       if (replaced !== undefined) {
         this.#gone.add(replaced);
         this.#forgetId(replaced);
-        this.#maybeSweep();
+        this.#maybeSweep(1);
       }
       if (dueMs < 0) return;
       this.#byId.set(id, offset);
@@ -303,9 +307,7 @@ export class SchedulePartition {
     }
     const name = { writer: target === '' ? nobody : writer, target };
     // Most records go the way of the one before.
-    if (this.#recent?.name.writer !== name.writer || this.#recent.name.target !== target) {
-      this.#recent = { name, route: this.#routeOf(name) };
-    }
+    if (this.#recent === null || !isSameRoute(this.#recent.name, name)) this.#recent = { name, route: this.#routeOf(name) };
     this.#recent.route.heap.push({ dueMs, offset });
   }
 
@@ -354,7 +356,7 @@ export class SchedulePartition {
 
   #onCancelled({ offsets }: CancelledNote): void {
     for (const offset of offsets) if (!this.#cancelled.delete(offset)) this.#discard(offset);
-    this.#maybeSweep();
+    this.#maybeSweep(offsets.length);
   }
 
   #discard(offset: Offset): void {
@@ -364,6 +366,11 @@ export class SchedulePartition {
   }
 
   #addLetter(offset: Offset, reason: string, dueMs: number): void {
+    // It may still be in the heap that it has left, and one mark in `#gone` cannot stand for two heaps.
+    for (const route of this.#gone.has(offset) ? this.#routes.values() : []) {
+      this.#prune(route);
+      if (this.#gone.has(offset)) route.heap.sweepRange(rangeOf(offset), (one) => this.#gone.delete(one));
+    }
     this.#reasons.set(offset, reason);
     this.#routeOf({ writer: nobody, target: '' }).heap.push({ dueMs, offset });
   }
@@ -374,7 +381,7 @@ export class SchedulePartition {
     const key = keyOf(name);
     const known = this.#routes.get(key);
     if (known !== undefined) return known;
-    const route = { name, round: null, heap: new PendingHeap(), taken: [], again: [], isBusy: false, notBeforeMs: -Infinity };
+    const route = { name, round: null, heap: new PendingIndex(), taken: [], again: [], isBusy: false, notBeforeMs: -Infinity };
     this.#routes.set(key, route);
     return route;
   }
@@ -423,9 +430,12 @@ export class SchedulePartition {
   }
 
   /** Whoever puts one record off again and again leaves more behind than waits. */
-  #maybeSweep(): void {
-    if (this.#gone.size < minToSweep || this.#gone.size < this.waiting) return;
-    for (const route of this.#routes.values()) route.heap = route.heap.filter((offset) => this.#gone.delete(offset));
+  #maybeSweep(discards: number): void {
+    this.#discardsSinceSweep += discards;
+    if (this.#discardsSinceSweep < discardsPerSweep) return;
+    this.#discardsSinceSweep = 0;
+    const share = Math.min(1, offsetsPerRange / (this.waiting + this.#gone.size));
+    for (const { heap } of this.#routes.values()) heap.sweep(share, (offset) => this.#gone.delete(offset));
   }
 
   #forgetId(offset: Offset): void {
@@ -464,6 +474,10 @@ function readyAtMs({ isBusy, round, again, heap, notBeforeMs }: OpenRoute): numb
 /** What was begun comes first, then what was due first. */
 function urgency({ round, again, heap }: OpenRoute): number {
   return round !== null || again.length > 0 ? -Infinity : (heap.first()?.dueMs ?? Infinity);
+}
+
+function isSameRoute(one: RouteName, other: RouteName): boolean {
+  return one.target === other.target && one.writer.principal === other.writer.principal && one.writer.host === other.writer.host;
 }
 
 function keyOf({ writer, target }: RouteName): string {

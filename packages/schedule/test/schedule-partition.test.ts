@@ -155,6 +155,40 @@ test('what is refused together goes in halves, and alone to the dead letters', (
   assert.equal(leader.state.firstNeeded(), Infinity);
 });
 
+test('the next leader knows that a dead letter is gone, although an earlier record came while it was on its way', () => {
+  const log = new Log();
+  const refused = log.schedule([plan(50)]);
+  const leader = new Leader(log);
+  const first = leader.next(100);
+  assert.ok(first?.kind === 'begin');
+  const earlier = log.schedule([plan(10)]);
+  log.note({ kind: 'failed', route: first.route.name, atMs: 100, offsets: [refused], reason: 'no such topic' });
+  const works = [leader.next(200), leader.next(200)];
+  for (const work of works.toReversed()) {
+    assert.ok(work?.kind === 'begin');
+    assert.deepEqual(work.offsets, work.route.name.target === '' ? [refused] : [earlier]);
+    log.note(roundOf(work, 200, 0));
+    log.note({ kind: 'settled', route: work.route.name, atMs: 200, refusals: [] });
+  }
+  assert.equal(leader.next(300), null);
+  assert.equal(new Leader(log).next(300), null);
+});
+
+test('records that are put off again and again, in many ranges of offsets, are due once and at their last time', () => {
+  const log = new Log();
+  const ids = Array.from({ length: 500 }, (_, number) => `order-${number}`);
+  // It stays on top, so that nothing below it is removed on the way.
+  const first = log.schedule([plan(1)]);
+  let last = 0;
+  for (let time = 0; time < 200; time++) last = log.schedule(ids.map((id) => plan(1_000 + time, { id })));
+  const { state } = new Leader(log);
+  assert.equal(state.waiting, 1 + ids.length);
+  assert.deepEqual(
+    state.soonest(1_000).map(({ offset, id }) => [offset, id]),
+    [[first, null], ...ids.map((id, index) => [last + index, id])],
+  );
+});
+
 test('due at once, they go at a steady rate', () => {
   const log = new Log();
   for (let batch = 0; batch < 50; batch++) log.schedule(Array.from({ length: 20 }, () => plan(0)));

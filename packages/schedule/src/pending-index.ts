@@ -1,0 +1,131 @@
+/**
+ * The records that wait on one route, in a heap for each range of offsets. No step touches all of ten million: a heap that grows
+ * copies one range, and a record that is named by its offset is looked for in one.
+ */
+import type { Offset } from '@jackdaw/base';
+import { PendingHeap, type PendingRecord } from './pending-heap.ts';
+
+/** Walking so many records takes about a millisecond. */
+export const offsetsPerRange = 1 << 15;
+
+export function rangeOf(offset: Offset): number {
+  return Math.floor(offset / offsetsPerRange);
+}
+
+export class PendingIndex {
+  /** None is empty. The one that was swept longest ago comes first. */
+  readonly #ranges = new Map<number, PendingHeap>();
+  /** The first record of each range, and some that once were. */
+  #firsts = new PendingHeap();
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  first(): PendingRecord | null {
+    for (let first = this.#firsts.first(); first !== null; first = this.#firsts.first()) {
+      const actual = this.#ranges.get(rangeOf(first.offset))?.first();
+      if (actual?.offset === first.offset && actual.dueMs === first.dueMs) return first;
+      this.#firsts.pop();
+    }
+    return null;
+  }
+
+  push(record: PendingRecord): void {
+    const range = rangeOf(record.offset);
+    let heap = this.#ranges.get(range);
+    if (heap === undefined) this.#ranges.set(range, (heap = new PendingHeap()));
+    heap.push(record);
+    this.#size++;
+    if (heap.first()?.offset === record.offset) this.#onChanged(range, heap);
+  }
+
+  pop(): PendingRecord | null {
+    const first = this.first();
+    if (first === null) return null;
+    const range = rangeOf(first.offset);
+    const heap = this.#ranges.get(range) as PendingHeap;
+    heap.pop();
+    this.#firsts.pop();
+    this.#size--;
+    this.#onChanged(range, heap);
+    return first;
+  }
+
+  /** Of those that are not `gone`. */
+  lowestOffset(gone: ReadonlySet<Offset>): Offset {
+    for (const [, heap] of [...this.#ranges].toSorted(([one], [other]) => one - other)) {
+      const lowest = heap.lowestOffset(gone);
+      if (lowest < Infinity) return lowest;
+    }
+    return Infinity;
+  }
+
+  /** From the first on. Nothing must change meanwhile. */
+  *inOrder(): Generator<PendingRecord> {
+    const next = this.#currentFirsts();
+    const walks = new Map<number, Generator<PendingRecord>>();
+    for (let record = next.pop(); record !== null; record = next.pop()) {
+      yield record;
+      const range = rangeOf(record.offset);
+      let walk = walks.get(range);
+      if (walk === undefined) {
+        walks.set(range, (walk = (this.#ranges.get(range) as PendingHeap).inOrder()));
+        walk.next();
+      }
+      const step = walk.next();
+      if (step.done !== true) next.push(step.value);
+    }
+  }
+
+  /** Those of `offsets` that are here. */
+  among(offsets: ReadonlySet<Offset>): Offset[] {
+    return [...byRange(offsets)].flatMap(([range, some]) => this.#ranges.get(range)?.among(some) ?? []);
+  }
+
+  /** Those of `offsets` that are due later are due at `dueMs`. */
+  hasten(offsets: ReadonlySet<Offset>, dueMs: number): void {
+    for (const [range, some] of byRange(offsets)) {
+      const heap = this.#ranges.get(range);
+      if (heap === undefined) continue;
+      heap.hasten(some, dueMs);
+      this.#onChanged(range, heap);
+    }
+  }
+
+  /** Removes what `isGone` says from a share of the ranges, between 0 and 1. The next call goes on with the others. */
+  sweep(share: number, isGone: (offset: Offset) => boolean): void {
+    const ranges = [...this.#ranges.keys()];
+    for (const range of ranges.slice(0, Math.ceil(share * ranges.length))) this.sweepRange(range, isGone);
+  }
+
+  sweepRange(range: number, isGone: (offset: Offset) => boolean): void {
+    const heap = this.#ranges.get(range);
+    if (heap === undefined) return;
+    const kept = heap.filter(isGone);
+    this.#size -= heap.size - kept.size;
+    this.#ranges.delete(range);
+    this.#ranges.set(range, kept);
+    this.#onChanged(range, kept);
+  }
+
+  #onChanged(range: number, heap: PendingHeap): void {
+    const first = heap.first();
+    if (first === null) this.#ranges.delete(range);
+    else this.#firsts.push(first);
+    if (this.#firsts.size > 2 * this.#ranges.size + 8) this.#firsts = this.#currentFirsts();
+  }
+
+  #currentFirsts(): PendingHeap {
+    const firsts = new PendingHeap();
+    for (const heap of this.#ranges.values()) firsts.push(heap.first() as PendingRecord);
+    return firsts;
+  }
+}
+
+function byRange(offsets: ReadonlySet<Offset>): Map<number, Set<Offset>> {
+  const ranges = new Map<number, Set<Offset>>();
+  for (const offset of offsets) ranges.set(rangeOf(offset), (ranges.get(rangeOf(offset)) ?? new Set<Offset>()).add(offset));
+  return ranges;
+}

@@ -1,0 +1,41 @@
+/**
+ * A map for millions of entries, in many small ones. A single `Map` copies all that it has in one step whenever it doubles, and
+ * throws beyond 2^24 entries.
+ */
+
+const textParts = 512;
+
+export class SplitMap<Key, Value> {
+  readonly #partOf: (key: Key) => number;
+  /** None is empty. */
+  readonly #parts = new Map<number, Map<Key, Value>>();
+
+  constructor(partOf: (key: Key) => number) {
+    this.#partOf = partOf;
+  }
+
+  get(key: Key): Value | undefined {
+    return this.#parts.get(this.#partOf(key))?.get(key);
+  }
+
+  set(key: Key, value: Value): void {
+    const index = this.#partOf(key);
+    const part = this.#parts.get(index);
+    if (part === undefined) this.#parts.set(index, new Map([[key, value]]));
+    else part.set(key, value);
+  }
+
+  delete(key: Key): void {
+    const index = this.#partOf(key);
+    const part = this.#parts.get(index);
+    if (part?.delete(key) === true && part.size === 0) this.#parts.delete(index);
+  }
+}
+
+/** The last part gets twice as many texts as the first, so that the parts do not all double at the same moment. */
+export function partOfText(text: string): number {
+  // FNV-1a.
+  let hash = 0x811c9dc5;
+  for (let index = 0; index < text.length; index++) hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
+  return Math.floor(textParts * Math.log2(1 + (hash >>> 0) / 2 ** 32));
+}

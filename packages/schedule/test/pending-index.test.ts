@@ -1,0 +1,52 @@
+/** The index of records that wait, over many ranges of offsets, against a sorted list. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Prng } from '@jackdaw/base';
+import type { PendingRecord } from '../src/pending-heap.ts';
+import { offsetsPerRange, PendingIndex } from '../src/pending-index.ts';
+import { partOfText, SplitMap } from '../src/split-map.ts';
+
+const ascending = (offsets: readonly number[]): number[] => offsets.toSorted((one, other) => one - other);
+
+test('after any steps the index has what a sorted list has', () => {
+  const random = new Prng(1);
+  const index = new PendingIndex();
+  let list: PendingRecord[] = [];
+  for (let step = 0; step < 3_000; step++) {
+    const some = new Set(list.filter(() => random.below(20) === 0).map(({ offset }) => offset));
+    const dueMs = random.below(50);
+    const kind = random.below(20);
+    if (kind < 13) {
+      const record = { dueMs, offset: random.below(12) * offsetsPerRange + step };
+      index.push(record);
+      list.push(record);
+    } else if (kind < 18) assert.deepEqual(index.pop(), list.shift() ?? null);
+    else if (kind === 18) {
+      index.hasten(some, dueMs);
+      list = list.map((one) => (some.has(one.offset) ? { offset: one.offset, dueMs: Math.min(one.dueMs, dueMs) } : one));
+    } else {
+      // Two halves are the whole.
+      for (const share of [0.5, 0.51]) index.sweep(share, (offset) => some.has(offset));
+      list = list.filter(({ offset }) => !some.has(offset));
+    }
+    list = list.toSorted((one, other) => one.dueMs - other.dueMs || one.offset - other.offset);
+    const offsets = ascending(list.map(({ offset }) => offset));
+    assert.equal(index.size, list.length);
+    assert.deepEqual(index.first(), list[0] ?? null);
+    assert.equal(index.lowestOffset(some), offsets.find((offset) => !some.has(offset)) ?? Infinity);
+    assert.deepEqual(
+      ascending(index.among(some)),
+      offsets.filter((offset) => some.has(offset)),
+    );
+    if (step % 20 === 0) assert.deepEqual([...index.inOrder()], list);
+  }
+});
+
+test('a split map finds what was set and not deleted, and ids that count up go to all of its parts', () => {
+  const map = new SplitMap<string, number>(partOfText);
+  const ids = Array.from({ length: 50_000 }, (_, number) => `order-${number}`);
+  for (const [number, id] of ids.entries()) map.set(id, number);
+  for (const [number, id] of ids.entries()) if (number % 100 > 0) map.delete(id);
+  assert.ok(ids.every((id, number) => map.get(id) === (number % 100 > 0 ? undefined : number)));
+  assert.ok(new Set(ids.map(partOfText)).size > 400);
+});
