@@ -81,6 +81,7 @@ export class DeliveryRounds {
     const producer = await this.#producerFor(key);
     if (producer === null) return soonMs;
     const shipments = this.#shipments(found, { offsets, reasons, records, producer });
+    this.#records.keep(records);
     const { topic, topicId } = found;
     const noted = this.#note({ kind: 'round', route: route.name, topic, topicId, producerId: producer.id, atMs, shipments });
     if (noted !== null) this.#producers.delete(key);

@@ -66,6 +66,31 @@ export function decodeRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeL
   return records;
 }
 
+/**
+ * Only the records at `offsets`, of a batch that was validated. Each is a copy, so a few records do not keep a large batch in
+ * memory.
+ */
+export function decodeRecordsAt(
+  batch: Uint8Array,
+  offsets: ReadonlySet<number>,
+  options: DecodeLimits & { readonly codecs: Codecs },
+): DecodedRecord[] {
+  const walk = new RecordCursor(uncompressedRecords(batch, options.codecs, options));
+  const baseOffset = batchBaseOffset(batch, 0);
+  const appendTime = batchTimestampType(batch, 0) === 'LogAppendTime' ? batchMaxTimestamp(batch, 0) : undefined;
+  const records: DecodedRecord[] = [];
+  while (!walk.isAtEnd()) {
+    walk.advance();
+    const offset = baseOffset + walk.offsetDelta;
+    if (!offsets.has(offset)) continue;
+    const copy = new RecordCursor(new Uint8Array(walk.bytes.subarray(walk.recordStart, walk.recordEnd)));
+    copy.advance();
+    const timestamp = appendTime ?? batchBaseTimestamp(batch, 0) + copy.timestampDelta;
+    records.push({ offset, timestamp, key: copy.key(), value: copy.value(), headers: readHeaders(copy) });
+  }
+  return records;
+}
+
 /** The bytes of the batch's records: part of `batch` when they are not compressed, inflated otherwise. */
 export function uncompressedRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeLimits): Uint8Array {
   if (batch.length < bytesUpToMagic) corruptRecord(`${batch.length} bytes are no batch`);

@@ -28,7 +28,14 @@ export {
   type EndTxnMarker,
 } from './control.ts';
 export { RecordCursor } from './cursor.ts';
-export { decodeRecords, readHeaders, uncompressedRecords, type DecodedRecord, type DecodeLimits } from './decode.ts';
+export {
+  decodeRecords,
+  decodeRecordsAt,
+  readHeaders,
+  uncompressedRecords,
+  type DecodedRecord,
+  type DecodeLimits,
+} from './decode.ts';
 export { encodeBatch, type BatchToWrite, type RecordHeader, type RecordToWrite } from './encode.ts';
 export { filterRecords, type RecordFilter } from './filter-records.ts';
 export {

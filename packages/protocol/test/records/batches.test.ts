@@ -26,6 +26,9 @@ test('records are what they were, compressed or not', () => {
       assert.ok(records.isValidCrc(bytes, 0));
       const expected = sent.map((record, index) => ({ ...record, offset: baseOffset + index }));
       assert.deepEqual(normal(records.decodeRecords(bytes, gzipCodecs, limits)), normal(expected));
+      const some = expected.filter((_, index) => index % 3 === 1);
+      const offsets = new Set([-1, ...some.map(({ offset }) => offset)]);
+      assert.deepEqual(normal(records.decodeRecordsAt(bytes, offsets, { ...limits, codecs: gzipCodecs })), normal(some));
       const header = records.readBatchHeader(bytes, 0);
       assert.equal(header.recordsCount, sent.length);
       assert.equal(header.lastOffset, baseOffset + sent.length - 1);
