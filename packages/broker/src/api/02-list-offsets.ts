@@ -8,7 +8,7 @@
  * -6 are unknown (-1). A request that poses as a broker ends its connection; replica id -2 is taken for a consumer.
  */
 import { sometimes } from '@jackdaw/base';
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, batchMaxTimestamp, ErrorCode } from '@jackdaw/protocol';
 import type { ListOffsetsRequest, ListOffsetsResponseDraft } from '@jackdaw/protocol';
 import type { TimestampOffset } from '@jackdaw/log';
 import type { BrokerServices } from './broker-services.ts';
@@ -160,7 +160,17 @@ function lookUp(
     return isReady ? found(-1, -1) : failed(partitionIndex, notReady);
   };
   const isMax = timestamp === timestamps.max;
+  const isDelaying = (hosted.readableUpTo(log.logEndOffset) ?? 0) < log.logEndOffset;
+  if (isMax && isDelaying) return newestBefore(log, endOffset()).then(resultOf);
   return (isMax ? log.maxTimestampOffset() : log.offsetForTimestamp(timestamp, endOffset())).then(resultOf);
+}
+
+/** While records wait for their delay. The times of such a topic are those of the appends: the last batch has the newest. */
+async function newestBefore(log: LedPartition['log'], endOffset: number): Promise<TimestampOffset | null> {
+  if (endOffset <= log.logStartOffset) return null;
+  const read = await log.read({ fetchOffset: endOffset - 1, maxOffset: endOffset, maxBytes: 1, minOneBatch: true });
+  const [batch] = read.kind === 'data' ? read.chunks : [];
+  return batch === undefined ? null : await log.offsetForTimestamp(batchMaxTimestamp(batch, 0), endOffset);
 }
 
 function failed(partitionIndex: number, errorCode: number): Result {
