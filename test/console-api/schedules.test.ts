@@ -35,6 +35,27 @@ test('a schedule topic says what waits in it', async () => {
   assert.equal((await api.get<TopicDetail>('/topics/later')).isSchedule, true);
 });
 
+test('an operator delivers one record now and drops another, and is told when one does not wait', async () => {
+  await cluster.createTopic('decided', { configs: { 'jackdaw.schedule.enable': 'true' } });
+  const headers = [
+    { key: 'deliver-after', value: '1h' },
+    { key: 'deliver-to', value: 'orders' },
+  ];
+  await cluster.produce(
+    'decided',
+    ['dropped', 'delivered'].map((value) => ({ value, headers })),
+  );
+  const path = '/topics/decided/waiting';
+  const waiting = async (): Promise<WaitingRecord[]> => (await api.get<{ records: WaitingRecord[] }>(path)).records;
+  const [dropped, delivered] = (await waiting()).map(({ partition, offset }) => ({ partition, offset }));
+  assert.equal(await api.refusal('POST', path, { action: 'delete', ...dropped }), '400 BAD_REQUEST');
+  assert.deepEqual(await api.send('POST', path, { action: 'drop', ...dropped }), dropped);
+  await api.send('POST', path, { action: 'deliver', ...delivered });
+  assert.deepEqual(await cluster.values('orders', { count: 1 }), ['delivered']);
+  assert.deepEqual(await waiting(), []);
+  assert.match(await api.refusal('POST', path, { action: 'deliver', ...dropped }), /^4\d\d INVALID_RECORD_STATE$/);
+});
+
 test('another topic has none, and says so', async () => {
   assert.equal((await api.get<TopicDetail>('/topics/orders')).isSchedule, false);
   assert.equal(await api.refusal('GET', '/topics/orders/waiting'), '400 INVALID_REQUEST');

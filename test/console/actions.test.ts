@@ -194,3 +194,21 @@ browserTest('a topic is promoted after a question that says what it means', asyn
     await page.getByRole('link', { name: 'copied-0', exact: true }).waitFor({ state: 'detached' });
   });
 });
+
+browserTest('a record that waits is delivered now or dropped, after a question', async () => {
+  await withPage({ topics: 3, place: 'topics/orders/waiting' }, async (page) => {
+    for (const [button, action] of [
+      ['Deliver now', 'Deliver'],
+      ['Drop', 'Drop'],
+    ] as const) {
+      await page.getByRole('button', { name: button, exact: true }).first().click();
+      const sent = page.waitForRequest((request) => request.method() === 'POST');
+      await page.getByRole('dialog').getByRole('button', { name: action, exact: true }).click();
+      const body = (await sent).postDataJSON() as { action: string; partition: number; offset: number };
+      assert.equal(body.action, action.toLowerCase());
+      const name = `${body.partition}:${body.offset}`;
+      await page.getByRole('cell', { name, exact: true }).waitFor({ state: 'detached' });
+      await page.getByRole('dialog').waitFor({ state: 'detached' });
+    }
+  });
+});

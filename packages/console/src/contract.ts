@@ -18,7 +18,7 @@
  *   GET    /topics/:name/messages    MessagePage; see MessageQuery. POST: NewMessage → { partition, offset }
  *   GET    /topics/:name/tail        an event stream: `message` Message, `progress` TailProgress; see MessageQuery
  *   GET    /topics/:name/download    MessageQuery; newline-delimited JSON, as `jackdaw consume -o json` prints it
- *   GET    /topics/:name/waiting     { records: WaitingRecord[] }: of a schedule topic, at most 100, the soonest first
+ *   GET    /topics/:name/waiting     { records: WaitingRecord[] }: the soonest 100. POST: { action, partition, offset }
  *   GET    /groups                   Page<GroupRow>
  *   GET    /groups/:id               GroupDetail. DELETE: { name }
  *   POST   /groups/:id/offsets       OffsetReset → { changes: OffsetChange[] }; `?dryRun=1` is the preview

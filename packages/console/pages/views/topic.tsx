@@ -64,7 +64,7 @@ function Part({ name, part, topic }: { name: string; part: string; topic: TopicD
     case 'produce':
       return <Produce topic={name} partitions={topic?.partitions ?? 0} />;
     case 'waiting':
-      return <Waiting topic={name} />;
+      return <Waiting topic={name} mayWrite={usable(topic?.rights).includes('write')} />;
     case 'groups':
       return <ReadingGroups topic={topic} />;
     case 'configuration':

@@ -1,8 +1,11 @@
 // The records of a schedule topic that wait until they are due: when that is, and where they go then.
+import { useState } from 'preact/hooks';
 import type { WaitingRecord } from '../../src/contract.ts';
 import { bytes, duration, exactTime, visibleLine } from '../format.ts';
+import { Dialog } from '../parts/dialog.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Name } from '../parts/texts.tsx';
+import { call } from '../state/api.ts';
 import { now } from '../state/live.ts';
 import { useApi } from '../state/query.ts';
 import { linkTo } from '../state/route.ts';
@@ -44,19 +47,66 @@ const columns: readonly Column<WaitingRecord>[] = [
   { id: 'bytes', title: 'Size', isNumber: true, isMinor: true, cell: ({ sizeInBytes }) => bytes(sizeInBytes) },
 ];
 
-export function Waiting({ topic }: { topic: string }) {
-  const { data, error } = useApi<{ records: readonly WaitingRecord[] }>(['topics', topic, 'waiting'], { everyMs: refreshMs });
+interface Decision {
+  readonly action: 'deliver' | 'drop';
+  readonly record: WaitingRecord;
+}
+
+export function Waiting({ topic, mayWrite }: { topic: string; mayWrite: boolean }) {
+  const [decision, setDecision] = useState<Decision | null>(null);
+  const { data, error, reload } = useApi<{ records: readonly WaitingRecord[] }>(['topics', topic, 'waiting'], {
+    everyMs: refreshMs,
+  });
   return (
     <>
       <Table
         label="Records that wait"
-        columns={columns}
+        columns={mayWrite ? [...columns, actionsColumn(setDecision)] : columns}
         rows={data?.records ?? null}
         keyOf={({ partition, offset }) => `${partition}:${offset}`}
         empty="No record waits here."
         error={error}
       />
       {data?.records.length === maxRecords && <p class="quiet">These are the first {maxRecords}.</p>}
+      {decision !== null && <Question {...{ topic, decision }} onDone={reload} onClose={() => setDecision(null)} />}
     </>
+  );
+}
+
+function actionsColumn(decide: (decision: Decision) => void): Column<WaitingRecord> {
+  return {
+    ...{ id: 'actions', title: '' },
+    cell: (record) => (
+      <>
+        <button type="button" class="small" onClick={() => decide({ action: 'deliver', record })}>
+          Deliver now
+        </button>{' '}
+        <button type="button" class="small danger-quiet" onClick={() => decide({ action: 'drop', record })}>
+          Drop
+        </button>
+      </>
+    ),
+  };
+}
+
+function Question(props: { topic: string; decision: Decision; onDone: () => void; onClose: () => void }) {
+  const { action, record } = props.decision;
+  const { partition, offset, target } = record;
+  const isDrop = action === 'drop';
+  return (
+    <Dialog
+      title={`${isDrop ? 'Drop' : 'Deliver'} record ${partition}:${offset}`}
+      action={isDrop ? 'Drop' : 'Deliver'}
+      isDangerous={isDrop}
+      onClose={props.onClose}
+      onConfirm={async () => {
+        await call(['topics', props.topic, 'waiting'], { method: 'POST', body: { action, partition, offset } });
+        props.onDone();
+      }}
+    >
+      <p>
+        It {isDrop ? 'never goes' : 'goes now'} to {target === '' ? 'the dead letters' : <Name text={target} />}.
+      </p>
+    </Dialog>
   );
 }

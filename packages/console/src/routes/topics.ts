@@ -1,7 +1,14 @@
 /**
  * Topics: the list from memory; changes by the same requests as every client's.
  */
-import { createPartitions, createTopics, deleteTopics, listScheduledRecords, type Outcome } from '@jackdaw/client';
+import {
+  alterScheduledRecords,
+  createPartitions,
+  createTopics,
+  deleteTopics,
+  listScheduledRecords,
+  type Outcome,
+} from '@jackdaw/client';
 import {
   ApiError,
   badRequest,
@@ -68,6 +75,7 @@ export const topicRoutes: readonly Route[] = [
   },
   { method: 'GET', path: '/topics/:name', answer: detailOf },
   { method: 'GET', path: '/topics/:name/waiting', answer: waitingIn },
+  { method: 'POST', path: '/topics/:name/waiting', answer: decideOnWaiting },
   {
     method: 'DELETE',
     path: '/topics/:name',
@@ -148,6 +156,19 @@ const maxWaiting = 100;
 async function waitingIn(call: Call): Promise<{ readonly records: readonly WaitingRecord[] }> {
   const { name } = topicOf(call, call.name);
   return { records: await call.ask((cluster) => listScheduledRecords(cluster, { topic: name, limit: maxWaiting })) };
+}
+
+async function decideOnWaiting(call: Call): Promise<{ readonly partition: number; readonly offset: number }> {
+  const { name: topic, partitions } = topicOf(call, call.name);
+  const fields = fieldsOf(call.body);
+  const action = textOf(fields, 'action');
+  if (action !== 'deliver' && action !== 'drop') throw badRequest(`action is ${action}: it must be deliver or drop`);
+  const record = {
+    partition: wholeOf(fields, 'partition', { min: 0, max: partitions.size - 1 }),
+    offset: wholeOf(fields, 'offset', { min: 0, max: Number.MAX_SAFE_INTEGER }),
+  };
+  done(await call.ask((cluster) => alterScheduledRecords(cluster, { action, topic, records: [record] })));
+  return record;
 }
 
 const rightsOfTopic = {
