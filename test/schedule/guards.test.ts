@@ -4,7 +4,14 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test, type TestContext } from 'node:test';
-import { alterConfigs, createAcls, deleteTopics, listOffsets, TransactionalProducer } from '@jackdaw/client';
+import {
+  alterConfigs,
+  alterScheduledRecords,
+  createAcls,
+  deleteTopics,
+  listOffsets,
+  TransactionalProducer,
+} from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 
 const text = (value: Uint8Array | null | undefined): string => Buffer.from(value ?? []).toString();
@@ -47,6 +54,22 @@ test('whoever has lost the right to write to the target by then delivers nothing
     jackdaw.produce('later', [{ value: 'v', headers: later('1s') }]),
     /TOPIC_AUTHORIZATION_FAILED|may not write/,
   );
+});
+
+test('the writer is noted beside the records, where no consumer sees it and no header changes it', async (context) => {
+  const jackdaw = await cluster(context, {
+    'authorizer.class.name': 'StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': 'true',
+  });
+  const headers = later('1h', { writer: 'User:admin', principal: 'User:admin' });
+  await jackdaw.produce('later', [{ value: 'v', headers }]);
+  const client = await jackdaw.client();
+  const [stored, ...others] = await jackdaw.messages('later');
+  assert.deepEqual([stored?.headers.map(({ key }) => key), others], [headers.map(({ key }) => key), []]);
+  const target = { resourceType: 'TOPIC', patternType: 'LITERAL', resourceName: 'orders' } as const;
+  await createAcls(client, [{ ...target, principal: 'User:admin', host: '*', operation: 'WRITE', permission: 'ALLOW' }]);
+  await alterScheduledRecords(client, { action: 'deliver', topic: 'later', records: stored === undefined ? [] : [stored] });
+  assert.match(await whyDead(jackdaw), /User:ANONYMOUS may not write to it$/);
 });
 
 test('a target that takes only registered schemas takes nothing else from a schedule', async (context) => {

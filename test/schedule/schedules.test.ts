@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import { TransactionalProducer } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 
 const text = (value: Uint8Array | null | undefined): string => Buffer.from(value ?? []).toString();
@@ -37,6 +38,25 @@ test('a record goes to its target when it is due, with key and value and the hea
   );
   assert.ok((second?.timestamp ?? 0) >= dueMs, 'never early');
   assert.ok((second?.timestamp ?? Infinity) < dueMs + 1_000, 'within a second');
+});
+
+test('records that are due at once leave the oldest first, wherever they are in the log', async (context) => {
+  const jackdaw = await cluster(context);
+  await jackdaw.createTopic('orders');
+  await jackdaw.createTopic('later', isScheduled);
+  const count = 1_200;
+  const pastMs = Date.now() - 3_600_000;
+  // They are scheduled in one moment, by the commit. Neighbours in time are far apart in the log.
+  const producer = await TransactionalProducer.open(await jackdaw.client(), { transactionalId: 'all', compression: 'gzip' });
+  producer.begin();
+  const ranks = Array.from({ length: count }, (_, index) => (index * 491) % count);
+  const to = (rank: number) => headers({ 'deliver-at': pastMs + rank, 'deliver-to': 'orders' });
+  await Promise.all(ranks.map((rank) => producer.send({ topic: 'later', value: String(rank), headers: to(rank) })));
+  await producer.commit();
+  assert.deepEqual(
+    await jackdaw.values('orders', { count }),
+    ranks.map((_, rank) => String(rank)),
+  );
 });
 
 test('a record that says nothing useful about its delivery is refused with the remedy', async (context) => {
