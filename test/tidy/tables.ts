@@ -209,6 +209,7 @@ export const programs: readonly RegExp[] = [
   /^packages\/console\/pages\/.+\.ts$/,
   /^test\/install\/types\.ts$/,
   /^test\/peer\/golden\/main\.ts$/,
+  /^test\/faults\/payments\/main\.ts$/,
   /^bench\/[a-z0-9-]+\.ts$/,
   /^test\/windows\/ntfs-rules\.ts$/,
   /\.test\.ts$/,

@@ -1,0 +1,38 @@
+/** The check of the payments finds each kind of broken promise. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { faultsOf, type Ledger, type Seen } from './ledger.ts';
+
+const seen = (payment: number, attempt: number, atMs: number): Seen => ({ payment, attempt, writtenMs: atMs, readMs: atMs + 5 });
+
+/** Payment 0 is paid at its second try, and payment 1 never. */
+function kept(changes: Partial<Ledger> = {}): Ledger {
+  return {
+    ...{ delaysMs: [100], sent: 2, paid: [0], restarts: 0 },
+    payments: [seen(0, 0, 0), seen(1, 0, 0), seen(0, 1, 110), seen(1, 1, 120)],
+    retries: [seen(0, 0, 10), seen(1, 0, 20), seen(1, 1, 130)],
+    letters: [seen(1, 1, 140)],
+    ...changes,
+  };
+}
+
+test('payments that are paid once or dead letters have no fault, and a restart may repeat one', () => {
+  assert.deepEqual(faultsOf(kept()), []);
+  assert.deepEqual(faultsOf(kept({ paid: [0, 0], restarts: 1 })), []);
+});
+
+test('a payment that is early, lost, there twice or never asked for is named', () => {
+  const { payments, retries } = kept();
+  assert.deepEqual(faultsOf(kept({ payments: payments.with(2, seen(0, 1, 109)) })), ['early: payment 0, attempt 1']);
+  assert.deepEqual(faultsOf(kept({ payments: payments.toSpliced(2, 1), paid: [] })), [
+    'lost: payment 0, attempt 0 has not left the topic for retries',
+    'lost: payment 0 is neither paid nor a dead letter',
+  ]);
+  assert.deepEqual(faultsOf(kept({ payments: [...payments, seen(0, 1, 200)] })), [
+    'twice among the payments: payment 0, attempt 1',
+  ]);
+  assert.deepEqual(faultsOf(kept({ paid: [0, 0] })), ['paid twice, with 0 restarts: 0']);
+  assert.deepEqual(faultsOf(kept({ retries: retries.slice(1) })), [
+    'without a committed failure before it: payment 0, attempt 1',
+  ]);
+});

@@ -1,0 +1,83 @@
+/**
+ * What became of the payments of one program, by its topics and its bank, and whether that is what the manual promises: nothing
+ * early, nothing lost, nothing twice. All processes have the clock of one machine.
+ */
+
+/** A committed record. */
+export interface Seen {
+  readonly payment: number;
+  /** Its header `retry-attempt`; 0 without one. */
+  readonly attempt: number;
+  readonly writtenMs: number;
+  readonly readMs: number;
+}
+
+export interface Ledger {
+  readonly delaysMs: readonly number[];
+  /** Payments have the numbers below this one. */
+  sent: number;
+  readonly payments: Seen[];
+  readonly retries: Seen[];
+  readonly letters: Seen[];
+  /** Each time that the bank has paid. */
+  readonly paid: number[];
+  /** Of the program: each may repeat the payment that it was at. */
+  restarts: number;
+}
+
+/** A record that came back. */
+export interface Return {
+  /** When the program wrote it to the topic for retries. */
+  readonly failedMs: number;
+  readonly dueMs: number;
+  readonly back: Seen;
+}
+
+const nameOf = ({ payment, attempt }: Pick<Seen, 'payment' | 'attempt'>): string => `payment ${payment}, attempt ${attempt}`;
+
+export function returnsOf({ delaysMs, payments, retries }: Ledger): Return[] {
+  const arrived = new Map(payments.map((record) => [nameOf(record), record]));
+  return retries.flatMap(({ payment, attempt, writtenMs }) => {
+    const back = arrived.get(nameOf({ payment, attempt: attempt + 1 }));
+    return back === undefined ? [] : [{ failedMs: writtenMs, dueMs: writtenMs + (delaysMs[attempt] ?? 0), back }];
+  });
+}
+
+/** What has not happened yet; at the end it is lost. */
+export function missingIn(ledger: Ledger): string[] {
+  const arrived = new Set(ledger.payments.map(nameOf));
+  const dead = new Set(ledger.letters.map(({ payment }) => payment));
+  const paid = new Set(ledger.paid);
+  const waiting = ledger.retries.filter(({ payment, attempt }) => {
+    return attempt < ledger.delaysMs.length ? !arrived.has(nameOf({ payment, attempt: attempt + 1 })) : !dead.has(payment);
+  });
+  const open = Array.from({ length: ledger.sent }, (_, payment) => payment).filter((one) => !paid.has(one) && !dead.has(one));
+  return [
+    ...waiting.map((record) => `lost: ${nameOf(record)} has not left the topic for retries`),
+    ...open.map((payment) => `lost: payment ${payment} is neither paid nor a dead letter`),
+  ];
+}
+
+export function faultsOf(ledger: Ledger): string[] {
+  const { payments, retries, letters, paid, restarts, delaysMs } = ledger;
+  const failed = new Set(retries.map(nameOf));
+  const early = returnsOf(ledger).filter(({ dueMs, back }) => Math.min(back.writtenMs, back.readMs) < dueMs);
+  const unasked = [
+    ...payments.filter(({ payment, attempt }) => attempt > 0 && !failed.has(nameOf({ payment, attempt: attempt - 1 }))),
+    ...letters.filter(({ payment }) => !failed.has(nameOf({ payment, attempt: delaysMs.length }))),
+  ];
+  const paidAgain = repeated(paid.map(String));
+  return [
+    ...missingIn(ledger),
+    ...early.map(({ back }) => `early: ${nameOf(back)}`),
+    ...unasked.map((record) => `without a committed failure before it: ${nameOf(record)}`),
+    ...Object.entries({ payments, retries, letters }).flatMap(([topic, records]) => {
+      return repeated(records.map(nameOf)).map((name) => `twice among the ${topic}: ${name}`);
+    }),
+    ...(paidAgain.length > restarts ? [`paid twice, with ${restarts} restarts: ${paidAgain.join(', ')}`] : []),
+  ];
+}
+
+function repeated(names: readonly string[]): string[] {
+  return names.toSorted().filter((name, index, sorted) => name === sorted[index - 1]);
+}

@@ -1,0 +1,185 @@
+/**
+ * The payment that docs/schedules.md tries again, by its programs in three languages, while brokers are killed with SIGKILL.
+ *
+ *   node dist/test/faults/payments/main.js [--kills 12] [--calm-seconds 6] [--only kafkajs,python,java] [--keep]
+ *
+ * Three brokers die in turn, so each leader and each coordinator does. How late records come back is printed and never judged.
+ * Exit codes: 0 nothing was early, lost or there twice; 1 something was; 77 Python or Java is missing, and the rest has passed.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { fetchOffsets, listOffsets, listScheduledRecords, Producer, type Cluster } from '@jackdaw/client';
+import { MissingProgramError } from '../../peer/missing-program.ts';
+import { FaultCluster } from '../cluster.ts';
+import type { LaunchCommand } from '../node-process.ts';
+import { waitFor } from '../wait.ts';
+import { Billing, delaysMs, topicsOf } from './billing.ts';
+import { faultsOf, missingIn, returnsOf, type Return } from './ledger.ts';
+import { install, languages, writeProgram, type Language } from './programs.ts';
+
+const { values } = parseArgs({
+  options: {
+    kills: { type: 'string', default: '12' },
+    'calm-seconds': { type: 'string', default: '6' },
+    only: { type: 'string', default: languages.join(',') },
+    keep: { type: 'boolean', default: false },
+  },
+});
+const kills = Number(values.kills);
+const calmMs = Number(values['calm-seconds']) * 1_000;
+const chosen = languages.filter((language) => values.only.split(',').includes(language));
+if (!Number.isInteger(kills) || kills < 0 || !(calmMs >= 0) || chosen.length < values.only.split(',').length) {
+  throw new RangeError(`--kills and --calm-seconds take numbers, and --only some of ${languages.join(',')}`);
+}
+const paymentEveryMs = 250;
+/** Payments that a program has not ended: it gets no more until it has, so a slow machine has less to do. */
+const maxOpen = 20;
+const patienceMs = 180_000;
+const skippedCode = 77;
+
+/** From a kill until the broker is in sync again. */
+interface FailOver {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+function installAll(directory: string): Map<Language, LaunchCommand> {
+  const commands = new Map<Language, LaunchCommand>();
+  for (const language of chosen) {
+    try {
+      commands.set(language, install(language, directory));
+    } catch (error) {
+      if (!(error instanceof MissingProgramError)) throw error;
+      console.log(`SKIPPED: ${language}: ${error.message}; ${error.hint}`);
+    }
+  }
+  return commands;
+}
+
+/** As on the page, with shorter delays. */
+async function createTopics(cluster: FaultCluster, language: Language): Promise<void> {
+  const { payments, retry, dead } = topicsOf(language);
+  await cluster.createTopic(payments, { partitions: 1 });
+  await cluster.createTopic(dead, { partitions: 1, configs: { 'errors.deadletterqueue.group.enable': 'true' } });
+  const configs = {
+    'jackdaw.retry.to': payments,
+    'jackdaw.retry.delays': delaysMs.join(),
+    'jackdaw.retry.dead.letter.topic': dead,
+  };
+  await cluster.createTopic(retry, { partitions: 1, configs });
+}
+
+async function sendOne(producer: Producer, { language, ledger }: Billing): Promise<void> {
+  const value = String(ledger.sent++);
+  await producer.send({ topic: topicsOf(language).payments, key: value, value });
+}
+
+async function sendUntil(signal: AbortSignal, producer: Producer, billing: Billing): Promise<void> {
+  const { ledger } = billing;
+  while (!signal.aborted) {
+    if (ledger.sent - ledger.paid.length - ledger.letters.length < maxOpen) await sendOne(producer, billing);
+    await sleep(paymentEveryMs);
+  }
+}
+
+/** Nothing waits, the program has committed all that came back, and the reader has seen all. */
+async function isSettled(client: Cluster, billing: Billing): Promise<true | undefined> {
+  if (missingIn(billing.ledger).length > 0) return undefined;
+  const topics = topicsOf(billing.language);
+  const committed = await fetchOffsets(client, `billing-${billing.language}`);
+  const waiting = await listScheduledRecords(client, { topic: topics.retry, limit: 1 });
+  const ends = await listOffsets(
+    client,
+    Object.values(topics).map((topic) => ({ topic, partition: 0, at: 'latest' })),
+  );
+  const isRead = ends.every(({ topic, offset }) => billing.position(topic) >= offset);
+  return (isRead && waiting.length === 0 && committed[0]?.offset === ends[0]?.offset) || undefined;
+}
+
+async function killInTurn(cluster: FaultCluster, billings: readonly Billing[]): Promise<FailOver[]> {
+  const failOvers: FailOver[] = [];
+  for (let kill = 0; kill < kills; kill++) {
+    await sleep(calmMs);
+    const nodeId = cluster.nodeIds[kill % cluster.nodeIds.length] ?? 1;
+    const fromMs = Date.now();
+    await cluster.kill(nodeId);
+    await sleep(1_000);
+    cluster.start(nodeId);
+    for (const { language } of billings) await cluster.waitForIsrFull(topicsOf(language).retry, patienceMs);
+    for (const topic of ['__consumer_offsets', '__transaction_state']) await cluster.waitForIsrFull(topic, patienceMs);
+    failOvers.push({ fromMs, untilMs: Date.now() });
+    console.log(`broker ${nodeId} killed, and in sync again after ${Date.now() - fromMs} ms`);
+  }
+  await sleep(calmMs);
+  return failOvers;
+}
+
+function latenessText(returns: readonly Return[]): string {
+  const late = returns.map(({ dueMs, back }) => back.readMs - dueMs).toSorted((one, other) => one - other);
+  const at = (share: number): number | undefined => late[Math.ceil(share * late.length) - 1];
+  return late.length === 0 ? 'none' : `${late.length} late by p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, at most ${at(1)} ms`;
+}
+
+/** Whether all was as promised. */
+function report({ language, ledger }: Billing, failOvers: readonly FailOver[]): boolean {
+  const faults = faultsOf(ledger);
+  const returns = returnsOf(ledger);
+  const isHit = ({ failedMs, back }: Return): boolean =>
+    failOvers.some(({ fromMs, untilMs }) => failedMs <= untilMs && back.readMs >= fromMs);
+  const { sent, paid, letters, restarts } = ledger;
+  console.log(`${language}: ${sent} payments, ${paid.length} paid, ${letters.length} dead letters, ${restarts} restarts`);
+  console.log(`  retries outside fail-overs: ${latenessText(returns.filter((one) => !isHit(one)))}`);
+  console.log(`  retries in fail-overs:      ${latenessText(returns.filter(isHit))}`);
+  for (const fault of faults.slice(0, 20)) console.log(`  FAILED: ${fault}`);
+  if (faults.length === 0) console.log('  nothing early, nothing lost, nothing twice');
+  return faults.length === 0;
+}
+
+async function run(cluster: FaultCluster, billings: readonly Billing[]): Promise<boolean> {
+  const client = await cluster.client();
+  const whenSettled = (billing: Billing): Promise<true> =>
+    waitFor(`the end of the payments of ${billing.language}`, () => isSettled(client, billing), patienceMs);
+  const producer = new Producer(client);
+  // The first payment shows that the program has started.
+  for (const billing of billings) await sendOne(producer, billing);
+  await Promise.all(billings.map(whenSettled));
+  const ending = new AbortController();
+  const [failOvers] = await Promise.all([
+    killInTurn(cluster, billings).finally(() => ending.abort()),
+    ...billings.map((billing) => sendUntil(ending.signal, producer, billing)),
+  ]);
+  const settled = await Promise.allSettled(billings.map(whenSettled));
+  const problems = [
+    ...settled.flatMap((one) => (one.status === 'rejected' ? [String(one.reason)] : [])),
+    ...cluster.crashes.map(({ name, reason }) => `${name} ended by itself: ${reason}`),
+  ];
+  for (const problem of problems) console.log(`FAILED: ${problem}`);
+  await producer.close();
+  return billings.filter((billing) => !report(billing, failOvers)).length + problems.length === 0;
+}
+
+const directory = mkdtempSync(join(tmpdir(), 'jackdaw-payments-'));
+const commands = installAll(directory);
+let hasPassed = commands.size === 0;
+if (commands.size > 0) {
+  const cluster = await FaultCluster.start({ directory });
+  const billings: Billing[] = [];
+  try {
+    for (const [language, command] of commands) {
+      await createTopics(cluster, language);
+      writeProgram(language, directory, cluster.bootstrap);
+      const outputFile = join(directory, `${language}.log`);
+      billings.push(new Billing(language, { command, client: await cluster.client(), outputFile }));
+    }
+    hasPassed = await run(cluster, billings);
+  } finally {
+    await Promise.all(billings.map((billing) => billing.close()));
+    await cluster.stopAll('SIGKILL');
+    if (!hasPassed || values.keep) console.log(`the programs, their output and that of the brokers: ${directory}`);
+  }
+}
+if (hasPassed && !values.keep) rmSync(directory, { recursive: true, force: true });
+process.exitCode = !hasPassed ? 1 : commands.size < chosen.length ? skippedCode : 0;

@@ -1,0 +1,88 @@
+/**
+ * The programs of docs/schedules.md that try a payment again, made ready to run: with the address of the cluster, names of their
+ * own, and a bank. Nothing else in them is changed, so what holds for them holds for the page.
+ *
+ * The bank is at the other end of their standard streams: they print `try PAYMENT`, and read `yes` or `no`.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { blocksOf, pages, root } from '../../docs/manual.ts';
+import { installJava, kafkaLibraries } from '../../peer/java.ts';
+import { MissingProgramError } from '../../peer/missing-program.ts';
+import type { LaunchCommand } from '../node-process.ts';
+
+export const languages = ['kafkajs', 'python', 'java'] as const;
+export type Language = (typeof languages)[number];
+
+interface Source {
+  /** Of its block on the page. */
+  readonly block: string;
+  readonly file: string;
+  /** The statement that says that a payment is made, and what asks the bank in its place. */
+  readonly paid: string;
+  readonly bank: string;
+}
+
+const sources: Readonly<Record<Language, Source>> = {
+  kafkajs: {
+    ...{ block: 'js', file: 'billing.cjs', paid: "console.log('paid', payment);" },
+    bank: `console.log('try', payment);
+  const answer = await new Promise((resolve) => process.stdin.once('data', resolve));
+  if (String(answer).trim() !== 'yes') throw new Error('no answer');`,
+  },
+  python: {
+    ...{ block: 'python', file: 'billing.py', paid: "print('paid', payment, flush=True)" },
+    bank: `print('try', payment, flush=True)
+    if input() != 'yes':
+        raise TimeoutError()`,
+  },
+  java: {
+    ...{ block: 'java', file: 'Billing.java', paid: 'System.out.println("paid " + payment);' },
+    bank: `System.out.println("try " + payment);
+    String answer = new java.io.BufferedReader(new java.io.InputStreamReader(System.in)).readLine();
+    if (!"yes".equals(answer)) throw new Exception("no answer");`,
+  },
+};
+
+/** Fetches the language's client where it is not here, and says how a file of it is run. Throws `MissingProgramError`. */
+export function install(language: Language, directory: string): LaunchCommand {
+  const file = join(directory, sources[language].file);
+  const env = { ...process.env, NODE_PATH: `${root}node_modules` };
+  if (language === 'kafkajs') return { file: process.execPath, args: [file], env };
+  if (language === 'python') return { file: installPython(directory), args: [file], env };
+  if (spawnSync('javac', ['-version']).status !== 0) throw new MissingProgramError('there is no javac', 'install a JDK');
+  installJava();
+  return { file: 'java', args: ['-Xmx256M', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', kafkaLibraries(), file], env };
+}
+
+/** Its topics and its group have the language in their names: `payments-java.retry`. */
+export function writeProgram(language: Language, directory: string, bootstrap: readonly string[]): void {
+  const { block, file, paid, bank } = sources[language];
+  const blocks = pages.filter(({ path }) => path === 'docs/schedules.md').flatMap(blocksOf);
+  const shown = blocks.find((one) => one.language === block)?.text ?? '';
+  if (!shown.includes(paid) || !shown.includes('localhost:9092')) throw new Error(`docs/schedules.md has no ${file} as expected`);
+  const text = shown
+    .replaceAll('localhost:9092', bootstrap.join(language === 'kafkajs' ? "', '" : ','))
+    .replaceAll(/(?<=['"])(payments|billing)/g, `$1-${language}`)
+    .replace(paid, bank);
+  writeFileSync(join(directory, file), text);
+}
+
+/** The interpreter. CLIENTS_VENV and CLIENTS_PYTHON are those of test/clients/python/run.sh. */
+function installPython(directory: string): string {
+  const venv = process.env['CLIENTS_VENV'] ?? join(directory, 'venv');
+  const python = join(venv, 'bin', 'python');
+  if (!existsSync(python)) expectSuccess(process.env['CLIENTS_PYTHON'] ?? 'python3', ['-m', 'venv', venv]);
+  if (spawnSync(python, ['-c', 'import confluent_kafka']).status !== 0) {
+    expectSuccess(python, ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--retries=1', 'confluent-kafka']);
+  }
+  return python;
+}
+
+function expectSuccess(file: string, args: readonly string[]): void {
+  const { status, error, stderr } = spawnSync(file, args, { encoding: 'utf8' });
+  if (status === 0) return;
+  const why = error?.message ?? stderr.trim().split('\n').at(-1);
+  throw new MissingProgramError(`${file} ${args.join(' ')}: ${why}`, 'install Python 3 with venv and pip');
+}
