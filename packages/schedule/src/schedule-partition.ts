@@ -77,6 +77,8 @@ interface Entry {
   readonly writer: Writer;
 }
 
+/** No route is released for longer: a pause that seems so began before the clock was put back (B19). */
+const longestPauseMs = 5_000;
 const retriedOut = 'The record was retried as often as jackdaw.retry.delays says.';
 /** Until a letter that its topic refuses is tried again. */
 const letterPauseMs = 60_000;
@@ -156,6 +158,7 @@ export class SchedulePartition {
   #mostUrgent(nowMs: number): OpenRoute | null {
     let best: OpenRoute | null = null;
     for (const route of this.#routes.values()) {
+      if (route.notBeforeMs > nowMs + longestPauseMs) route.notBeforeMs = nowMs;
       if (readyAtMs(route) > nowMs) continue;
       this.#prune(route);
       if (readyAtMs(route) <= nowMs && (best === null || urgency(route) < urgency(best))) best = route;

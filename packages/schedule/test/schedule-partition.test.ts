@@ -106,6 +106,18 @@ test('records are due in order, and a newer one with the same id takes the place
   assert.deepEqual(work?.kind === 'begin' && work.offsets, [first + 1, second]);
 });
 
+test('B19: a route that has paused goes on when the clock is put back', () => {
+  const hourMs = 3_600_000;
+  const log = new Log();
+  log.schedule([plan(100)]);
+  const leader = new Leader(log);
+  const work = leader.next(hourMs);
+  assert.ok(work !== null);
+  leader.state.release(work.route, hourMs + 200);
+  assert.equal(leader.next(hourMs + 199), null);
+  assert.equal(leader.next(200)?.kind, 'begin');
+});
+
 test('a transaction schedules with its commit, and not when it is aborted', () => {
   const log = new Log();
   log.schedule([plan(1)], 5);

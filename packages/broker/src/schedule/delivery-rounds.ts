@@ -63,6 +63,8 @@ export class DeliveryRounds {
 
   /** Null when a note in the log says how the route goes on, else the time until it may be tried again. */
   advance(work: Work): Promise<number | null> {
+    // Else each try would use up a producer id.
+    if (work.kind === 'begin' && !this.#mayNote) return Promise.resolve(soonMs);
     return work.kind === 'begin' ? this.#begin(work) : this.#send(work.route, work.round);
   }
 
@@ -196,9 +198,15 @@ export class DeliveryRounds {
     }
   }
 
+  /** Notes follow the rules of records with acks=all (A13). */
+  get #mayNote(): boolean {
+    return this.#options.leader.checkAppend(-1) === ErrorCode.NONE;
+  }
+
   /** Null when it is in the log. */
   #note(note: ScheduleNote): number | null {
     const { hosted, leader, broker } = this.#options;
+    if (!this.#mayNote) return soonMs;
     const result = hosted.append(leader, encodeNotes([note], broker.clock.wallMs()));
     return result.kind === 'appended' ? null : soonMs;
   }

@@ -30,6 +30,8 @@ const maxReadBytes = 1 << 20;
 /** Rounds at the same time. */
 const maxRunning = 32;
 const afterErrorMs = 1_000;
+/** While records wait: timers do not notice that the wall clock is set. */
+const maxWaitMs = 1_000;
 
 export class LedSchedule {
   /** For operators. */
@@ -163,8 +165,9 @@ export class LedSchedule {
     const nowMs = clock.wallMs();
     // With so many at work, the first that ends says when to go on.
     const dueMs = this.#running < maxRunning ? this.#state.wakeAtMs(nowMs) - nowMs : Infinity;
+    const waitMs = Math.min(dueMs, upkeepMs, dueMs === Infinity ? Infinity : maxWaitMs);
     return new Promise((resolve) => {
-      const timer: Timer = timers.setTimer(Math.max(1, Math.ceil(Math.min(dueMs, upkeepMs))), () => this.#wake?.());
+      const timer: Timer = timers.setTimer(Math.max(1, Math.ceil(waitMs)), () => this.#wake?.());
       this.#wake = () => {
         this.#wake = null;
         timer.cancel();
