@@ -16,6 +16,8 @@ export interface FollowerPosition {
   /** The part of it that the follower has synced; this is what counts for the high watermark (B1). */
   readonly durableOffset: Offset;
   readonly logStartOffset: Offset;
+  /** Of a delayed topic: the due offset that it has on its disk (A28). */
+  readonly dueOffset?: Offset;
 }
 
 export class FollowerProgress {
@@ -24,6 +26,7 @@ export class FollowerProgress {
   durableOffset: Offset = -1;
   fetchOffset: Offset = -1;
   logStartOffset: Offset = -1;
+  dueOffset: Offset = 0;
   /** Epoch of the registration under which the follower reports; −1 before it did. */
   brokerEpoch = -1;
   /** Monotonic ms of the last moment at which the follower was known to have everything. */
@@ -35,6 +38,8 @@ export class FollowerProgress {
   hasReportedSinceLeft = false;
   /** The leader's end at some moment: when the follower reaches it, it has had everything of that moment. */
   #mark: { readonly leaderEndOffset: Offset; readonly ms: number } | null = null;
+  /** The same of the leader's due offset, which the follower has not reached. */
+  #dueMark: { readonly dueOffset: Offset; readonly ms: number } | null = null;
 
   /** `lastCaughtUpMs`: members of the ISR at the start of the epoch get the benefit of the doubt from that moment. */
   constructor(brokerId: NodeId, lastCaughtUpMs: number) {
@@ -46,12 +51,23 @@ export class FollowerProgress {
     return this.fetchOffset >= 0;
   }
 
+  get isBehindDueOffset(): boolean {
+    return this.#dueMark !== null;
+  }
+
+  /** Consumers wait for a follower that does not confirm this, so it falls behind even where nothing is appended. */
+  expectDueOffset(dueOffset: Offset, nowMs: number): void {
+    if (this.#dueMark !== null && this.dueOffset >= Math.min(dueOffset, this.#dueMark.dueOffset)) this.#dueMark = null;
+    if (this.dueOffset < dueOffset) this.#dueMark ??= { dueOffset, ms: nowMs };
+  }
+
   onReport(position: FollowerPosition, leaderEndOffset: Offset, nowMs: number): void {
     this.brokerEpoch = position.brokerEpoch;
     this.hasReportedSinceLeft = true;
     this.fetchOffset = position.fetchOffset;
     this.durableOffset = position.durableOffset;
     this.logStartOffset = position.logStartOffset;
+    this.dueOffset = position.dueOffset ?? 0;
     if (this.#mark !== null && this.durableOffset >= this.#mark.leaderEndOffset) {
       this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, this.#mark.ms);
       this.#mark = null;
@@ -71,6 +87,7 @@ export class FollowerProgress {
   }
 
   isCaughtUp(leaderEndOffset: Offset, nowMs: number, lagTimeMaxMs: number): boolean {
+    if (this.#dueMark !== null && nowMs - this.#dueMark.ms > lagTimeMaxMs) return false;
     return this.durableOffset >= leaderEndOffset || nowMs - this.lastCaughtUpMs <= lagTimeMaxMs;
   }
 }

@@ -9,6 +9,7 @@ export { nextPace, type MeasuredLatency, type MovePace, type PaceSigns } from '.
 export { PartitionFollower, type FetchPosition, type LeaderLogBounds, type Truncation } from './partition-follower.ts';
 export {
   PartitionLeader,
+  type DelayedDelivery,
   type FetchStart,
   type FetchStartAnswer,
   type IsrProposal,

@@ -34,6 +34,18 @@ export interface PartitionLeaderOptions {
   readonly onUnsettled?: () => void;
 }
 
+/** The leader's side of a partition whose records are delivered later (A28). */
+export interface DelayedDelivery {
+  /** The records below it are old enough. */
+  readonly dueOffset: Offset;
+  /** As far as this replica has that on its disk. */
+  readonly storedDueOffset: Offset;
+  /** No consumer has been told a higher end, by this leader or a former one. */
+  readonly shownOffset: Offset;
+  /** Whoever leads next will know that the records below this offset are due. */
+  show(offset: Offset): void;
+}
+
 /** What a follower says when it starts (or starts again) to fetch. */
 export interface FetchStart {
   readonly brokerId: NodeId;
@@ -80,6 +92,8 @@ export class PartitionLeader {
   #settledEndOffset: Offset | null = null;
   /** The error that waiting producers got when the role ended; null while it lasts. Nothing moves after it. */
   #resignedWith: number | null = null;
+  /** Null where records are delivered at once. */
+  #delivery: DelayedDelivery | null = null;
 
   constructor(options: PartitionLeaderOptions) {
     const { state, log } = options;
@@ -213,7 +227,26 @@ export class PartitionLeader {
     return null;
   }
 
-  /** The driver's notice that the local log has become durable further, or longer. */
+  /** Null: records are delivered at once from now on. */
+  delayDelivery(delivery: DelayedDelivery | null, nowMs: number): void {
+    this.#delivery = delivery;
+    if (delivery !== null) this.#maybeShowMore(delivery, nowMs);
+    else for (const progress of this.#followers.values()) progress.expectDueOffset(0, nowMs);
+  }
+
+  /** By the rules of the high watermark, with due offsets in the place of durable ones (A28). */
+  #maybeShowMore(delivery: DelayedDelivery, nowMs: number): void {
+    if (this.#resignedWith !== null) return;
+    let known = delivery.storedDueOffset;
+    for (const progress of this.#followers.values()) {
+      progress.expectDueOffset(delivery.dueOffset, nowMs);
+      if (progress.isBehindDueOffset) this.#unsettle(nowMs);
+      if (progress.dueOffset < known && this.isAwaited(progress.brokerId, nowMs)) known = progress.dueOffset;
+    }
+    if (!this.isUnderMinIsr) delivery.show(known);
+  }
+
+  /** The driver's notice that the local log has become durable further, or longer, or that more of it is due. */
   onLocalProgress(nowMs: number): void {
     if (this.#settledEndOffset !== null && this.#log.logEndOffset !== this.#settledEndOffset) this.#unsettle(nowMs);
     this.maybeAdvanceHighWatermark(nowMs);
@@ -230,6 +263,7 @@ export class PartitionLeader {
     if (!this.#replicas.every((id) => committed.has(id))) return false;
     const { logEndOffset } = this.#log;
     for (const progress of this.#followers.values()) if (progress.durableOffset < logEndOffset) return false;
+    for (const progress of this.#followers.values()) if (progress.isBehindDueOffset) return false;
     this.#settledEndOffset = logEndOffset;
     return true;
   }
@@ -404,6 +438,7 @@ export class PartitionLeader {
    * is below `min.insync.replicas` (A12). A caught-up follower that may join the ISR is waited for, so that it can.
    */
   maybeAdvanceHighWatermark(nowMs: number): void {
+    if (this.#delivery !== null) this.#maybeShowMore(this.#delivery, nowMs);
     if (this.isUnderMinIsr && this.#log.durableOffset > this.#highWatermark) {
       sometimes('replication: high watermark held because the ISR is too small');
     }
@@ -480,6 +515,8 @@ export class PartitionLeader {
       sometimes('replication: follower kept out until it reaches the start of the epoch');
     }
     if (!progress.hasReported || !progress.hasReportedSinceLeft || !this.#isEligible(progress)) return false;
+    // It could lead at once, and would hide what consumers have seen (A28).
+    if (this.#delivery !== null && progress.dueOffset < this.#delivery.shownOffset) return false;
     // It could lead at once, and would serve what was deleted while it was away (B14).
     if (progress.logStartOffset < this.#log.logStartOffset) return false;
     if (progress.durableOffset < this.#highWatermark || progress.durableOffset < this.leaderEpochStartOffset) return false;

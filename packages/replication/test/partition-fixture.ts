@@ -25,7 +25,7 @@ export interface LeaderFixture {
   readonly report: (
     brokerId: number,
     fetchOffset: number,
-    more?: { durableOffset?: number; nowMs?: number; brokerEpoch?: number; logStartOffset?: number },
+    more?: { durableOffset?: number; nowMs?: number; brokerEpoch?: number; logStartOffset?: number; dueOffset?: number },
   ) => void;
 }
 
@@ -81,6 +81,7 @@ export function leaderFixture(options: LeaderFixtureOptions = {}): LeaderFixture
           fetchOffset,
           durableOffset: more.durableOffset ?? fetchOffset,
           logStartOffset: more.logStartOffset ?? 0,
+          dueOffset: more.dueOffset ?? 0,
         },
         more.nowMs ?? 0,
       );

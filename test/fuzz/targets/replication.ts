@@ -318,6 +318,7 @@ const plainPush: PartitionPush = {
   diverging: null,
   batches: [],
   producers: null,
+  delivery: null,
 };
 
 const pushes: readonly PartitionPush[][] = [

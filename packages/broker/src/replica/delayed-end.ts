@@ -2,38 +2,60 @@
  * Where a partition ends for its consumers when its records are delivered later (`jackdaw.delivery.delay.ms`): behind the last
  * one that is old enough.
  *
- * It is a second end below the high watermark, found by the log's index of times and moved by the clock. Records count from when
- * their leader appended them, so their order stays, and nothing is read to find the next one. Every replica knows it: whoever
- * leads next goes on by its own clock, and the end never goes back here.
+ * Only the leader's clock counts. It moves the due offset, which every replica writes to its disk. The visible end follows when
+ * all in-sync replicas have done so. Whoever leads next therefore has a due offset at or above every end that was ever visible,
+ * and tells no end before it has reached that offset again, as KIP-207 has it for the high watermark (A28).
  */
-import type { Clock, Offset, Timer, Timers } from '@jackdaw/base';
+import { sometimes, type Clock, type Offset, type Timer, type Timers } from '@jackdaw/base';
 import type { PartitionLog } from '@jackdaw/log';
+import { batchBaseOffset, batchMaxTimestamp, eachBatch } from '@jackdaw/protocol';
+import type { DelayedDelivery, PartitionLeader } from '@jackdaw/replication';
+import type { DeliveryEnds } from '../rpc/push-codec.ts';
+import type { DueOffsets, PartitionId } from './due-offsets.ts';
 
-export interface DelayedPartition {
+export interface DelayedPartition extends PartitionId {
   readonly log: PartitionLog | null;
+  readonly leader: PartitionLeader | null;
   readonly highWatermark: Offset;
-  /** Wakes those who wait for records. */
+  /** Wakes those who wait for records, and the streams to followers. */
   notifyHighWatermark(): void;
 }
 
 export interface DelayedEndOptions {
-  readonly delayMs: number;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** What consumers could read before there was a delay; null: that is to be found out. */
-  readonly first: Offset | null;
+  readonly dueOffsets: DueOffsets;
+  /** A follower has more to tell its leader. */
+  readonly onStored: () => void;
+}
+
+/** How far records are old enough, and when the next one is; null: all below the high watermark are. */
+interface DueRecords {
+  readonly offset: Offset;
+  readonly nextAtMs: number | null;
 }
 
 /** After a search that failed: the log may be offline, or about to close. */
 const retryMs = 1_000;
-/** Timers of a platform end at 2^31 ms. */
-const maxTimerMs = 86_400_000;
+/** Timers do not notice that the wall clock is set. */
+const maxTimerMs = 1_000;
+const maxReadBytes = 64 << 10;
 
-export class DelayedEnd {
+export class DelayedEnd implements DelayedDelivery {
   readonly #partition: DelayedPartition;
   readonly #options: DelayedEndOptions;
-  #offset: Offset | null;
-  #truncations = 0;
+  #delayMs = 0;
+  /** Never above the log's end. */
+  #due: Offset;
+  /** The part of that which is on the disk. */
+  #stored: Offset;
+  #visible: Offset = 0;
+  /** A leader's: no former one has shown more. */
+  #inherited: Offset = 0;
+  /** False where the disk has records and says nothing of them, until a leader has looked. */
+  #isDueKnown: boolean;
+  /** A follower's: it has heard of the visible end since its start. */
+  #isTold = false;
   #timer: Timer | null = null;
   #isLooking = false;
   #isClosed = false;
@@ -41,73 +63,166 @@ export class DelayedEnd {
   constructor(partition: DelayedPartition, options: DelayedEndOptions) {
     this.#partition = partition;
     this.#options = options;
-    this.#offset = options.first;
-    this.#truncations = partition.log?.truncations ?? 0;
-    this.onHighWatermark();
+    const stored = options.dueOffsets.get(partition);
+    this.#due = this.#stored = stored ?? 0;
+    this.#isDueKnown = stored !== null || this.#logEndOffset === 0;
+    this.onTruncated();
   }
 
-  get delayMs(): number {
-    return this.#options.delayMs;
-  }
-
-  /** Null until it has been looked for once. */
+  /** Null while it is not known. */
   get offset(): Offset | null {
-    this.#forgetTruncated();
-    return this.#offset;
+    const { leader, highWatermark, log } = this.#partition;
+    const isKnown =
+      leader === null ? this.#isTold : this.#isDueKnown && Math.min(highWatermark, this.#visible) >= this.#inherited;
+    return isKnown ? Math.max(this.#visible, log?.logStartOffset ?? 0) : null;
+  }
+
+  get ends(): DeliveryEnds {
+    return { dueOffset: this.#due, visibleOffset: this.#visible };
+  }
+
+  get dueOffset(): Offset {
+    return this.#due;
+  }
+
+  get storedDueOffset(): Offset {
+    return this.#stored;
+  }
+
+  get shownOffset(): Offset {
+    return Math.max(this.#visible, this.#inherited);
+  }
+
+  get #logEndOffset(): Offset {
+    return this.#partition.log?.logEndOffset ?? 0;
+  }
+
+  setDelay(delayMs: number): void {
+    if (delayMs === this.#delayMs) return;
+    this.#delayMs = delayMs;
+    this.#lookAgain();
+  }
+
+  /** What a leader has decided: another one, or this one before there was a delay. */
+  learn({ dueOffset, visibleOffset }: DeliveryEnds): void {
+    this.#isDueKnown = true;
+    this.#isTold = true;
+    this.#raiseDue(Math.min(dueOffset, this.#logEndOffset));
+    this.show(Math.min(visibleOffset, this.#due));
+  }
+
+  show(offset: Offset): void {
+    if (offset <= this.#visible) return;
+    this.#visible = offset;
+    this.#partition.notifyHighWatermark();
+  }
+
+  /** The role is a new one, and has shown `inherited` at most. */
+  onRole(inherited: Offset = this.#due): void {
+    const { leader } = this.#partition;
+    this.#inherited = inherited;
+    if (leader !== null && this.#visible < inherited) sometimes('broker: new leader does not know the visible end yet');
+    leader?.delayDelivery(this, this.#options.clock.monotonicMs());
+    this.#lookAgain();
+  }
+
+  /** Others may be written in the place of the records that are gone, and have to wait in turn. */
+  onTruncated(): void {
+    const end = this.#logEndOffset;
+    if (this.#due <= end) return;
+    this.#due = end;
+    this.#stored = Math.min(this.#stored, end);
+    this.#visible = Math.min(this.#visible, end);
+    this.#store();
   }
 
   /** More is committed: where nothing waits for its time, something may now. */
   onHighWatermark(): void {
-    if (this.#isClosed || this.#isLooking || this.#timer !== null) return;
-    if (this.#offset !== null && this.#offset >= this.#partition.highWatermark) return;
+    const { leader, log } = this.#partition;
+    if (leader === null || log === null || this.#isClosed || this.#isLooking || this.#timer !== null) return;
+    if (this.#isDueKnown && this.#due >= leader.highWatermark) return;
     this.#isLooking = true;
-    void this.#look();
+    void this.#look(leader, log);
   }
 
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
+    this.#partition.leader?.delayDelivery(null, this.#options.clock.monotonicMs());
   }
 
-  async #look(): Promise<void> {
-    const { clock, delayMs } = this.#options;
-    const { log, highWatermark } = this.#partition;
-    let waitMs: number | null = retryMs;
-    try {
-      // The first record that is not old enough yet.
-      const found = log === null ? null : await log.offsetForTimestamp(clock.wallMs() - delayMs + 1, highWatermark);
-      if (this.#isClosed) return;
-      if (log !== null) {
-        this.#moveTo(found?.offset ?? highWatermark);
-        waitMs = found === null ? null : found.timestamp + delayMs - clock.wallMs();
-      }
-    } catch {
-      // Whoever reads from the log learns what is wrong with it.
-    }
+  #lookAgain(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+    this.onHighWatermark();
+  }
+
+  async #look(leader: PartitionLeader, log: PartitionLog): Promise<void> {
+    const delayMs = this.#delayMs;
+    // Whoever reads from the log learns what is wrong with it.
+    const found = await this.#find(log, leader.highWatermark).catch(() => null);
+    if (this.#isClosed) return;
+    const isCurrent = this.#partition.leader === leader && this.#delayMs === delayMs;
+    if (isCurrent && found !== null) this.#onFound(leader, found.offset);
     this.#isLooking = false;
-    if (waitMs === null) this.onHighWatermark();
-    else this.#lookAfter(waitMs);
+    if (!isCurrent || found?.nextAtMs === null) this.onHighWatermark();
+    else if (found === null) this.#timer = this.#options.timers.setTimer(retryMs, () => this.#lookAgain());
+    else this.#lookAt(found.nextAtMs);
   }
 
-  #lookAfter(waitMs: number): void {
-    this.#timer = this.#options.timers.setTimer(Math.min(Math.max(1, waitMs), maxTimerMs), () => {
-      this.#timer = null;
-      this.onHighWatermark();
-    });
+  async #find(log: PartitionLog, highWatermark: Offset): Promise<DueRecords | null> {
+    const delayMs = this.#delayMs;
+    const youngMs = this.#options.clock.wallMs() - delayMs + 1;
+    const young = await log.offsetForTimestamp(youngMs, highWatermark);
+    if (young === null) return { offset: highWatermark, nextAtMs: null };
+    if (young.offset >= this.#due) return { offset: young.offset, nextAtMs: young.timestamp + delayMs };
+    // A faster clock has found it due. The index knows nothing of lower times behind it.
+    sometimes('broker: record that is due is too young for this clock');
+    const fetchOffset = Math.max(this.#due, log.logStartOffset);
+    if (fetchOffset >= highWatermark) return { offset: highWatermark, nextAtMs: null };
+    const read = await log.read({ fetchOffset, maxOffset: highWatermark, maxBytes: maxReadBytes, minOneBatch: true });
+    if (read.kind !== 'data' || read.nextOffset <= fetchOffset) return null;
+    for (const chunk of read.chunks) {
+      for (const position of eachBatch(chunk)) {
+        const timestamp = batchMaxTimestamp(chunk, position);
+        if (timestamp >= youngMs) return { offset: batchBaseOffset(chunk, position), nextAtMs: timestamp + delayMs };
+      }
+    }
+    return { offset: read.nextOffset, nextAtMs: 0 };
   }
 
-  #moveTo(offset: Offset): void {
-    this.#forgetTruncated();
-    if (this.#offset !== null && offset <= this.#offset) return;
-    this.#offset = offset;
+  #onFound(leader: PartitionLeader, offset: Offset): void {
+    const isNew = offset > this.#due || !this.#isDueKnown;
+    if (!isNew) return;
+    this.#raiseDue(offset);
+    if (!this.#isDueKnown) this.#inherited = this.#due;
+    this.#isDueKnown = true;
+    leader.onLocalProgress(this.#options.clock.monotonicMs());
     this.#partition.notifyHighWatermark();
   }
 
-  /** Others may be written in their place, and have to wait in turn. */
-  #forgetTruncated(): void {
-    const truncations = this.#partition.log?.truncations ?? 0;
-    if (truncations === this.#truncations) return;
-    this.#truncations = truncations;
-    if (this.#offset !== null) this.#offset = Math.min(this.#offset, this.#partition.highWatermark);
+  #lookAt(atMs: number): void {
+    const { clock, timers } = this.#options;
+    this.#timer = timers.setTimer(Math.min(Math.max(1, atMs - clock.wallMs()), maxTimerMs), () => {
+      if (clock.wallMs() < atMs) this.#lookAt(atMs);
+      else this.#lookAgain();
+    });
+  }
+
+  #raiseDue(offset: Offset): void {
+    if (offset <= this.#due) return;
+    this.#due = offset;
+    this.#store();
+  }
+
+  #store(): void {
+    const { dueOffsets, clock, onStored } = this.#options;
+    dueOffsets.set(this.#partition, this.#due, (offset) => {
+      if (this.#isClosed) return;
+      this.#stored = Math.min(offset, this.#due);
+      const { leader } = this.#partition;
+      if (leader === null) onStored();
+      else leader.onLocalProgress(clock.monotonicMs());
+    });
   }
 }

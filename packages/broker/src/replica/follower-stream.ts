@@ -17,7 +17,7 @@ import { StorageError, type ReadResult } from '@jackdaw/log';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { FollowerMessage, OpenFetchMessage, PositionMessage } from '../rpc/messages.ts';
 import type { Partition, PartitionListener } from './partition.ts';
-import type { PartitionPush } from '../rpc/push-codec.ts';
+import type { DeliveryEnds, PartitionPush } from '../rpc/push-codec.ts';
 import type { PacedThrottle } from './paced-throttle.ts';
 
 /** Bytes on their way to one follower that it has not acknowledged yet. */
@@ -62,6 +62,7 @@ interface Fetch {
   inFlight: { endOffset: Offset; bytes: number; isCatchUp: boolean }[];
   sentHighWatermark: Offset;
   sentLogStartOffset: number;
+  sentDelivery: DeliveryEnds | null;
   isReading: boolean;
   isClosed: boolean;
 }
@@ -231,6 +232,7 @@ export class FollowerStream {
       inFlight: [],
       sentHighWatermark: -1,
       sentLogStartOffset: -1,
+      sentDelivery: null,
       isReading: false,
       isClosed: false,
     };
@@ -258,10 +260,16 @@ export class FollowerStream {
 
   #report(fetch: Fetch, position: Omit<PositionMessage, 'handle'>): void {
     if (fetch.partition.leader !== fetch.leader) return;
-    const { fetchOffset, durableOffset, logStartOffset } = position;
+    const { fetchOffset, durableOffset, logStartOffset, dueOffset = 0 } = position;
     fetch.leader.onFollowerPosition(
       this.#brokerId,
-      { brokerEpoch: this.#brokerEpoch, fetchOffset, durableOffset: Math.min(durableOffset, fetchOffset), logStartOffset },
+      {
+        brokerEpoch: this.#brokerEpoch,
+        fetchOffset,
+        durableOffset: Math.min(durableOffset, fetchOffset),
+        logStartOffset,
+        dueOffset,
+      },
       this.#options.clock.monotonicMs(),
     );
     if (!fetch.leader.committedIsr.has(this.#brokerId)) this.#options.onPosition(fetch.partition, fetch.leader);
@@ -454,6 +462,7 @@ export class FollowerStream {
   #queueData(fetch: Fetch, batches: readonly Uint8Array[], bytes: number): void {
     fetch.sentHighWatermark = fetch.partition.highWatermark;
     fetch.sentLogStartOffset = fetch.partition.log?.logStartOffset ?? 0;
+    fetch.sentDelivery = fetch.partition.deliveryEnds;
     this.#highWatermarkDirty.delete(fetch);
     this.#queue(pushOf(fetch.handle, fetch.partition, { batches }), bytes);
   }
@@ -486,10 +495,13 @@ function pushOf(handle: number, partition: Partition | undefined, content: PushC
     diverging: content.diverging ?? null,
     batches: content.batches ?? [],
     producers: null,
+    delivery: partition?.deliveryEnds ?? null,
   };
 }
 
 /** Whether the follower has not been told yet how far the partition reaches, at either end. */
-function haveBoundsMoved({ partition, sentHighWatermark, sentLogStartOffset }: Fetch): boolean {
+function haveBoundsMoved({ partition, sentHighWatermark, sentLogStartOffset, sentDelivery }: Fetch): boolean {
+  const delivery = partition.deliveryEnds;
+  if (delivery?.dueOffset !== sentDelivery?.dueOffset || delivery?.visibleOffset !== sentDelivery?.visibleOffset) return true;
   return partition.highWatermark > sentHighWatermark || (partition.log?.logStartOffset ?? 0) > sentLogStartOffset;
 }

@@ -263,6 +263,7 @@ export class LeaderLink {
     if (plan === null) return this.#reopenLater(fetch);
     if (!this.#options.mayTruncate(fetch.partition, plan)) return;
     fetch.follower.truncate(plan, producers);
+    fetch.partition.onTruncated();
     this.#options.onTruncated(fetch.partition, plan);
     if (fetch.truncations > 0) sometimes('broker: logs match only after several truncations');
     if (++fetch.truncations > maxTruncationsInARow) this.#reopenLater(fetch);
@@ -277,6 +278,7 @@ export class LeaderLink {
     const highWatermarkBefore = fetch.follower.highWatermark;
     fetch.follower.onAppended(push.highWatermark);
     fetch.partition.onLeaderEnd(push.logEndOffset);
+    fetch.partition.onLeaderDelivery(push.delivery);
     const start = Math.min(push.logStartOffset, fetch.follower.highWatermark);
     // Told to the leader once it is on the disk: whoever deleted records there waits for it.
     if (start > log.durableStartOffset) log.advanceLogStartOffset(start, fetch.follower.highWatermark);
@@ -340,7 +342,7 @@ export class LeaderLink {
       // One that is yet to be opened tells its position then.
       if (!this.#isOpen(fetch)) continue;
       const { fetchOffset, durableOffset, logStartOffset } = fetch.follower.position();
-      positions.push({ handle: fetch.handle, fetchOffset, durableOffset, logStartOffset });
+      positions.push(withDueOffset({ handle: fetch.handle, fetchOffset, durableOffset, logStartOffset }, fetch));
     }
     if (positions.length === 0 && open.length === 0 && this.#closes.length === 0) return;
     this.#transport.write({ open, positions, close: this.#closes });
@@ -361,7 +363,7 @@ export class LeaderLink {
       fetch.handle = this.#nextHandle++;
       this.#byHandle.set(fetch.handle, fetch);
       const position = fetch.follower.position();
-      opens.push({
+      const open = {
         handle: fetch.handle,
         topicId: fetch.partition.topicId,
         partition: fetch.partition.partition,
@@ -370,10 +372,16 @@ export class LeaderLink {
         lastFetchedEpoch: position.lastFetchedEpoch,
         durableOffset: position.durableOffset,
         logStartOffset: position.logStartOffset,
-      });
+      };
+      opens.push(withDueOffset(open, fetch));
     }
     return opens;
   }
+}
+
+function withDueOffset<T extends PositionMessage>(position: T, { partition }: Fetch): T {
+  const dueOffset = partition.storedDueOffset;
+  return dueOffset > 0 ? { ...position, dueOffset } : position;
 }
 
 function sizeOf(batches: readonly Uint8Array[]): number {

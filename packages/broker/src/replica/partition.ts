@@ -4,10 +4,11 @@
  * The replica manager gives it roles as the metadata says. Whoever appends or reads names the role in which it has found the
  * partition: a role object lives for one leader epoch and is never reused, so what comes under an earlier one is refused.
  */
-import { assert, sometimes, type Clock, type LeaderEpoch, type NodeId, type Offset, type Timers } from '@jackdaw/base';
+import { assert, sometimes, type Clock, type LeaderEpoch, type NodeId, type Offset } from '@jackdaw/base';
 import { StorageError, type AppendResult, type LeaderAppendOptions, type PartitionLog } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
-import { DelayedEnd } from './delayed-end.ts';
+import type { DeliveryEnds } from '../rpc/push-codec.ts';
+import { DelayedEnd, type DelayedEndOptions } from './delayed-end.ts';
 import type { PartitionFollower, PartitionLeader, PartitionState } from '@jackdaw/replication';
 
 export type Role =
@@ -64,6 +65,10 @@ export class Partition {
   #lastKnownHighWatermark: Offset = 0;
   /** Null where records are delivered at once. */
   #delayedEnd: DelayedEnd | null = null;
+  /** The log's end when its leader last had no delay: consumers may have seen all before it. −1: not since the start. */
+  #undelayedEnd: Offset = -1;
+  /** What the leader has last said of its delay, which it may have before this broker knows. */
+  #toldEnds: DeliveryEnds | null = null;
 
   constructor(key: { topicName: string; topicId: string; partition: number }, desired: DesiredPartition, host: PartitionHost) {
     this.topicName = key.topicName;
@@ -122,6 +127,16 @@ export class Partition {
     if (this.#delayedEnd === null) return highWatermark;
     const { offset } = this.#delayedEnd;
     return offset === null ? null : Math.min(highWatermark, offset);
+  }
+
+  /** What a leader tells its followers; null where records are delivered at once. */
+  get deliveryEnds(): DeliveryEnds | null {
+    return this.#delayedEnd?.ends ?? null;
+  }
+
+  /** What a follower answers. */
+  get storedDueOffset(): Offset {
+    return this.#delayedEnd?.storedDueOffset ?? 0;
   }
 
   /** End of the leader's log as it last said, on a follower; for the lag. −1 until it has answered after a cut. */
@@ -246,14 +261,46 @@ export class Partition {
     if (!desired.isLost) this.#isRefetching = false;
   }
 
-  /** From now on consumers get records when they are so old; 0: at once. */
-  delayDelivery(delayMs: number, timers: Timers): void {
-    if (delayMs === (this.#delayedEnd?.delayMs ?? 0)) return;
-    // What could be read stays readable. After a start, nobody knows yet what could.
-    const first = this.#delayedEnd === null && this.#role.kind === 'none' ? null : this.readableEnd;
-    this.#delayedEnd?.close();
-    this.#delayedEnd = delayMs === 0 ? null : new DelayedEnd(this, { delayMs, timers, clock: this.#host.clock, first });
-    if (this.#delayedEnd === null) this.notifyHighWatermark();
+  /** From now on consumers get records when they are so old; 0: at once. What could be read stays readable. */
+  delayDelivery(delayMs: number, options: DelayedEndOptions): void {
+    const before = this.#delayedEnd;
+    if (before !== null && delayMs > 0) return before.setDelay(delayMs);
+    if (before === null && delayMs === 0) return;
+    before?.close();
+    this.#delayedEnd = null;
+    if (delayMs > 0) this.#beginDelay(delayMs, options);
+    this.notifyHighWatermark();
+  }
+
+  #beginDelay(delayMs: number, options: DelayedEndOptions): void {
+    const delayed = new DelayedEnd(this, options);
+    const { highWatermark, leader } = this;
+    this.#noteUndelayed();
+    if (this.#undelayedEnd >= 0) {
+      delayed.learn({ dueOffset: this.#undelayedEnd, visibleOffset: Math.min(highWatermark, this.#undelayedEnd) });
+    }
+    if (this.#toldEnds !== null) delayed.learn(this.#toldEnds);
+    this.#delayedEnd = delayed;
+    delayed.setDelay(delayMs);
+    delayed.onRole(leader?.isHighWatermarkReady === true ? highWatermark : undefined);
+  }
+
+  #noteUndelayed(): void {
+    if (this.leader !== null && this.#delayedEnd === null) this.#undelayedEnd = this.#log?.logEndOffset ?? -1;
+  }
+
+  /** With each push of the leader, after its batches; null: it has no delay. */
+  onLeaderDelivery(ends: DeliveryEnds | null): void {
+    this.#toldEnds = ends;
+    if (ends === null) this.#undelayedEnd = this.#log?.logEndOffset ?? -1;
+    this.#delayedEnd?.learn(ends ?? { dueOffset: this.#undelayedEnd, visibleOffset: this.highWatermark });
+  }
+
+  /** The log has lost its end. */
+  onTruncated(): void {
+    this.#toldEnds = null;
+    this.#undelayedEnd = Math.min(this.#undelayedEnd, this.#log?.logEndOffset ?? -1);
+    this.#delayedEnd?.onTruncated();
   }
 
   remove(): void {
@@ -263,7 +310,9 @@ export class Partition {
 
   changeRole(role: Role): void {
     this.#lastKnownHighWatermark = this.highWatermark;
+    this.#noteUndelayed();
     this.#role = role;
+    this.#delayedEnd?.onRole();
     for (const listener of [...this.#listeners]) listener.onRoleChanged?.(this);
   }
 
@@ -289,6 +338,7 @@ export class Partition {
     this.#damagedFrom = null;
     this.#isRefetching = true;
     this.#leaderEndOffset = -1;
+    this.onTruncated();
   }
 
   onLeaderEnd(logEndOffset: Offset): void {

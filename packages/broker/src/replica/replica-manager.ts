@@ -12,6 +12,7 @@ import { appendReplicated, canWait, StorageError, TopicIdMismatchError } from '@
 import type { LogConfig, LogDirectory, LogManager, PartitionLog } from '@jackdaw/log';
 import { PartitionFollower, PartitionLeader, type PartitionState, type BrokerFacts, type Truncation } from '@jackdaw/replication';
 import { Arrivals } from './arrivals.ts';
+import { DueOffsets } from './due-offsets.ts';
 import { cutDamagedLog, failureOfDisk } from './replica-directories.ts';
 import { Partition, type DesiredPartition, type PartitionHost } from './partition.ts';
 
@@ -95,6 +96,7 @@ export class ReplicaManager implements PartitionHost {
   /** Those whose log found no room on the disk, and when to try again. */
   readonly #unopened = new Map<Partition, number>();
   readonly #arrivals: Arrivals;
+  readonly #dueOffsets: DueOffsets;
   #isClosed = false;
   /** Damaged batches that reads have found since the start. */
   corruptBatches = 0;
@@ -103,6 +105,7 @@ export class ReplicaManager implements PartitionHost {
     this.#options = options;
     this.#slices = new Slices('directories of partitions', options);
     this.#arrivals = new Arrivals(options);
+    this.#dueOffsets = new DueOffsets(options);
   }
 
   get clock(): Clock {
@@ -172,6 +175,7 @@ export class ReplicaManager implements PartitionHost {
     displace(this.#byName, hosted.topicName, hosted);
     this.#wakeWaiting();
     const isFinal = reason === 'deleted' || this.#isMetadataCurrent;
+    if (isFinal) this.#dueOffsets.delete(hosted);
     if (isFinal) this.#options.events.onRemoved(hosted);
     else sometimes('broker: log kept although old metadata moves its partition away');
     this.#enqueue(hosted.name, async () => {
@@ -191,7 +195,9 @@ export class ReplicaManager implements PartitionHost {
   }
 
   #delayDelivery(hosted: Partition): void {
-    hosted.delayDelivery(this.#options.deliveryDelayMs(hosted.topicName), this.#options.timers);
+    const { clock, timers, deliveryDelayMs, followerDurable } = this.#options;
+    const onStored = (): void => followerDurable(hosted);
+    hosted.delayDelivery(deliveryDelayMs(hosted.topicName), { clock, timers, dueOffsets: this.#dueOffsets, onStored });
   }
 
   /** The flusher's notice: records of this log are durable up to `log.durableOffset` now. */
@@ -304,6 +310,7 @@ export class ReplicaManager implements PartitionHost {
   /** Stops every role; logs stay with the log manager, which closes them. */
   close(): void {
     this.#isClosed = true;
+    this.#dueOffsets.close();
     this.#wakeWaiting();
     this.#arrivals.close();
     for (const hosted of this.partitions()) this.#leaveRole(hosted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -378,6 +385,7 @@ export class ReplicaManager implements PartitionHost {
   async onMetadataCurrent(): Promise<void> {
     const { logManager, events, isServedElsewhere } = this.#options;
     this.#isMetadataCurrent = true;
+    this.#dueOffsets.keepOnly(this.partitions());
     this.#wakeWaiting();
     for (const hosted of this.partitions()) if (hasLaterEpoch(hosted)) this.#reconcile(hosted);
     for (const log of [...logManager.logs()]) {

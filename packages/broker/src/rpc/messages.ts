@@ -97,6 +97,7 @@ export interface OpenFetchMessage {
   lastFetchedEpoch: number;
   durableOffset: number;
   logStartOffset: number;
+  dueOffset?: number;
 }
 
 export interface PositionMessage {
@@ -104,6 +105,8 @@ export interface PositionMessage {
   fetchOffset: number;
   durableOffset: number;
   logStartOffset: number;
+  /** Only of delayed topics. */
+  dueOffset?: number;
 }
 
 export interface FollowerMessage {

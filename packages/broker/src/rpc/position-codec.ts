@@ -30,6 +30,7 @@ export function encodePositions({ hello, open, positions, close }: FollowerMessa
     out.field(0x10, position.fetchOffset);
     out.field(0x18, position.durableOffset);
     out.field(0x20, position.logStartOffset);
+    out.field(0x28, position.dueOffset ?? 0);
   }
   out.finish();
   return bytes;
@@ -53,12 +54,12 @@ export function decodePositions(bytes: Buffer): FollowerMessage | null {
   }
 }
 
-function sizeOf({ handle, fetchOffset, durableOffset, logStartOffset }: PositionMessage): number {
-  return fieldSize(handle) + fieldSize(fetchOffset) + fieldSize(durableOffset) + fieldSize(logStartOffset);
+function sizeOf({ handle, fetchOffset, durableOffset, logStartOffset, dueOffset = 0 }: PositionMessage): number {
+  return fieldSize(handle) + fieldSize(fetchOffset) + fieldSize(durableOffset) + fieldSize(logStartOffset) + fieldSize(dueOffset);
 }
 
 function readPosition(reader: ProtoReader): PositionMessage | null {
-  const position: PositionMessage = { handle: 0, fetchOffset: 0, durableOffset: 0, logStartOffset: 0 };
+  const position: PositionMessage = { handle: 0, fetchOffset: 0, durableOffset: 0, logStartOffset: 0, dueOffset: 0 };
   const end = reader.endOfNested();
   while (reader.position < end) {
     const tag = reader.varint();
@@ -68,6 +69,7 @@ function readPosition(reader: ProtoReader): PositionMessage | null {
     else if (tag === 0x10) position.fetchOffset = value;
     else if (tag === 0x18) position.durableOffset = value;
     else if (tag === 0x20) position.logStartOffset = value;
+    else if (tag === 0x28) position.dueOffset = value;
     else return null;
   }
   return position;

@@ -22,6 +22,14 @@ export interface PartitionPush {
   readonly batches: readonly Uint8Array[];
   /** With OFFSET_OUT_OF_RANGE: what is known of producers at `logStartOffset`, as a producer snapshot; null: nothing. */
   readonly producers: Uint8Array | null;
+  /** Null where records are delivered at once. */
+  readonly delivery: DeliveryEnds | null;
+}
+
+/** Of a delayed topic (`replica/delayed-end.ts`). */
+export interface DeliveryEnds {
+  readonly dueOffset: number;
+  readonly visibleOffset: number;
 }
 
 export function encodePush(partitions: readonly PartitionPush[]): Buffer {
@@ -91,7 +99,13 @@ function partitionSize(partition: PartitionPush): number {
   if (bytes > 0) size += 1 + varintSize(bytes) + bytes;
   const { producers } = partition;
   if (producers !== null) size += 1 + varintSize(producers.length) + producers.length;
+  // Two numbers: their size takes one byte.
+  if (partition.delivery !== null) size += 2 + deliverySize(partition.delivery);
   return size;
+}
+
+function deliverySize({ dueOffset, visibleOffset }: DeliveryEnds): number {
+  return fieldSize(dueOffset) + fieldSize(visibleOffset);
 }
 
 function divergenceSize(diverging: { leaderEpoch: number; endOffset: number }): number {
@@ -116,6 +130,12 @@ function writePartition(out: ProtoWriter, partition: PartitionPush): void {
     out.varint(bytes);
     for (const chunk of partition.batches) out.bytes(chunk);
   }
+  if (partition.delivery !== null) {
+    out.tag(0x4a);
+    out.varint(deliverySize(partition.delivery));
+    out.field(0x08, partition.delivery.dueOffset);
+    out.field(0x10, partition.delivery.visibleOffset);
+  }
   if (partition.producers === null) return;
   out.tag(0x42);
   out.varint(partition.producers.length);
@@ -123,10 +143,14 @@ function writePartition(out: ProtoWriter, partition: PartitionPush): void {
 }
 
 /** The fields of a partition while it is read. */
-interface PartitionFields extends Record<Exclude<keyof PartitionPush, 'diverging' | 'batches' | 'producers'>, number> {
+interface PartitionFields extends Record<
+  Exclude<keyof PartitionPush, 'diverging' | 'batches' | 'producers' | 'delivery'>,
+  number
+> {
   diverging: PartitionPush['diverging'];
   batches: Uint8Array[];
   producers: Uint8Array | null;
+  delivery: DeliveryEnds | null;
 }
 
 function readPartition(reader: ProtoReader): PartitionPush {
@@ -139,6 +163,7 @@ function readPartition(reader: ProtoReader): PartitionPush {
     diverging: null,
     batches: [],
     producers: null,
+    delivery: null,
   };
   while (!reader.isAtEnd) {
     const tag = reader.varint();
@@ -150,6 +175,7 @@ function readPartition(reader: ProtoReader): PartitionPush {
     else if (tag === 0x32) push.diverging = readDivergence(reader.nested());
     else if (tag === 0x3a) push.batches.push(reader.bytes());
     else if (tag === 0x42) push.producers = nullIfEmpty(reader.bytes());
+    else if (tag === 0x4a) push.delivery = readDelivery(reader.nested());
     else reader.skip(tag);
   }
   return push;
@@ -170,6 +196,17 @@ function readDivergence(reader: ProtoReader): { leaderEpoch: number; endOffset: 
     else reader.skip(tag);
   }
   return { leaderEpoch, endOffset };
+}
+
+function readDelivery(reader: ProtoReader): DeliveryEnds {
+  const ends = { dueOffset: 0, visibleOffset: 0 };
+  while (!reader.isAtEnd) {
+    const tag = reader.varint();
+    if (tag === 0x08) ends.dueOffset = reader.varint();
+    else if (tag === 0x10) ends.visibleOffset = reader.varint();
+    else reader.skip(tag);
+  }
+  return ends;
 }
 
 function zigzag(value: number): number {

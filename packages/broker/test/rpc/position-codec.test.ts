@@ -26,7 +26,7 @@ function reference(): Codec {
 
 const offset = fc.oneof(fc.nat(300), fc.nat(Number.MAX_SAFE_INTEGER));
 const position = fc.record(
-  { handle: fc.nat(0xffff_ffff), fetchOffset: offset, durableOffset: offset, logStartOffset: offset },
+  { handle: fc.nat(0xffff_ffff), fetchOffset: offset, durableOffset: offset, logStartOffset: offset, dueOffset: offset },
   { noNullPrototype: true },
 );
 
@@ -44,7 +44,7 @@ test('positions mean the same to their .proto definition, both ways', () => {
 
 test('a message with more than positions is the library’s', () => {
   const hello = { clusterId: 'c', brokerId: 1, brokerEpoch: 2 };
-  const positions = [{ handle: 1, fetchOffset: 2, durableOffset: 2, logStartOffset: 0 }];
+  const positions = [{ handle: 1, fetchOffset: 2, durableOffset: 2, logStartOffset: 0, dueOffset: 1 }];
   for (const message of [{ hello }, { positions, close: [3] }, { positions, hello }, { close: [1] }]) {
     assert.equal(encodePositions(message), null);
     assert.equal(decodePositions(library.requestSerialize(message)), null);

@@ -36,6 +36,7 @@ const partition = fc.record(
     ),
     batches: fc.uint8Array({ maxLength: 300 }).map((bytes) => (bytes.length === 0 ? [] : [Buffer.from(bytes)])),
     producers: fc.option(fc.uint8Array({ minLength: 1, maxLength: 100 }).map((bytes) => Buffer.from(bytes))),
+    delivery: fc.option(fc.record({ dueOffset: fc.maxSafeNat(), visibleOffset: fc.nat(2) }, { noNullPrototype: true })),
   },
   { noNullPrototype: true },
 );

@@ -12,6 +12,7 @@ import { readOffsetCheckpoint, type OffsetCheckpoint } from '../files/checkpoint
 import { lockDirectory, type DirectoryLock, type Processes } from './directory-lock.ts';
 import {
   compactedOffsetFile,
+  dueOffsetFile,
   failureNoteFile,
   highWatermarkFile,
   logStartOffsetFile,
@@ -81,6 +82,7 @@ export class LogDirectory {
   readonly recoveryPoints: OffsetCheckpoint;
   readonly logStartOffsets: OffsetCheckpoint;
   readonly compactedOffsets: OffsetCheckpoint;
+  readonly dueOffsets: OffsetCheckpoint;
   /** What a crash has left in the journal; nothing once it is in the logs' files. */
   journaled: FoundJournal;
   /** The same, without what was forgotten since. */
@@ -96,6 +98,7 @@ export class LogDirectory {
   readonly #logStartWriter: CheckpointWriter;
   readonly #highWatermarkWriter: CheckpointWriter;
   readonly #compactedWriter: CheckpointWriter;
+  readonly #dueWriter: CheckpointWriter;
   /** A write of the log starts is wanted and has not begun. */
   #isStartWanted = false;
   /** Begun so far. */
@@ -123,6 +126,7 @@ export class LogDirectory {
       this.logStartOffsets = readOffsetCheckpoint(fs, join(path, logStartOffsetFile));
       this.highWatermarks = readOffsetCheckpoint(fs, join(path, highWatermarkFile));
       this.compactedOffsets = readOffsetCheckpoint(fs, join(path, compactedOffsetFile));
+      this.dueOffsets = readOffsetCheckpoint(fs, join(path, dueOffsetFile));
       this.journaled = this.wasCleanlyShutDown ? noJournal : readJournal(fs, path);
     } catch (error) {
       this.#lock.release();
@@ -132,6 +136,7 @@ export class LogDirectory {
     this.#logStartWriter = new CheckpointWriter(fs, join(path, logStartOffsetFile), this.logStartOffsets);
     this.#highWatermarkWriter = new CheckpointWriter(fs, join(path, highWatermarkFile), this.highWatermarks);
     this.#compactedWriter = new CheckpointWriter(fs, join(path, compactedOffsetFile), this.compactedOffsets);
+    this.#dueWriter = new CheckpointWriter(fs, join(path, dueOffsetFile), this.dueOffsets);
     this.space = new SpaceGuard({ fs, path, minFreeBytes: options.minFreeBytes ?? (() => 0) });
     this.journal = new SyncJournal({
       ...{ fs, directory: path, secret: options.newUuid(), maxFileBytes: options.maxJournalBytes },
@@ -338,6 +343,21 @@ export class LogDirectory {
         this.#offsetsOf(this.logs.values(), ({ current }) => current.segments.compactedOffset || null),
       ),
     );
+  }
+
+  /** Whether the disk has taken them. */
+  async checkpointDueOffsets(offsets: OffsetCheckpoint): Promise<boolean> {
+    let isWritten = false;
+    await this.#guarded(async () => {
+      await this.#dueWriter.write(() => offsets);
+      isWritten = true;
+    });
+    return isWritten;
+  }
+
+  /** Resolves when no write of due offsets is under way. */
+  dueOffsetsSettled(): Promise<void> {
+    return this.#dueWriter.settled();
   }
 
   /**

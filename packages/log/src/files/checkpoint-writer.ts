@@ -41,6 +41,11 @@ export class CheckpointWriter {
     return next;
   }
 
+  /** Resolves when the writes that were asked for are over, whatever became of them. */
+  settled(): Promise<void> {
+    return this.#previous.catch(() => {});
+  }
+
   /** Changes one entry before returning. What the file says of others is true still, if perhaps less than could be said. */
   writeOneNow(name: string, offset: Offset): void {
     this.#writeNow(new Map(this.#entries).set(name, offset));

@@ -25,6 +25,8 @@ export const recoveryPointFile = 'recovery-point-offset-checkpoint';
 export const logStartOffsetFile = 'log-start-offset-checkpoint';
 export const highWatermarkFile = 'replication-offset-checkpoint';
 export const compactedOffsetFile = 'cleaner-offset-checkpoint';
+/** Jackdaw's own, and only where there are topics with a delay. */
+export const dueOffsetFile = '.jackdaw-due-offsets';
 export const cleanShutdownFile = '.kafka_cleanshutdown';
 export const metaPropertiesFile = 'meta.properties';
 export const lockFile = '.lock';

@@ -273,6 +273,21 @@ export class LogManager {
     for (const directory of this.#directories) await directory.checkpointHighWatermarks(highWatermarkOf);
   }
 
+  /** What `checkpointDueOffsets` had written before the start; the highest, where directories differ. */
+  dueOffsetsCheckpoint(): Map<string, Offset> {
+    const offsets = new Map<string, Offset>();
+    for (const { dueOffsets } of this.#directories) {
+      for (const [key, offset] of dueOffsets) offsets.set(key, Math.max(offset, offsets.get(key) ?? 0));
+    }
+    return offsets;
+  }
+
+  /** Writes offsets by `<topic id>-<partition>` to every directory; whether at least one has taken them. */
+  async checkpointDueOffsets(offsets: Map<string, Offset>): Promise<boolean> {
+    const written = await Promise.all(this.#directories.map((directory) => directory.checkpointDueOffsets(offsets)));
+    return written.includes(true);
+  }
+
   /** Closes every log, writes the checkpoints and, where all went well, the marker with the broker's epoch. */
   async shutdown(options: { brokerEpoch: number }): Promise<void> {
     await this.moves.close();
@@ -291,6 +306,7 @@ export class LogManager {
       );
       await directory.checkpointRecoveryPoints();
       await directory.checkpointLogStartOffsets();
+      await directory.dueOffsetsSettled();
       directory.markCleanShutdown(options.brokerEpoch);
       directory.unlock();
     }

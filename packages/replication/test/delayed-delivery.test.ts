@@ -1,0 +1,58 @@
+/**
+ * The visible end of a delayed partition: it moves as far as everybody knows who could lead next.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { MemoryLog } from './memory-log.ts';
+import { lagTimeMaxMs, leaderFixture, type LeaderFixtureOptions } from './partition-fixture.ts';
+
+/** Five committed records, of which three have just fallen due. */
+function withDueRecords(options: LeaderFixtureOptions = {}) {
+  const fixture = leaderFixture({ log: MemoryLog.of(0, 0, 0, 0, 0), highWatermark: 5, ...options });
+  const delivery = {
+    dueOffset: 3,
+    storedDueOffset: 3,
+    shownOffset: 0,
+    show: (offset: number): void => void (delivery.shownOffset = Math.max(delivery.shownOffset, offset)),
+  };
+  fixture.leader.delayDelivery(delivery, 0);
+  const proposed = (nowMs: number) => fixture.leader.maybeProposeIsr(nowMs)?.isr.map(({ brokerId }) => brokerId);
+  return { ...fixture, delivery, proposed };
+}
+
+test('A28: records are shown as far as the leader and all in-sync followers have them as due on their disks', () => {
+  const { leader, report, delivery } = withDueRecords();
+  delivery.storedDueOffset = 2;
+  report(2, 5, { dueOffset: 3 });
+  assert.equal(delivery.shownOffset, 0);
+  report(3, 5, { dueOffset: 1 });
+  assert.equal(delivery.shownOffset, 1);
+  report(3, 5, { dueOffset: 3 });
+  assert.equal(delivery.shownOffset, 2);
+  delivery.storedDueOffset = 3;
+  leader.onLocalProgress(0);
+  assert.equal(delivery.shownOffset, 3);
+});
+
+test('A28: nothing more is shown while the ISR is too small, for a replica outside it may be elected', () => {
+  assert.equal(withDueRecords({ state: { isr: [1] }, minInsyncReplicas: 2 }).delivery.shownOffset, 0);
+  assert.equal(withDueRecords({ state: { isr: [1] }, minInsyncReplicas: 1 }).delivery.shownOffset, 3);
+});
+
+test('A28: a follower joins the ISR only when it knows all that was shown', () => {
+  const { report, proposed } = withDueRecords({ state: { isr: [1, 2] } });
+  report(2, 5, { dueOffset: 3 });
+  report(3, 5, { dueOffset: 2 });
+  assert.equal(proposed(0), undefined);
+  report(3, 5, { dueOffset: 3 });
+  assert.deepEqual(proposed(0), [1, 2, 3]);
+});
+
+test('A16: a follower that has all records and does not confirm the due offset leaves the ISR', () => {
+  const { leader, report, proposed } = withDueRecords();
+  report(2, 5, { dueOffset: 3 });
+  report(3, 5);
+  assert.equal(leader.maybeSettle(), false);
+  assert.equal(proposed(lagTimeMaxMs), undefined);
+  assert.deepEqual(proposed(lagTimeMaxMs + 1), [1, 2]);
+});
