@@ -56,7 +56,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
     ],
   ],
   ['testing', ['broker', 'client', 'log', 'protocol', 'base']],
-  ['sim', ['broker', 'client', 'log', 'metadata', 'raft', 'replication', 'protocol', 'base']],
+  ['sim', ['broker', 'client', 'log', 'metadata', 'raft', 'replication', 'schedule', 'protocol', 'base']],
   ['cli', ['broker', 'client', 'log', 'metadata', 'mirror', 'protocol', 'schemas', 'base', 'testing']],
 ]);
 

@@ -78,7 +78,7 @@ class Run {
     this.#trace = new Trace(options.story ?? null);
     this.#cluster = new SimCluster(plan, this.#trace);
     this.#workload = new SimWorkload(this.#cluster, this.#recorder);
-    this.#checks = [...allChecks(this.#cluster), takeOverWatch()];
+    this.#checks = [...allChecks(this.#cluster), takeOverWatch(), ...this.#workload.checks];
     const { onEvent } = this.#recorder;
     this.#recorder.onEvent = (event) => {
       onEvent?.(event);

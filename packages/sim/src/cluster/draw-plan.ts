@@ -20,6 +20,7 @@ import { lastSchemes, extraSchemes } from './extra-schemes.ts';
 import type { NodePlan, NodeRoles, RunPlan, TopicPlan } from './plan.ts';
 import { withIsrScheme } from './isr-schemes.ts';
 import { withQuorumScheme } from './quorum-schemes.ts';
+import { laterSchemes } from './later-schemes.ts';
 import { memberSchemes } from './member-schemes.ts';
 import { moveSchemes } from './move-schemes.ts';
 import { replicationSchemes } from './replication-schemes.ts';
@@ -49,6 +50,8 @@ export function drawPlan(seed: number): RunPlan {
   const faults = drawFaults(prng, { chaosMs, nodes });
   const buggify = prng.chance(0.5) ? 0 : 0.1 + prng.float() * 0.4;
   const plan = { seed, knobs, nodes, voters: layout.voters, settings, topics, workload, faults, chaosMs, buggify };
+  const ofLater = new Prng(seed ^ 0x64757489);
+  if (ofLater.chance(deliveredLaterChance) || seed >= firstLaterSeed) return withScheme(ofLater, plan, laterSchemes);
   const ofQuorum = new Prng(seed ^ 0x71756f72);
   if (ofQuorum.chance(quorumSchemeChance)) return withQuorumScheme(ofQuorum, plan);
   if (ofMoves.chance(moveSchemeChance)) return withScheme(ofMoves, plan, moveSchemes);
@@ -83,6 +86,10 @@ export function drawPlan(seed: number): RunPlan {
   return withScheme(ofAssigned, plan, assignedSchemes);
 }
 
+/** From here on every seed is made for records that are delivered later, so that a batch can run nothing else. */
+export const firstLaterSeed = 4_000_000_000;
+/** Of any other run to be made for them (later-schemes.ts). */
+const deliveredLaterChance = 0.04;
 /** Of a run to be made for one thing (schemes.ts). */
 const schemeChance = 0.5;
 /** Of a run to be made for the quorum's log and elections (quorum-schemes.ts). */

@@ -69,6 +69,8 @@ export type FaultKind =
   | 'drain'
   | 'kill-in-rebalance'
   | 'kill-in-delivery'
+  | 'fail-in-release'
+  | 'fail-in-round'
   | 'duplicate';
 
 /** Who is hit: a role is looked up when the time comes. */

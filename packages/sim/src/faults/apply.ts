@@ -11,6 +11,7 @@ import { drain } from './drain-fault.ts';
 import { duplicate } from './duplicate-fault.ts';
 import { decommission, join, jumpClock } from './membership-faults.ts';
 import { killInRebalance } from './group-faults.ts';
+import { failInRelease, failInRound } from './later-faults.ts';
 import { killInDelivery } from './share-faults.ts';
 import {
   bridge,
@@ -109,6 +110,8 @@ const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
   drain,
   'kill-in-rebalance': killInRebalance,
   'kill-in-delivery': killInDelivery,
+  'fail-in-release': failInRelease,
+  'fail-in-round': failInRound,
   duplicate,
 };
 

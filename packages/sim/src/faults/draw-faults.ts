@@ -74,6 +74,8 @@ const durations: Readonly<Record<FaultKind, readonly [number, number]>> = {
   drain: [200, 1_500],
   'kill-in-rebalance': [200, 1_500],
   'kill-in-delivery': [200, 1_500],
+  'fail-in-release': [200, 500],
+  'fail-in-round': [200, 500],
   duplicate: [300, 2_500],
   rebirth: [0, 0],
   'two-elections': [0, 0],

@@ -15,7 +15,7 @@ import { nameOf } from './values.ts';
 
 const copierPrefix = `${senderPrefix}copier-`;
 const transactionalId = 'copier';
-const groupId = 'copier-group';
+const copierGroup = 'copier-group';
 const pollMs = 200;
 const restartPauseMs = 400;
 const meanPauseMs = 30;
@@ -127,7 +127,7 @@ class Copier {
       if (output === undefined || nameOf(value, recordBytes).startsWith(copierPrefix)) continue;
       void transaction.send(output, { key, offset });
     }
-    await producer.sendOffsets(groupId, [...positions.values()]);
+    await producer.sendOffsets(copierGroup, [...positions.values()]);
     if (prng.chance(0.9)) return (await transaction.commit()) === 'committed';
     if (prng.chance(0.5)) await transaction.abort();
     return false;
@@ -135,7 +135,11 @@ class Copier {
 }
 
 /** The group's offsets, by partition; −1 where it has none. Waits for transactions that may change them. */
-async function positionsOf(cluster: Cluster, partitions: readonly WatchedPartition[]): Promise<Map<string, number>> {
+export async function positionsOf(
+  cluster: Cluster,
+  partitions: readonly WatchedPartition[],
+  groupId = copierGroup,
+): Promise<Map<string, number>> {
   const topics = [...new Set(partitions.map(({ topic }) => topic))].map((name) => ({
     name,
     partitionIndexes: partitions.filter(({ topic }) => topic === name).map(({ partition }) => partition),

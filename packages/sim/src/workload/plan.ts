@@ -27,6 +27,14 @@ export interface WorkloadPlan {
   readonly deliveryCountLimit?: number;
   /** What they reject, or get too often, goes to a topic. */
   readonly hasDeadLetters?: boolean;
+  /** There is a topic whose records are delivered so much later. */
+  readonly deliveryDelayMs?: number;
+  /** An operator takes that delay away, and sets it again. */
+  readonly changesDelay?: boolean;
+  /** Clients of a schedule topic; every other one writes in transactions. */
+  readonly schedulers?: number;
+  /** Payments fail, and are tried again by way of a topic for retries. */
+  readonly hasRetries?: boolean;
   readonly hasEndObserver: boolean;
   readonly hasCommitter: boolean;
   /** Creates, extends, alters and deletes topics of its own, and asks for elections. */
@@ -89,6 +97,20 @@ export const shareGroup = 'the-share-group';
 export const guestTopic = 'guests';
 /** The topic that is compacted: what was read of it once may go. */
 export const compactedTopic = 'ledger';
+/** The topic with `jackdaw.delivery.delay.ms`. */
+export const delayedTopic = 'delayed';
+/** Those in which records wait until they are due, and those to which they go. */
+export const laterTopics = {
+  schedules: 'later',
+  orders: 'orders',
+  narrow: 'narrow',
+  retries: 'payments.retry',
+  payments: 'payments',
+  letters: 'dlq.later',
+} as const;
+/** `max.message.bytes` of the narrow topic. */
+export const narrowBytes = 400;
+export const retryDelaysMs: readonly number[] = [100, 350];
 
 export function hasTransactions({ transactors = 0, copiers = 0 }: WorkloadPlan): boolean {
   return transactors + copiers > 0;

@@ -4,6 +4,7 @@
  * In the end nothing new is begun and all requests come to their ends; then the ends of all logs are asked for, readers and
  * the group read up to them, and only then is the workload quiet.
  */
+import type { Check } from '../checks/check.ts';
 import { mayLose } from '../cluster/plan.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import { startAdmin } from './admin.ts';
@@ -14,6 +15,7 @@ import { startGroup } from './group.ts';
 import { startGuests } from './guests.ts';
 import { startObservers } from './observers.ts';
 import { askForEnds, startFinalRead, startReaders } from './readers.ts';
+import { LaterWorkload } from './later.ts';
 import { startLedger } from './ledger.ts';
 import { startMover } from './mover.ts';
 import { hasTransactions } from './plan.ts';
@@ -35,10 +37,12 @@ const lossyConfigs: readonly string[] = ['retention.ms', 'retention.bytes', 'cle
 
 export class SimWorkload {
   readonly #context: WorkloadContext;
+  readonly #later: LaterWorkload;
   #isFinalReadBegun = false;
 
   constructor(cluster: SimCluster, recorder: Recorder) {
     this.#context = new WorkloadContext(cluster, recorder);
+    this.#later = new LaterWorkload(this.#context);
     const { trace } = cluster.world.loop;
     recorder.onEvent = (event) => {
       trace.text(event.op);
@@ -46,6 +50,11 @@ export class SimWorkload {
       if ('value' in event) trace.text(event.value);
       if (trace.isTold) trace.note('process' in event ? event.process : event.op, `~ ${JSON.stringify(event)}`);
     };
+  }
+
+  /** Those that know what its clients have done. */
+  get checks(): readonly Check[] {
+    return this.#later.checks;
   }
 
   /** To be called when the planned topics are there. */
@@ -61,6 +70,7 @@ export class SimWorkload {
     startRoughMembers(context);
     startAssignedGroup(context);
     startShareGroup(context);
+    this.#later.start();
     startObservers(context);
     startAdmin(context);
     startTenant(context);

@@ -49,7 +49,7 @@ test('the only voter of a quorum is never the one whose disk is damaged', () => 
 
 test('every kind of fault is drawn, and no fault at all', () => {
   const kinds = new Set(plans.flatMap(({ faults }) => faults.map(({ kind }) => kind)));
-  assert.equal(kinds.size, 66);
+  assert.equal(kinds.size, 68);
   assert.ok(plans.some(({ faults }) => faults.length === 0));
   assert.ok(plans.every(({ faults, chaosMs }) => faults.length <= 20 && faults.every(({ atMs }) => atMs < chaosMs)));
 });

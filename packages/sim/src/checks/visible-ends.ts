@@ -1,0 +1,96 @@
+/**
+ * Where the partitions of the delayed topic end for consumers, on every replica and after every event.
+ *
+ *   VisibleOnlyWhenDue      nobody shows a record that was not old enough by the clock of a leader (A29)
+ *   VisibleEndNeverGoesBack the newest leader tells no lower end than anybody has told before (A28)
+ */
+import type { Partition } from '@jackdaw/broker';
+import { batchLastOffset, batchMaxTimestamp } from '@jackdaw/protocol';
+import type { SimCluster } from '../cluster/sim-cluster.ts';
+import type { SimNode } from '../node/sim-node.ts';
+import { leadershipOf } from '../workload/leaders.ts';
+import { delayedTopic } from '../workload/plan.ts';
+import { fail, type Check } from './check.ts';
+import { CommittedBatches, nodeOfEvent, wallMsOf } from './committed-batches.ts';
+
+interface KnownPartition {
+  readonly committed: CommittedBatches;
+  /** Committed, and not shown by anybody yet. */
+  readonly waiting: { readonly endOffset: number; readonly dueMs: number }[];
+  /** Everything below it has been old enough for a leader, or was there when a leader had no delay. */
+  dueEnd: number;
+  shownEnd: number;
+  newestEpoch: number;
+}
+
+export class VisibleEnds implements Check {
+  readonly name = 'VisibleEnds';
+  readonly #delayMs: number;
+  readonly #partitions = new Map<number, KnownPartition>();
+
+  constructor(delayMs: number) {
+    this.#delayMs = delayMs;
+  }
+
+  /** No consumer may have a record at or above it. */
+  dueEndOf(partition: number): number {
+    return this.#partitions.get(partition)?.dueEnd ?? 0;
+  }
+
+  /** Whether a record is hidden that is old enough by the clock of its leader. */
+  hasOverdue(cluster: SimCluster): boolean {
+    return [...this.#partitions].some(([partition, { waiting }]) => {
+      const led = leadershipOf(cluster, delayedTopic, partition);
+      return led === null || (waiting[0]?.dueMs ?? Infinity) <= wallMsOf(cluster.node(led.nodeId));
+    });
+  }
+
+  afterEvent(cluster: SimCluster): void {
+    const node = nodeOfEvent(cluster);
+    if (node === null) return;
+    for (const hosted of node.services?.replicas.ofTopic(delayedTopic) ?? []) {
+      const known = this.#known(hosted.partition);
+      if (hosted.leader !== null) this.#followLeader(known, node, hosted);
+      // The setting comes to each broker by itself: a follower that has none yet says nothing of the delay.
+      if (hosted.leader !== null || (hosted.follower !== null && hosted.deliveryEnds !== null)) expectEnd(known, node, hosted);
+    }
+  }
+
+  #followLeader(known: KnownPartition, node: SimNode, hosted: Partition): void {
+    known.newestEpoch = Math.max(known.newestEpoch, hosted.leader?.leaderEpoch ?? -1);
+    for (const batch of known.committed.takeNew(node, hosted)) {
+      known.waiting.push({ endOffset: batchLastOffset(batch, 0) + 1, dueMs: batchMaxTimestamp(batch, 0) + this.#delayMs });
+    }
+    if (hosted.deliveryEnds === null) known.dueEnd = Math.max(known.dueEnd, hosted.log?.logEndOffset ?? 0);
+    const nowMs = wallMsOf(node);
+    for (const { endOffset, dueMs } of known.waiting) {
+      if (endOffset <= known.dueEnd) continue;
+      if (dueMs > nowMs) break;
+      known.dueEnd = endOffset;
+    }
+  }
+
+  #known(partition: number): KnownPartition {
+    const known = this.#partitions.get(partition);
+    if (known !== undefined) return known;
+    const added = { committed: new CommittedBatches(), waiting: [], dueEnd: 0, shownEnd: 0, newestEpoch: -1 };
+    this.#partitions.set(partition, added);
+    return added;
+  }
+}
+
+function expectEnd(known: KnownPartition, node: SimNode, hosted: Partition): void {
+  const { readableEnd: end, leader, name } = hosted;
+  if (end === null) return;
+  if (end > known.dueEnd) {
+    fail('VisibleOnlyWhenDue', `node ${node.id} shows ${name} up to ${end}; it was due up to ${known.dueEnd} at most`);
+  }
+  // Without a delay the end is the high watermark, which a new leader does not tell at once (A10).
+  const isTold = leader?.leaderEpoch === known.newestEpoch && (hosted.deliveryEnds !== null || leader.isHighWatermarkReady);
+  if (isTold && end < known.shownEnd) {
+    const detail = `leads ${name} in epoch ${known.newestEpoch} and shows it up to ${end}; it was up to ${known.shownEnd}`;
+    fail('VisibleEndNeverGoesBack', `node ${node.id} ${detail}`);
+  }
+  known.shownEnd = Math.max(known.shownEnd, end);
+  while ((known.waiting[0]?.endOffset ?? Infinity) <= known.shownEnd) known.waiting.shift();
+}

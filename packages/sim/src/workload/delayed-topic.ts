@@ -1,0 +1,132 @@
+/**
+ * A topic with `jackdaw.delivery.delay.ms`: one client writes, one reads everything, one asks for the ends again and again, and
+ * in some runs an operator takes the delay away and sets it again. `checks/visible-ends.ts` looks at the brokers meanwhile.
+ */
+import { alterConfigs, Consumer, KafkaError, listOffsets } from '@jackdaw/client';
+import { ErrorCode } from '@jackdaw/protocol';
+import { textOf } from '../checks/deliveries.ts';
+import type { VisibleEnds } from '../checks/visible-ends.ts';
+import type { SimClient } from '../node/sim-client.ts';
+import { pauseOf, singleAttempt, type WorkloadContext } from './context.ts';
+import { createOwnTopics, patientProducer } from './later-topics.ts';
+import { delayedTopic as topic } from './plan.ts';
+
+const delayKey = 'jackdaw.delivery.delay.ms';
+const partitions = [0, 1];
+const meanWritePauseMs = 40;
+const meanAskPauseMs = 60;
+const meanChangeMs = 500;
+const pollMs = 300;
+
+export class DelayedTopic {
+  readonly #context: WorkloadContext;
+  readonly #ends: VisibleEnds;
+  /** Values in the order in which they were sent, of each partition; those that were read are taken out. */
+  readonly #unread: string[][] = partitions.map(() => []);
+
+  constructor(context: WorkloadContext, ends: VisibleEnds) {
+    this.#context = context;
+    this.#ends = ends;
+  }
+
+  /** `prefix` begins the names of the clients that begin something new. */
+  async start(owner: SimClient, prefix: string): Promise<void> {
+    const context = this.#context;
+    const { deliveryDelayMs = 0, changesDelay = false } = context.plan.workload;
+    const configs = { [delayKey]: String(deliveryDelayMs), 'message.timestamp.type': 'LogAppendTime' };
+    await createOwnTopics(context, owner, [{ name: topic, partitions: partitions.length, configs }]);
+    const writer = context.newClient(`${prefix}delayed`);
+    context.run(writer, 'write delayed records', () => this.#write(writer));
+    const reader = context.newClient('delayed-reader');
+    context.run(reader, 'read delayed records', () => this.#read(reader, writer.name));
+    const observer = context.newClient('delayed-observer', singleAttempt);
+    context.run(observer, 'ask for visible ends', () => this.#askForEnds(observer));
+    if (!changesDelay) return;
+    const operator = context.newClient(`${prefix}delay-operator`);
+    context.run(operator, 'change the delay', () => this.#changeDelay(operator, deliveryDelayMs));
+  }
+
+  async #write(client: SimClient): Promise<void> {
+    const connection = await this.#context.connect(client);
+    const producer = patientProducer(connection);
+    const sent: Promise<unknown>[] = [];
+    while (!this.#context.isDraining) {
+      const partition = client.prng.below(partitions.length);
+      const value = `delayed-${sent.length}`;
+      this.#unread[partition]?.push(value);
+      sent.push(producer.send({ topic, partition, value }));
+      // Now and then nothing is appended while records fall due.
+      await client.sleep(pauseOf(client.prng, meanWritePauseMs * (client.prng.chance(0.05) ? 10 : 1)));
+    }
+    await Promise.all(sent);
+    await producer.close();
+    await connection.close();
+  }
+
+  async #read(client: SimClient, writer: string): Promise<void> {
+    const context = this.#context;
+    const connection = await context.connect(client);
+    const rack = `rack-${client.prng.between(1, 3)}`;
+    const consumer = new Consumer(connection, { autoOffsetReset: 'none', maxWaitMs: pollMs, rack });
+    consumer.assign(partitions.map((partition) => ({ topic, partition, start: 0 })));
+    const isSteady = context.plan.workload.changesDelay !== true;
+    while (context.hasOpen(writer) || this.#unread.some(({ length }) => length > 0)) {
+      try {
+        for (const { partition, offset, value } of await consumer.poll(pollMs)) {
+          const expected = this.#unread[partition]?.shift();
+          if (textOf(value) !== expected) this.#complain(client, `got ${textOf(value)} in the place of ${expected}`);
+          if (isSteady && offset >= this.#ends.dueEndOf(partition)) this.#complain(client, `got ${expected} before it was due`);
+        }
+      } catch (error) {
+        const isReset = error instanceof KafkaError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE;
+        if (isReset) this.#complain(client, error.message);
+        else context.noteError(client.name, error, 'read delayed records');
+        await client.sleep(pollMs);
+      }
+    }
+    await consumer.close();
+    await connection.close();
+  }
+
+  /** A leader that does not know that it was replaced answers what was so in its time. */
+  async #askForEnds(client: SimClient): Promise<void> {
+    const context = this.#context;
+    const connection = await context.connect(client);
+    const told = partitions.map(() => ({ offset: 0, leaderEpoch: -1 }));
+    while (!context.isDraining) {
+      await client.sleep(pauseOf(client.prng, meanAskPauseMs));
+      const partition = client.prng.below(partitions.length);
+      try {
+        const [end] = await listOffsets(connection, [{ topic, partition, at: 'latest' }]);
+        const before = told[partition];
+        if (end === undefined || before === undefined || end.leaderEpoch < before.leaderEpoch) continue;
+        if (end.offset < before.offset || end.offset > this.#ends.dueEndOf(partition)) {
+          this.#complain(client, `${topic}-${partition} is said to end at ${end.offset}, after ${before.offset}`);
+        }
+        told[partition] = end;
+      } catch (error) {
+        context.noteError(client.name, error, 'ask for visible ends');
+      }
+    }
+    await connection.close();
+  }
+
+  async #changeDelay(client: SimClient, delayMs: number): Promise<void> {
+    const context = this.#context;
+    const connection = await context.connect(client);
+    for (let turn = 0; !context.isDraining; turn++) {
+      await client.sleep(pauseOf(client.prng, meanChangeMs));
+      const value = String(turn % 2 === 0 ? 0 : delayMs);
+      try {
+        await alterConfigs(connection, { type: 'topic', name: topic }, [{ key: delayKey, operation: 'set', value }]);
+      } catch (error) {
+        context.noteError(client.name, error, 'change the delay');
+      }
+    }
+    await connection.close();
+  }
+
+  #complain({ name: process }: SimClient, error: string): void {
+    this.#context.recorder.add({ op: 'unexpected', process, error });
+  }
+}
