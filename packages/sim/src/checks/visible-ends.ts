@@ -20,6 +20,8 @@ interface KnownPartition {
   /** Everything below it has been old enough for a leader, or was there when a leader had no delay. */
   dueEnd: number;
   shownEnd: number;
+  /** What waited when the delay was last taken away. Its leader may fail before another replica hears that it has shown them. */
+  releasedEnd: number;
   newestEpoch: number;
 }
 
@@ -27,6 +29,8 @@ export class VisibleEnds implements Check {
   readonly name = 'VisibleEnds';
   readonly #delayMs: number;
   readonly #partitions = new Map<number, KnownPartition>();
+  /** Replicas that had the delay at their last event. */
+  readonly #delayed = new WeakSet<Partition>();
 
   constructor(delayMs: number) {
     this.#delayMs = delayMs;
@@ -50,6 +54,10 @@ export class VisibleEnds implements Check {
     if (node === null) return;
     for (const hosted of node.services?.replicas.ofTopic(delayedTopic) ?? []) {
       const known = this.#known(hosted.partition);
+      if (hosted.deliveryEnds !== null) this.#delayed.add(hosted);
+      else if (this.#delayed.delete(hosted) && hosted.leader !== null) {
+        known.releasedEnd = Math.max(known.releasedEnd, hosted.log?.logEndOffset ?? 0);
+      }
       if (hosted.leader !== null) this.#followLeader(known, node, hosted);
       // The setting comes to each broker by itself: a follower that has none yet says nothing of the delay.
       if (hosted.leader !== null || (hosted.follower !== null && hosted.deliveryEnds !== null)) expectEnd(known, node, hosted);
@@ -73,7 +81,7 @@ export class VisibleEnds implements Check {
   #known(partition: number): KnownPartition {
     const known = this.#partitions.get(partition);
     if (known !== undefined) return known;
-    const added = { committed: new CommittedBatches(), waiting: [], dueEnd: 0, shownEnd: 0, newestEpoch: -1 };
+    const added = { committed: new CommittedBatches(), waiting: [], dueEnd: 0, shownEnd: 0, releasedEnd: 0, newestEpoch: -1 };
     this.#partitions.set(partition, added);
     return added;
   }
@@ -91,6 +99,6 @@ function expectEnd(known: KnownPartition, node: SimNode, hosted: Partition): voi
     const detail = `leads ${name} in epoch ${known.newestEpoch} and shows it up to ${end}; it was up to ${known.shownEnd}`;
     fail('VisibleEndNeverGoesBack', `node ${node.id} ${detail}`);
   }
-  known.shownEnd = Math.max(known.shownEnd, end);
-  while ((known.waiting[0]?.endOffset ?? Infinity) <= known.shownEnd) known.waiting.shift();
+  if (end > known.releasedEnd) known.shownEnd = Math.max(known.shownEnd, end);
+  while ((known.waiting[0]?.endOffset ?? Infinity) <= end) known.waiting.shift();
 }

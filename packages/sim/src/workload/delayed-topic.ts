@@ -100,7 +100,8 @@ export class DelayedTopic {
         const [end] = await listOffsets(connection, [{ topic, partition, at: 'latest' }]);
         const before = told[partition];
         if (end === undefined || before === undefined || end.leaderEpoch < before.leaderEpoch) continue;
-        if (end.offset < before.offset || end.offset > this.#ends.dueEndOf(partition)) {
+        const hasGoneBack = end.offset < before.offset && context.plan.workload.changesDelay !== true;
+        if (hasGoneBack || end.offset > this.#ends.dueEndOf(partition)) {
           this.#complain(client, `${topic}-${partition} is said to end at ${end.offset}, after ${before.offset}`);
         }
         told[partition] = end;

@@ -5,24 +5,23 @@
  * has two steps. What is due by the clock of its leader must come. Then all clocks are put forward to the fastest, and the rest
  * must come.
  */
-import { createTopics, Producer, type Cluster, type NewTopic } from '@jackdaw/client';
+import { createTopics, Producer, type Cluster } from '@jackdaw/client';
+import type { TopicPlan } from '../cluster/plan.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimClient } from '../node/sim-client.ts';
 import { patient, type WorkloadContext } from './context.ts';
 
+type OwnTopic = Pick<TopicPlan, 'name' | 'partitions' | 'configs'>;
+
 export const lookPauseMs = 100;
 
 /** Resolves when every broker that runs knows the topics. */
-export async function createOwnTopics(
-  context: WorkloadContext,
-  client: SimClient,
-  wanted: readonly Pick<NewTopic, 'name' | 'partitions' | 'configs'>[],
-): Promise<void> {
+export async function createOwnTopics(context: WorkloadContext, client: SimClient, wanted: readonly OwnTopic[]): Promise<void> {
   const connection = await context.connect(client);
   const topics = wanted.map((topic) => {
     return { ...topic, replicationFactor: 3, configs: { 'min.insync.replicas': '2', 'retention.ms': '-1', ...topic.configs } };
   });
-  const isKnown = ({ name }: Pick<NewTopic, 'name'>): boolean => {
+  const isKnown = ({ name }: OwnTopic): boolean => {
     const { running, nodes } = context.cluster;
     return running.length === nodes.length && running.every(({ services }) => services?.image().topicByName(name) !== null);
   };
