@@ -1,8 +1,8 @@
 /**
  * Watches the event loop of this process for as long as somebody wants to know: how late it is, and which turns hold it up.
  *
- * A timer looks every 20 ms while the loop has work. Beside a loop that has next to none, the watch rests: it looks when something
- * else has woken the process, and the first 5 ms of work start the timer again.
+ * A timer looks every 20 ms while the loop has work. Beside a loop that has next to none, the watch rests: it looks when
+ * something else has woken the process, and the first 5 ms of work start the timer again.
  *
  * There is one for the process. Brokers that share it are told the same, but only one of them logs it.
  */
