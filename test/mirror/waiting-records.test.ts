@@ -1,12 +1,21 @@
 /** Topics whose records wait, in a mirror: nothing is delivered from a copy, and a promotion goes on where the source was. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { alterScheduledRecords, deleteTopics, listScheduledRecords } from '@jackdaw/client';
+import {
+  alterConfigs,
+  alterScheduledRecords,
+  apis,
+  createAcls,
+  deleteTopics,
+  listOffsets,
+  listScheduledRecords,
+} from '@jackdaw/client';
+import { ErrorCode } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
 import { endOf, isCopied, mirror, openAgain, until } from './two-clusters.ts';
 
-async function twoBrokers(context: TestContext) {
-  const [source, target] = await Promise.all([startCluster(), startCluster()]);
+async function twoBrokers(context: TestContext, sourceConfig: Record<string, string> = {}) {
+  const [source, target] = await Promise.all([startCluster({ config: sourceConfig }), startCluster()]);
   context.after(() => Promise.all([source.stop(), target.stop()]));
   return { source, target, from: await source.client(), to: await target.client() };
 }
@@ -56,14 +65,57 @@ test('schedules and retries of a mirrored topic start at its promotion, with wha
   );
 });
 
-test('a mirror refuses a delayed topic by its name, and copies the others', async (context) => {
-  const { source, target, from, to } = await twoBrokers(context);
-  const configs = { 'jackdaw.delivery.delay.ms': '3600000', 'message.timestamp.type': 'LogAppendTime' };
-  await source.createTopic('delayed', { configs });
+const delayed = { 'jackdaw.delivery.delay.ms': '3600000', 'message.timestamp.type': 'LogAppendTime' };
+
+test('a mirror copies the records of a delayed topic that still wait, and they wait on after its promotion', async (context) => {
+  const { source, target, to } = await twoBrokers(context);
+  await source.createTopic('delayed', { configs: delayed });
+  await source.produce('delayed', ['one']);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  const latest = [{ topic: 'delayed', partition: 0, at: 'latest' as const }];
+  await until('the copy', async () => (await listOffsets(to, latest, { withDelayed: true }))[0]?.offset === 1);
+  await source.produce('delayed', ['two']);
+  await openAgain(to, 'delayed', 'finishing');
+  assert.equal(await endOf(to, 'delayed'), 0);
+  await alterConfigs(to, { type: 'topic', name: 'delayed' }, [
+    { key: 'jackdaw.delivery.delay.ms', value: '1', operation: 'set' },
+  ]);
+  assert.deepEqual(await target.values('delayed', { count: 2 }), ['one', 'two']);
+});
+
+test('without CLUSTER_ACTION nobody gets records that wait, and a mirror refuses their topic by its name', async (context) => {
+  const guarded = { 'authorizer.class.name': 'StandardAuthorizer', 'allow.everyone.if.no.acl.found': 'true' };
+  const { source, target, from, to } = await twoBrokers(context, guarded);
+  await source.createTopic('delayed', { configs: delayed });
   await source.createTopic('orders');
   for (const topic of ['delayed', 'orders']) await source.produce(topic, ['one']);
+  const fetchFrom = async (fetchOffset: number, withDelayed: boolean, maxWaitMs = 0) => {
+    const topics = [{ topic: 'delayed', topicId: '', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 }] }];
+    const leader = await from.leaderOf('delayed', 0);
+    const request = { maxWaitMs, minBytes: 1, withDelayed, topics };
+    const { responses } = await from.callNode(leader, apis.fetch, request, { maxVersion: 12, lane: `wait ${maxWaitMs}` });
+    const { errorCode, records } = responses[0]?.partitions[0] ?? assert.fail('no partition in the answer');
+    return [errorCode, (records?.length ?? 0) > 0];
+  };
+  assert.deepEqual(await fetchFrom(0, true), [ErrorCode.NONE, true]);
+  assert.deepEqual(await fetchFrom(0, false), [ErrorCode.NONE, false]);
+
+  // The right ends while a fetch waits for the next record.
+  const waiting = fetchFrom(1, true, 20_000);
+  const onCluster = { resourceType: 'CLUSTER', resourceName: 'kafka-cluster', patternType: 'LITERAL' } as const;
+  const everybody = { ...onCluster, principal: 'User:*', host: '*' };
+  await createAcls(from, [
+    { ...everybody, operation: 'ALL', permission: 'ALLOW' },
+    { ...everybody, operation: 'CLUSTER_ACTION', permission: 'DENY' },
+  ]);
+  await source.produce('delayed', ['two']);
+  assert.deepEqual(await waiting, [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, false]);
+  assert.deepEqual(await fetchFrom(0, true), [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, false]);
+  const latest = [{ topic: 'delayed', partition: 0, at: 'latest' as const }];
+  await assert.rejects(listOffsets(from, latest, { withDelayed: true }), /not allowed on this cluster/);
+
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await until('the copy of orders', isCopied(from, to, 'orders'));
-  await until('the reason', () => Promise.resolve(target.logs().includes('topic delayed is not copied')));
-  assert.ok(!(await to.fetchMetadata(null)).topics.some(({ name }) => name === 'delayed'));
+  await until('the reason', () => Promise.resolve(/topic delayed has .* needs CLUSTER_ACTION/.test(target.logs())));
+  assert.equal((await listOffsets(to, latest, { withDelayed: true }))[0]?.offset, 0);
 });

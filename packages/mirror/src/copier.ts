@@ -231,7 +231,7 @@ export class Copier {
       const response = await cluster.callLeader(
         leader,
         apis.fetch,
-        { maxWaitMs: waitMs, minBytes: 1, maxBytes: most, isolationLevel: 0, topics },
+        { maxWaitMs: waitMs, minBytes: 1, maxBytes: most, isolationLevel: 0, withDelayed: true, topics },
         { lane, watch: { topics: names, hasMoved, maxWaitMs: waitMs }, ...(hasIds ? {} : { maxVersion: 12 }) },
       );
       if (response.errorCode !== 0) throw new KafkaError(response.errorCode);
@@ -351,7 +351,7 @@ export class Copier {
       partition,
       at: 'latest' as const,
     }));
-    const ends = await listOffsets(cluster, queries, { deadlineMs: offsetsDeadlineMs });
+    const ends = await listOffsets(cluster, queries, { withDelayed: true, deadlineMs: offsetsDeadlineMs });
     for (const [i, copy] of asked.entries()) {
       const end = ends[i]?.offset;
       if (!this.#has(copy) || end === undefined) continue;

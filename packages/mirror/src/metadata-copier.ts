@@ -33,7 +33,6 @@ const ofMirror = ['mirror.name', 'mirror.source.topic', 'mirror.source.topic.id'
 /** Between two looks at copies that are ending: an operator waits for them. */
 const endingMs = 200;
 const maxTopicsAtOnce = 500;
-const delayKey = 'jackdaw.delivery.delay.ms';
 
 export class MetadataCopier {
   readonly #options: MetadataCopierOptions;
@@ -127,11 +126,6 @@ export class MetadataCopier {
       for (const [i, topic] of topics.entries()) {
         const configs = described[i];
         if (configs === undefined || configs.error !== undefined) continue;
-        if (configs.entries.some((entry) => entry.name === delayKey && entry.source === 'topic')) {
-          const text = `topic ${topic.name} is not copied: nobody can read its records before ${delayKey} is over`;
-          this.#options.host.onProblem({ mirror: definition.name, text });
-          continue;
-        }
         const settings = settingsToCopy(configs.entries, (name, value) => target.isSetting(name, value));
         const name = definition.prefix + topic.name;
         const here = target.topic(name);

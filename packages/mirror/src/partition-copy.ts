@@ -131,6 +131,11 @@ export class PartitionCopy {
       case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
         this.#problem = `the source does not allow this mirror to read topic ${this.partition.sourceTopic}`;
         return { bytes: 0 };
+      case ErrorCode.CLUSTER_AUTHORIZATION_FAILED:
+        this.#problem =
+          `topic ${this.partition.sourceTopic} has jackdaw.delivery.delay.ms at the source: ` +
+          'to copy the records that wait, this mirror needs CLUSTER_ACTION on the cluster there';
+        return { bytes: 0 };
       default:
         return { retry: part.errorCode };
     }

@@ -9,11 +9,12 @@
 import { buggify, Slices, sometimes } from '@jackdaw/base';
 import { apis, bodySize, ErrorCode, type FetchRequest, type FetchResponseDraft } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
+import { seeDelayed } from '../fetch/delayed-records.ts';
 import { partitionKey, type FetchPartition, type FetchPlan } from '../fetch/fetch-sessions.ts';
 import { failed, readPartition, type PartitionRead } from '../fetch/read-partition.ts';
 import type { Connection } from '../net/connection.ts';
 import { mayMissRecords } from '../replica/cut-off.ts';
-import type { PartitionListener } from '../replica/partition.ts';
+import type { Partition, PartitionListener } from '../replica/partition.ts';
 import { to } from '../security/access-guard.ts';
 import { closeConnection, defineHandler, type Answer, type RequestContext } from './handler.ts';
 import { endpointsOf, leaderHint, topicNameOf } from '../replica/topic-lookup.ts';
@@ -42,7 +43,7 @@ interface Fetch {
 
 export const fetchHandler = defineHandler({
   api: apis.fetch,
-  access: ({ askedByHandler }) => askedByHandler(readTopic),
+  access: ({ askedByHandler }) => askedByHandler(readTopic, seeDelayed),
   handle: (broker, request, context) => handleFetch(broker, request, context),
   refuse: (request, { errorCode }, context) => ({
     throttleTimeMs: 0,
@@ -73,7 +74,8 @@ async function fetchUntilEnough(broker: BrokerServices, fetch: Fetch): Promise<F
     if (isEnough(reads, minBytes) || fetch.context.connection.isClosed) return toResponse(broker, fetch, reads);
     if (leftMs <= 0) return toResponse(broker, fetch, reads.map(sendAwayFromCutOff.bind(undefined, broker)));
     if (buggify('broker: fetch answered early')) return toResponse(broker, fetch, reads);
-    await somethingChanged(broker, { reads, leftMs, connection: fetch.context.connection });
+    const { withDelayed } = fetch.request;
+    await somethingChanged(broker, { reads, leftMs, withDelayed, connection: fetch.context.connection });
   }
 }
 
@@ -106,6 +108,7 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
   const mayRead = readableTopics(broker, context);
   const place = { rack: request.rackId, listenerName: context.connection.listenerName };
   const consumer = context.version >= firstVersionWithRacks ? place : undefined;
+  const delayedReader = request.withDelayed ? context.access : null;
   let leftBytes = maxBytes;
   let hasData = false;
   const reads: Read[] = [];
@@ -113,7 +116,7 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
   for (const wanted of plan.partitions) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     const result = mayRead(wanted)
-      ? readPartition(broker, wanted, { maxBytes: leftBytes, minOneBatch: !hasData, isCommittedOnly, consumer })
+      ? readPartition(broker, wanted, { maxBytes: leftBytes, minOneBatch: !hasData, isCommittedOnly, consumer, delayedReader })
       : failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     const read = result instanceof Promise ? await result : result;
     leftBytes -= read.sizeBytes;
@@ -158,11 +161,12 @@ function isEnough(reads: readonly Read[], minBytes: number): boolean {
 interface FetchWait {
   readonly reads: readonly Read[];
   readonly leftMs: number;
+  readonly withDelayed: boolean;
   readonly connection: Connection;
 }
 
 /** Resolves when a partition has more to read, has changed its role, the time is over, or nobody is there any more. */
-function somethingChanged(broker: BrokerServices, { reads, leftMs, connection }: FetchWait): Promise<void> {
+function somethingChanged(broker: BrokerServices, { reads, leftMs, withDelayed, connection }: FetchWait): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
       timer.cancel();
@@ -175,7 +179,8 @@ function somethingChanged(broker: BrokerServices, { reads, leftMs, connection }:
     for (const { read } of reads) read.hosted?.listen(listener);
     connection.addCloseListener(finish);
     // What moved between the read and now would not be told.
-    if (reads.some(({ read }) => read.hosted !== null && read.hosted.readableEnd !== read.highWatermark)) finish();
+    const endOf = (hosted: Partition): number | null => (withDelayed ? hosted.highWatermark : hosted.readableEnd);
+    if (reads.some(({ read }) => read.hosted !== null && endOf(read.hosted) !== read.highWatermark)) finish();
   });
 }
 

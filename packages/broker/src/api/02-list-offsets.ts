@@ -12,6 +12,7 @@ import { apis, batchMaxTimestamp, ErrorCode } from '@jackdaw/protocol';
 import type { ListOffsetsRequest, ListOffsetsResponseDraft } from '@jackdaw/protocol';
 import type { TimestampOffset } from '@jackdaw/log';
 import type { BrokerServices } from './broker-services.ts';
+import { refusalOfDelayed, type DelayedReader } from '../fetch/delayed-records.ts';
 import { findLedPartitionInEpoch } from '../replica/epoch-lookup.ts';
 import { naming } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
@@ -50,7 +51,10 @@ export const listOffsetsHandler = defineHandler({
       'topics',
       naming(to('DESCRIBE', 'TOPIC'), ({ name }) => name),
     ),
-  handle: (broker, request, { version }) => (request.replicaId >= 0 ? closeConnection : listOffsets(broker, request, version)),
+  handle: (broker, request, { version, access }) =>
+    request.replicaId >= 0
+      ? closeConnection
+      : listOffsets(broker, request, { version, delayedReader: request.withDelayed ? access : null }),
   refuse: (request, { errorCode }) => ({
     topics: request.topics.map(({ name, partitions }) => ({
       name,
@@ -63,9 +67,14 @@ export const listOffsetsHandler = defineHandler({
 export async function listOffsets(
   broker: BrokerServices,
   request: ListOffsetsRequest,
-  version: number,
+  { version, delayedReader }: Pick<Asked, 'version' | 'delayedReader'>,
 ): Promise<ListOffsetsResponseDraft> {
-  const asked = { version, isDuplicate: duplicatesOf(request), isCommittedOnly: request.isolationLevel === readCommitted };
+  const asked = {
+    version,
+    delayedReader,
+    isDuplicate: duplicatesOf(request),
+    isCommittedOnly: request.isolationLevel === readCommitted,
+  };
   const late: Promise<void>[] = [];
   const topics = await mapInSlices({ work: 'ListOffsets', loop: broker }, request.topics, ({ name, partitions }) => {
     const results = partitions.map((wanted) => offsetOf(broker, wanted, { topic: name, ...asked }));
@@ -99,12 +108,13 @@ interface Asked {
   readonly version: number;
   readonly isDuplicate: ReturnType<typeof duplicatesOf>;
   readonly isCommittedOnly: boolean;
+  readonly delayedReader: DelayedReader;
 }
 
 function offsetOf(
   broker: BrokerServices,
   wanted: WantedPartition,
-  { topic: name, version, isDuplicate, isCommittedOnly }: Asked,
+  { topic: name, version, isDuplicate, isCommittedOnly, delayedReader }: Asked,
 ): Result | Promise<Result> {
   const { partitionIndex, currentLeaderEpoch, timestamp } = wanted;
   if (isDuplicate(name, partitionIndex)) return failed(partitionIndex, ErrorCode.INVALID_REQUEST);
@@ -114,6 +124,8 @@ function offsetOf(
   if (typeof topic === 'number') return failed(partitionIndex, topic);
   const led = findLedPartitionInEpoch(broker, topic, { partition: partitionIndex, currentLeaderEpoch });
   if (typeof led === 'number') return failed(partitionIndex, led);
+  const refusal = refusalOfDelayed(delayedReader, led.hosted);
+  if (refusal !== ErrorCode.NONE) return failed(partitionIndex, refusal);
   const notReady = version >= offsetNotAvailableVersion ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.LEADER_NOT_AVAILABLE;
   if (version === 0) {
     const oldStyleOffsets = segmentOffsets(led, wanted, broker.clock.wallMs());
@@ -121,7 +133,9 @@ function offsetOf(
       ? failed(partitionIndex, notReady)
       : { partitionIndex, errorCode: ErrorCode.NONE, oldStyleOffsets };
   }
-  const found = led.hosted.read(led.leader, () => lookUp(led, wanted, { notReady, isCommittedOnly }));
+  const found = led.hosted.read(led.leader, () =>
+    lookUp(led, wanted, { notReady, isCommittedOnly, withDelayed: delayedReader !== null }),
+  );
   const resultOf = (one: Result | number): Result => (typeof one === 'number' ? failed(partitionIndex, one) : one);
   return found instanceof Promise ? found.then(resultOf) : resultOf(found);
 }
@@ -129,16 +143,16 @@ function offsetOf(
 function lookUp(
   { hosted, leader, log }: LedPartition,
   wanted: WantedPartition,
-  { notReady, isCommittedOnly }: { notReady: number; isCommittedOnly: boolean },
+  { notReady, isCommittedOnly, withDelayed }: { notReady: number; isCommittedOnly: boolean; withDelayed: boolean },
 ): Result | Promise<Result> {
   const endOffset = (): number => {
     const { highWatermark } = leader;
     return Math.min(
-      hosted.readableUpTo(highWatermark) ?? 0,
+      withDelayed ? highWatermark : (hosted.readableUpTo(highWatermark) ?? 0),
       isCommittedOnly ? log.lastStableOffset(highWatermark) : highWatermark,
     );
   };
-  const isReady = leader.isHighWatermarkReady && hosted.readableEnd !== null;
+  const isReady = leader.isHighWatermarkReady && (withDelayed || hosted.readableEnd !== null);
   const { partitionIndex, timestamp } = wanted;
   const found = (offset: number, leaderEpoch: number, at = -1): Result => {
     return { partitionIndex, errorCode: ErrorCode.NONE, timestamp: at, offset, leaderEpoch };

@@ -23,7 +23,9 @@ export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, 
     handlers: [
       peerHandler(writeTxnMarkers, (request) => writeMarkers(broker, request)),
       peerHandler(addPartitionsToTxn, (request) => addPartitionsToTransactions(broker, request, addPartitionsToTxn.apiVersion)),
-      peerHandler(peerApis.listOffsets, (request) => listOffsets(broker, request, peerApis.listOffsets.apiVersion)),
+      peerHandler(peerApis.listOffsets, (request) =>
+        listOffsets(broker, request, { version: peerApis.listOffsets.apiVersion, delayedReader: null }),
+      ),
       peerHandler(peerApis.initializeShareGroupState, (request) => initializeStates(broker.shareStates, request)),
       peerHandler(peerApis.readShareGroupState, (request) => readStates(broker.shareStates, request)),
       peerHandler(peerApis.writeShareGroupState, (request) => writeStates(broker.shareStates, request)),

@@ -14,6 +14,7 @@ import { findLedPartitionInEpoch } from '../replica/epoch-lookup.ts';
 import { findTopic } from '../replica/topic-lookup.ts';
 import { mayMissRecords } from '../replica/cut-off.ts';
 import type { Partition } from '../replica/partition.ts';
+import { refusalOfDelayed, type DelayedReader } from './delayed-records.ts';
 import type { FetchPartition } from './fetch-sessions.ts';
 import { followedPartition, nearestReplica, type ConsumerPlace, type ReadablePartition } from './nearest-replica.ts';
 
@@ -43,6 +44,7 @@ export interface ReadBudget {
   readonly isCommittedOnly: boolean;
   /** Absent of clients that only know leaders. */
   readonly consumer?: ConsumerPlace | undefined;
+  readonly delayedReader?: DelayedReader;
 }
 
 export function readPartition(
@@ -60,7 +62,10 @@ export function readPartition(
     return followed === null ? failed(led) : readFrom(broker, followed, { wanted, budget });
   }
   const { leader, log, hosted } = led;
-  const nearest = consumer === undefined ? null : nearestReplica(broker, led, { ...consumer, fetchOffset: wanted.fetchOffset });
+  const nearest =
+    consumer === undefined || budget.delayedReader
+      ? null
+      : nearestReplica(broker, led, { ...consumer, fetchOffset: wanted.fetchOffset });
   const readable = { hosted, log, role: leader };
   if (nearest === null) return readFrom(broker, readable, { wanted, budget });
   const bounds = boundsOf(readable, budget);
@@ -74,6 +79,8 @@ function readFrom(
   { wanted, budget }: { readonly wanted: FetchPartition; readonly budget: ReadBudget },
 ): PartitionRead | Promise<PartitionRead> {
   const { log, hosted } = readable;
+  const refusal = refusalOfDelayed(budget.delayedReader ?? null, hosted);
+  if (refusal !== ErrorCode.NONE) return failed(refusal);
   const bounds = boundsOf(readable, budget);
   if (bounds === null) return failed(ErrorCode.OFFSET_NOT_AVAILABLE);
   const maxOffset = budget.isCommittedOnly ? bounds.lastStableOffset : bounds.highWatermark;
@@ -134,8 +141,8 @@ const noneAborted: readonly AbortedTransaction[] = [];
 type Bounds = Pick<PartitionRead, 'highWatermark' | 'lastStableOffset' | 'logStartOffset' | 'hosted' | 'abortedTransactions'>;
 
 /** Null for a moment after a start, where records are delivered later: nobody knows yet which ones may be read. */
-function boundsOf({ log, role, hosted }: ReadablePartition, { isCommittedOnly }: ReadBudget): Bounds | null {
-  const highWatermark = hosted.readableUpTo(role.highWatermark);
+function boundsOf({ log, role, hosted }: ReadablePartition, { isCommittedOnly, delayedReader }: ReadBudget): Bounds | null {
+  const highWatermark = delayedReader ? role.highWatermark : hosted.readableUpTo(role.highWatermark);
   if (highWatermark === null) return null;
   const lastStableOffset = Math.min(log.lastStableOffset(role.highWatermark), highWatermark);
   const abortedTransactions = isCommittedOnly ? noneAborted : null;

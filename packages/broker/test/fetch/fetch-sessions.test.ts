@@ -43,6 +43,7 @@ function requestOf({ sessionId = 0, sessionEpoch = 0, count = 0, from = 0, forge
     topics: count === 0 ? [] : [{ topic: 'a', topicId: zeroUuid, partitions }],
     forgottenTopicsData: forget.length === 0 ? [] : [{ topic: 'a', topicId: zeroUuid, partitions: [...forget] }],
     rackId: '',
+    withDelayed: false,
   };
 }
 

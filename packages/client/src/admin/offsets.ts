@@ -24,6 +24,8 @@ export interface FoundOffset extends TopicPartition {
 export interface ListOffsetsOptions {
   /** `read_committed` counts "latest" as the last stable offset. */
   readonly isolationLevel?: 'read_uncommitted' | 'read_committed';
+  /** Jackdaw only, and for whoever may act as a broker there: records that wait for their topic's delay count. */
+  readonly withDelayed?: boolean;
   readonly deadlineMs?: number;
 }
 
@@ -71,6 +73,7 @@ async function askLeader(cluster: Cluster, leader: number, { queries, found, opt
     const body = await cluster.callNode(leader, apis.listOffsets, {
       replicaId: -1,
       isolationLevel,
+      withDelayed: options.withDelayed ?? false,
       topics,
       timeoutMs: cluster.options.requestTimeoutMs,
     });

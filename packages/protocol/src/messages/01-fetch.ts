@@ -10,6 +10,7 @@ import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
 import {
   array,
+  boolean,
   int16,
   int32,
   int32Max,
@@ -18,6 +19,7 @@ import {
   int8,
   message,
   nullable,
+  ownTag,
   records,
   since,
   string,
@@ -74,6 +76,8 @@ export const fetchRequest = message(
       }),
     ),
     rackId: since(11, string, ''),
+    /** Jackdaw's own, for mirrors: also the records that wait for their topic's delay. */
+    withDelayed: tagged(ownTag, since(12, boolean, false)),
   },
 );
 export type FetchRequest = Body<typeof fetchRequest>;

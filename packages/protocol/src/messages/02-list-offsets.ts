@@ -7,7 +7,7 @@
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import { array, int16, int32, int64, int8, message, since, string, until } from '../schema.ts';
+import { array, boolean, int16, int32, int64, int8, message, ownTag, since, string, tagged, until } from '../schema.ts';
 
 export const listOffsetsRequest = message(
   { name: 'ListOffsetsRequest', key: 2, versions: [0, 11], flexibleFrom: 6 },
@@ -24,6 +24,8 @@ export const listOffsetsRequest = message(
       }),
     }),
     timeoutMs: since(10, int32),
+    /** Jackdaw's own, as in Fetch. */
+    withDelayed: tagged(ownTag, since(6, boolean, false)),
   },
 );
 export type ListOffsetsRequest = Body<typeof listOffsetsRequest>;
