@@ -1,0 +1,70 @@
+/**
+ * The least that serving records can cost in Node: a program that only reads a file from the page cache and writes it to a socket,
+ * a megabyte for each request. It prints the CPU time for each GB, to hold beside rows P5 and P20.
+ *
+ * The reader is a second process of this program, whose CPU time does not count.
+ */
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { connect, createServer, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { installNodeRsCrc32c } from '@jackdaw/broker/codecs';
+import { crc32c } from '@jackdaw/protocol';
+
+const answerBytes = 1 << 20;
+const fileAnswers = 512;
+const answers = 4_096;
+const ways = ['from memory', 'from a file', 'from a file, with its CRC checked'] as const;
+
+const [readerPort] = process.argv.slice(2);
+if (readerPort === undefined) await measureAll();
+else askForAll(Number(readerPort));
+
+async function measureAll(): Promise<void> {
+  installNodeRsCrc32c();
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-floor-'));
+  try {
+    const path = join(directory, 'segment');
+    writeFileSync(path, Buffer.alloc(fileAnswers * answerBytes, 'x'), { flush: true });
+    for (const way of ways) console.log(`${way}: ${(await cpuSecondsPerGb(path, way)).toFixed(2)} CPU-seconds for each GB`);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+async function cpuSecondsPerGb(path: string, way: (typeof ways)[number]): Promise<number> {
+  const file = await open(path);
+  const bytes = Buffer.alloc(answerBytes);
+  let served = 0;
+  const nextAnswer = async (): Promise<Buffer> => {
+    if (way !== 'from memory') await file.read(bytes, 0, answerBytes, (served++ % fileAnswers) * answerBytes);
+    if (way === 'from a file, with its CRC checked') crc32c(bytes);
+    return bytes;
+  };
+  const server = createServer({ noDelay: true }, (socket) => {
+    socket.on('data', () => void nextAnswer().then((answer) => socket.write(answer)));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const before = process.cpuUsage();
+  await once(fork(fileURLToPath(import.meta.url), [String((server.address() as AddressInfo).port)]), 'exit');
+  const { user, system } = process.cpuUsage(before);
+  server.close();
+  await file.close();
+  return (user + system) / 1e6 / ((answers * answerBytes) / 1e9);
+}
+
+function askForAll(port: number): void {
+  let receivedBytes = 0;
+  const callback = (sizeBytes: number): boolean => {
+    receivedBytes += sizeBytes;
+    if (receivedBytes === answers * answerBytes) socket.end();
+    else if (receivedBytes % answerBytes === 0) socket.write('?');
+    return true;
+  };
+  const socket = connect({ host: '127.0.0.1', port, noDelay: true, onread: { buffer: Buffer.alloc(answerBytes), callback } });
+  socket.write('?');
+}
