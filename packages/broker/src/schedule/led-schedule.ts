@@ -26,7 +26,8 @@ export interface ScheduleStats {
 }
 
 const limits = { recordsPerSecond: 10_000, recordsPerRound: 500 };
-const maxReadBytes = 1 << 20;
+/** Replayed in one step; of records with ids, a megabyte takes more than 20 ms. */
+const maxReadBytes = 256 << 10;
 /** Rounds at the same time. */
 const maxRunning = 32;
 const afterErrorMs = 1_000;
