@@ -6,7 +6,7 @@ import type { MockCluster, MockTopic } from './cluster.ts';
 import { hostile } from './hostile.ts';
 import { contains, endOffset, messageAt } from './messages.ts';
 import { mirroredTopics, mirrors, nameOfCopy } from './mirrors.ts';
-import { decideOn, waiting } from './waiting.ts';
+import { waitingAnswers } from './waiting.ts';
 
 export interface Asked {
   readonly method: string;
@@ -47,8 +47,7 @@ const answers: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   ['POST topics/*/partitions', addPartitions],
   ['GET topics/*/messages', messages],
   ['POST topics/*/messages', () => ({ partition: 0, offset: endOffset })],
-  ['GET topics/*/waiting', () => ({ records: waiting })],
-  ['POST topics/*/waiting', (_cluster, { body }) => decideOn(Number(body?.['offset']))],
+  ...waitingAnswers,
   ['GET groups', groups],
   ['GET groups/*', (cluster, asked) => cluster.groupDetail(groupOf(cluster, asked))],
   ['DELETE groups/*', (cluster, asked) => ({ ok: cluster.groups.delete(groupOf(cluster, asked).id) })],
