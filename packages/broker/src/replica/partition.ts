@@ -269,6 +269,7 @@ export class Partition {
     before?.close();
     this.#delayedEnd = null;
     if (delayMs > 0) this.#beginDelay(delayMs, options);
+    else sometimes('broker: delay of a partition taken away');
     this.notifyHighWatermark();
   }
 

@@ -5,6 +5,7 @@
 export const rarestPlaces: ReadonlySet<string> = new Set([
   'broker: another stream came while a broker was looked for',
   'broker: copy of a log could not follow it',
+  'broker: delay of a partition taken away',
   'broker: groups given up while they were loaded',
   'broker: told to lead in an epoch that its log has reached',
   'fault: a connection breaks while a snapshot is sent over it',

@@ -33,6 +33,7 @@ export const sometimesCatalogue: readonly string[] = [
   'broker: damaged batch found for a follower',
   'broker: damaged log cut and fetched again',
   'broker: damaged replica has to go on leading',
+  'broker: delay of a partition taken away',
   'broker: directory of a former topic put aside',
   'broker: directory of another topic is left alone until the metadata is current',
   'broker: election at the start without a timeout',

@@ -29,8 +29,6 @@ export class VisibleEnds implements Check {
   readonly name = 'VisibleEnds';
   readonly #delayMs: number;
   readonly #partitions = new Map<number, KnownPartition>();
-  /** Replicas that had the delay at their last event. */
-  readonly #delayed = new WeakSet<Partition>();
 
   constructor(delayMs: number) {
     this.#delayMs = delayMs;
@@ -49,15 +47,22 @@ export class VisibleEnds implements Check {
     });
   }
 
+  /** The delay may be back before the event is over. */
+  onMark(cluster: SimCluster, name: string): void {
+    if (name !== 'broker: delay of a partition taken away') return;
+    for (const { leader, log, partition } of nodeOfEvent(cluster)?.services?.replicas.ofTopic(delayedTopic) ?? []) {
+      if (leader === null || log === null) continue;
+      const known = this.#known(partition);
+      known.releasedEnd = Math.max(known.releasedEnd, log.logEndOffset);
+      known.dueEnd = Math.max(known.dueEnd, log.logEndOffset);
+    }
+  }
+
   afterEvent(cluster: SimCluster): void {
     const node = nodeOfEvent(cluster);
     if (node === null) return;
     for (const hosted of node.services?.replicas.ofTopic(delayedTopic) ?? []) {
       const known = this.#known(hosted.partition);
-      if (hosted.deliveryEnds !== null) this.#delayed.add(hosted);
-      else if (this.#delayed.delete(hosted) && hosted.leader !== null) {
-        known.releasedEnd = Math.max(known.releasedEnd, hosted.log?.logEndOffset ?? 0);
-      }
       if (hosted.leader !== null) this.#followLeader(known, node, hosted);
       // The setting comes to each broker by itself: a follower that has none yet says nothing of the delay.
       if (hosted.leader !== null || (hosted.follower !== null && hosted.deliveryEnds !== null)) expectEnd(known, node, hosted);
