@@ -23,6 +23,8 @@ export interface ProtobufSchema extends ParsedSchema {
 
 /** That a comparison tells of. */
 const maxProblems = 20;
+/** In a descriptor, as with Confluent's registry: a stored schema has no name, and Protobuf for Go refuses a file without one. */
+const fileName = 'default';
 
 interface ProtobufFormat extends SchemaFormat {
   parse(text: string, imports: Imports): ProtobufSchema;
@@ -59,7 +61,8 @@ class ParsedFile implements ProtobufSchema {
   }
 
   serialized(): string {
-    const bytes = this.#optionTypes.encode(this.#named.file);
+    const file = { ...this.#named.file, name: fileName };
+    const bytes = this.#optionTypes.encode(file);
     return protobuf.util.base64.encode(bytes, 0, bytes.length);
   }
 

@@ -120,6 +120,12 @@ message Old {
 describe('the descriptor of a .proto file', () => {
   const file = descriptorOf(parse(order), [knownFiles.get('confluent/meta.proto') ?? '']);
 
+  it('has a name, without which Protobuf for Go refuses it', () => {
+    const bytes = Buffer.from(parse(order).serialized(), 'base64');
+    // Field 1, of seven bytes.
+    assert.equal(bytes.toString('latin1', 0, 9), '\n\u0007default');
+  });
+
   it('has the imports, and types by their full names', () => {
     assert.deepEqual(file.dependency, ['google/protobuf/timestamp.proto', 'confluent/meta.proto']);
     const fields = file.messageType[0]?.field ?? [];
