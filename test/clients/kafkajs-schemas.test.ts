@@ -4,49 +4,38 @@ import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import * as registryPackage from '@kafkajs/confluent-schema-registry';
 import { registryConfig, registryUrl } from '../schema-registry/registry-client.ts';
+import { evolvingSchemas, readWithNewSchema } from './evolving-schemas.ts';
 
-const { SchemaRegistry, SchemaType } = registryPackage.default;
+const { SchemaRegistry } = registryPackage.default;
 
 let cluster: TestCluster;
 
 before(async () => {
-  cluster = await startCluster({ brokers: 3, topics: ['orders'], config: registryConfig });
+  cluster = await startCluster({ brokers: 3, topics: [...evolvingSchemas.keys()], config: registryConfig });
 });
 after(() => cluster.stop());
 
-const order = { id: 7, note: 'two pieces' };
-
-const schemas = [
-  {
-    type: SchemaType.AVRO,
-    schema: JSON.stringify({
-      ...{ type: 'record', name: 'Order', namespace: 'shop' },
-      fields: [
-        { name: 'id', type: 'int' },
-        { name: 'note', type: 'string' },
-      ],
-    }),
-  },
-  {
-    type: SchemaType.JSON,
-    schema: JSON.stringify({
-      type: 'object',
-      properties: { id: { type: 'integer' }, note: { type: 'string' } },
-      required: ['id'],
-    }),
-  },
-  { type: SchemaType.PROTOBUF, schema: 'syntax = "proto3"; package shop; message Order { int32 id = 1; string note = 2; }' },
-];
-
-for (const schema of schemas) {
-  test(`${schema.type}: what is encoded with a schema of one broker is decoded with that of another`, async () => {
+for (const [type, [old, withNote, incompatible]] of evolvingSchemas) {
+  test(`${type}: records of two versions are written at one broker and read at another`, async () => {
     const writer = new SchemaRegistry({ host: registryUrl(cluster, 1) });
     const reader = new SchemaRegistry({ host: registryUrl(cluster, 3) });
-    const { id } = await writer.register(schema as never, { subject: `orders-${schema.type}` });
-    await cluster.produce('orders', [{ key: schema.type, value: await writer.encode(id, order) }]);
-    const written = (await cluster.messages('orders')).findLast(({ key }) => String(Buffer.from(key ?? [])) === schema.type);
-    const decoded = (await reader.decode(Buffer.from(written?.value ?? []))) as typeof order;
-    assert.deepEqual({ ...decoded }, order);
-    assert.equal(await reader.getLatestSchemaId(`orders-${schema.type}`), id);
+    const subject = `${type}-value`;
+    const register = async (schema: string): Promise<number> =>
+      (await writer.register({ type, schema } as never, { subject })).id;
+    const [first, second] = [await register(old), await register(withNote)];
+    await assert.rejects(register(incompatible), { status: 409 });
+    const values = [await writer.encode(first, { id: 7 }), await writer.encode(second, readWithNewSchema[1])];
+    await cluster.produce(
+      type,
+      values.map((value) => ({ partition: 0, value })),
+    );
+    assert.equal(await reader.getLatestSchemaId(subject), second);
+    // This client reads with another schema than the writer's only in Avro.
+    const options = type === 'AVRO' ? { AVRO: { readerSchema: JSON.parse(withNote) as never } } : {};
+    const decoded: object[] = [];
+    for (const { value } of await cluster.messages(type)) {
+      decoded.push({ ...((await reader.decode(Buffer.from(value ?? []), options)) as object) });
+    }
+    assert.deepEqual(decoded, type === 'AVRO' ? readWithNewSchema : [{ id: 7 }, readWithNewSchema[1]]);
   });
 }

@@ -43,6 +43,12 @@ def avro_schema(*fields):
     return json.dumps({"type": "record", "name": "Order", "namespace": "shop", "fields": list(fields)})
 
 
+def json_schema(**types):
+    """Closed: only then may a property be added."""
+    properties = {name: {"type": kind} for name, kind in types.items()}
+    return json.dumps({"title": "Order", "type": "object", "properties": properties, "additionalProperties": False})
+
+
 def order_type(*fields):
     """A Protobuf message of int32 fields, as protoc would compile it."""
     file = descriptor_pb2.FileDescriptorProto(name="%s.proto" % fresh("order"), package="shop", syntax="proto3")
@@ -66,10 +72,14 @@ class Schemas(unittest.TestCase):
         self.assertEqual(through_a_topic({"id": 8, "note": "x"}, newer, AvroDeserializer(registry(0), old), topic), {"id": 8})
         self.assertEqual(registry(2).get_versions("%s-value" % topic), [1, 2])
 
-    def test_json_is_written_and_read(self):
-        schema = json.dumps({"title": "Order", "type": "object", "properties": {"id": {"type": "integer"}}, "required": ["id"]})
-        read = JSONDeserializer(schema, schema_registry_client=registry(1))
-        self.assertEqual(through_a_topic({"id": 7}, JSONSerializer(schema, registry(0)), read), {"id": 7})
+    def test_json_is_written_and_read_and_goes_on_with_a_new_property(self):
+        topic = fresh("json")
+        old, new = json_schema(id="integer"), json_schema(id="integer", note="string")
+        read = JSONDeserializer(new, schema_registry_client=registry(2))
+        self.assertEqual(through_a_topic({"id": 7}, JSONSerializer(old, registry(0)), read, topic), {"id": 7})
+        order = {"id": 8, "note": "x"}
+        self.assertEqual(through_a_topic(order, JSONSerializer(new, registry(1)), read, topic), order)
+        self.assertEqual(registry(2).get_versions("%s-value" % topic), [1, 2])
 
     def test_protobuf_is_written_and_read(self):
         old, new = order_type("id"), order_type("id", "pieces")

@@ -19,7 +19,7 @@ export const franz: Client = {
   title: 'Go: franz-go',
   features: [...plainFeatures, assignedGroups],
   install: (version) =>
-    buildDriver(['franz.go', ...(hasServerSide(version) ? ['franz_server_side.go'] : [])], version, [
+    buildDriver(['franz.go', 'trying.go', ...(hasServerSide(version) ? ['franz_server_side.go'] : [])], version, [
       `github.com/twmb/franz-go@v${version}`,
       `github.com/twmb/franz-go/pkg/kadm@v${kadmOf.get(version) ?? 'latest'}`,
     ]),
@@ -35,7 +35,7 @@ export const sarama: Client = {
   name: 'sarama',
   title: 'Go: sarama',
   features: plainFeatures,
-  install: (version) => buildDriver(['sarama.go'], version, [`${saramaModule(version)}@v${version}`]),
+  install: (version) => buildDriver(['sarama.go', 'trying.go'], version, [`${saramaModule(version)}@v${version}`]),
   versions: [
     { version: '1.23.1', year: 2019, lacks: { zstd: failsWithKafkaToo, 'topic-admin': failsWithKafkaToo } },
     { version: '1.30.0', year: 2021 },
@@ -49,12 +49,18 @@ export const kafkaGo: Client = {
   name: 'kafka-go',
   title: 'Go: kafka-go',
   features: plainFeatures,
-  install: (version) => buildDriver(['kafkago.go'], version, [`github.com/segmentio/kafka-go@v${version}`]),
+  install: (version) => buildDriver(['kafkago.go', 'trying.go'], version, [`github.com/segmentio/kafka-go@v${version}`]),
   versions: [
     { version: '0.4.42', year: 2023, isInSlice: true },
     { version: '0.4.51', year: 2026, isInSlice: true },
   ],
 };
+
+/** Not in the matrix, because it speaks to the registry only. */
+export function installFranzRegistry(version: string): Promise<Command> {
+  const encodings = ['github.com/hamba/avro/v2@v2.31.0', 'google.golang.org/protobuf@v1.36.12'];
+  return buildDriver(['franz_registry.go'], version, [`github.com/twmb/franz-go/pkg/sr@v${version}`, ...encodings]);
+}
 
 /** It moved in 2023. */
 function saramaModule(version: string): string {
@@ -67,12 +73,11 @@ function hasServerSide(version: string): boolean {
 }
 
 async function buildDriver(
-  [source, ...more]: readonly [string, ...string[]],
+  [source, ...others]: readonly [string, ...string[]],
   version: string,
   modules: readonly [string, ...string[]],
 ): Promise<Command> {
   const what = modules[0];
-  const others = ['trying.go', ...more];
   const sources = [source, ...others].map((file) => `go/${file}`);
   const name = `go/${source.replace('.go', '')}-${version}-${fingerprint(...sources)}`;
   const directory = await cached(name, async (place) => {

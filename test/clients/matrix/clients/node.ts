@@ -42,6 +42,11 @@ export const nodeRdkafka: Client = {
   versions: [{ version: '3.6.1', year: 2026, lacks: { zstd: 'only where it is compiled beside the headers of libzstd' } }],
 };
 
+/** Not in the matrix, because it speaks to the registry only. */
+export function installConfluentRegistry(version: string): Promise<Command> {
+  return installPackages(`@confluentinc/schemaregistry@${version}`, '../drivers/confluent-registry.js');
+}
+
 async function installPackages(wanted: string, driver: string, extras: readonly string[] = []): Promise<Command> {
   const directory = await cached(`node/${wanted.replace('/', '-')}`, (place) =>
     install(wanted, ['npm', 'install', '--prefix', place, '--no-audit', '--no-fund', '--legacy-peer-deps', wanted, ...extras]),

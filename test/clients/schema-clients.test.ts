@@ -1,0 +1,75 @@
+/**
+ * Confluent's serializers for Node.js and franz-go's registry client, with all three formats and two versions of each schema.
+ *
+ * A driver has two commands, and prints JSON. `write URL TOPIC FORMAT` registers the three schemas one after another, and prints
+ * a record of each of the first two in base64, and the status with which the third was refused. `read URL TOPIC FORMAT RECORD…`
+ * prints the records as a consumer with the second schema sees them. `SCHEMAS` has the texts, for the driver in Go.
+ * The clients are installed once, into the cache of the matrix.
+ */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { startCluster, type TestCluster } from '@jackdaw/testing';
+import { MissingProgramError } from '../peer/missing-program.ts';
+import { ask, registryConfig, registryUrl } from '../schema-registry/registry-client.ts';
+import { evolvingSchemas, readWithNewSchema } from './evolving-schemas.ts';
+import type { Command } from './matrix/client.ts';
+import { installFranzRegistry } from './matrix/clients/go.ts';
+import { installConfluentRegistry } from './matrix/clients/node.ts';
+import { runProgram } from './matrix/run-program.ts';
+
+interface Written {
+  readonly records: readonly string[];
+  readonly refusedWith: number;
+}
+
+const silenceMs = 180_000;
+/** Both are fetched at the same time. */
+const clients = [
+  { name: 'confluent', title: '@confluentinc/schemaregistry', installed: orError(installConfluentRegistry('1.10.1')) },
+  { name: 'franz', title: 'franz-go pkg/sr', installed: orError(installFranzRegistry('1.9.0')) },
+];
+
+let cluster: TestCluster;
+
+before(async () => {
+  const topics = clients.flatMap(({ name }) => [...evolvingSchemas.keys()].map((format) => `${name}-${format}`));
+  cluster = await startCluster({ brokers: 3, topics, config: registryConfig });
+});
+after(() => cluster.stop());
+
+for (const { name, title, installed } of clients) {
+  for (const [format, schemas] of evolvingSchemas) {
+    test(`${title}, ${format}: records of two versions are written at one broker and read at another`, async (context) => {
+      const driver = await installed;
+      if (driver instanceof MissingProgramError) {
+        context.skip(`SKIPPED: ${driver.message}`);
+        return;
+      }
+      if (driver instanceof Error) throw driver;
+      const topic = `${name}-${format}`;
+      const written = (await run(driver, ['write', registryUrl(cluster, 1), topic, format], schemas)) as Written;
+      assert.equal(written.refusedWith, 409);
+      await cluster.produce(
+        topic,
+        written.records.map((record) => ({ partition: 0, value: Buffer.from(record, 'base64') })),
+      );
+      const records = (await cluster.messages(topic)).map(({ value }) => Buffer.from(value ?? []).toString('base64'));
+      assert.deepEqual(
+        await run(driver, ['read', registryUrl(cluster, 3), topic, format, ...records], schemas),
+        readWithNewSchema,
+      );
+      assert.deepEqual((await ask(cluster, ['GET', `/subjects/${topic}-value/versions`], { broker: 2 })).body, [1, 2]);
+    });
+  }
+}
+
+function orError(installing: Promise<Command>): Promise<Command | Error> {
+  return installing.catch((error: unknown) => error as Error);
+}
+
+async function run({ file, args, cwd }: Command, words: readonly string[], schemas: readonly string[]): Promise<unknown> {
+  const env = { SCHEMAS: JSON.stringify(schemas) };
+  const { code, output, errors } = await runProgram(file, [...args, ...words], { cwd, env, silenceMs });
+  assert.equal(code, 0, `${words.join(' ')}: ${output}${errors}`);
+  return JSON.parse(output);
+}
