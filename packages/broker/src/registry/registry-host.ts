@@ -189,6 +189,8 @@ class BrokerRegistryHost implements RegistryHost {
       // Leaders of older releases cannot answer this. Schemas are not registered at brokers before the level is raised.
       return (await topic.readCopy(topicId, offset)) ?? nowhere;
     }
+    const backlog = await topic.readBacklog(topicId, offset);
+    if (backlog !== null) return backlog;
     if (leader < 0) return nowhere;
     try {
       return await peers.call(leader, peerApis.readSchemaLog, { request: { topicId, offset }, timeoutMs: callTimeoutMs });

@@ -43,6 +43,8 @@ export interface RecordDraft {
 const maxReadBytes = 1024 * 1024;
 /** A read waits so long until the end of the log is committed. Then it returns what is committed. */
 const commitWaitMs = 5_000;
+/** Fewer are taken from the leader, which has to be asked for the end of the topic in any case. */
+const minBacklogRecords = 1_000;
 const wantedReplicas = 3;
 
 export class SchemaTopic {
@@ -104,6 +106,18 @@ export class SchemaTopic {
     const hosted = this.#options.replicas.getById(topicId, 0);
     const role = hosted?.leader ?? hosted?.follower ?? null;
     return hosted === undefined || role === null ? null : readUpTo(hosted, role, { offset, end: role.highWatermark });
+  }
+
+  /**
+   * A part of a long way to the end, from this broker's replica: at a start the leader need not send what is on the disk here.
+   * Null: the leader has to be asked, because the end is near, or the replica is not in sync.
+   */
+  async readBacklog(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft | null> {
+    const { replicas, nodeId } = this.#options;
+    const committed = replicas.getById(topicId, 0)?.follower?.highWatermark ?? 0;
+    if (committed - offset < minBacklogRecords || this.image?.partitions.get(0)?.isr.includes(nodeId) !== true) return null;
+    const read = await this.readCopy(topicId, offset);
+    return read?.errorCode === ErrorCode.NONE && read.nextOffset > offset ? { ...read, isEnd: false } : null;
   }
 
   /**

@@ -15,8 +15,9 @@ const record = {
 };
 
 /** Broker 1, whose topic `_schemas` broker 2 leads. What it asks of others is noted. */
-function registryAt(level: number) {
+function registryAt(level: number, { hasBacklog = false } = {}) {
   const asked: string[] = [];
+  const offsets: number[] = [];
   const answer = (offset: number) =>
     Promise.resolve({
       errorCode: ErrorCode.NONE,
@@ -31,11 +32,14 @@ function registryAt(level: number) {
     topic: {
       ...{ image: { id: 'topic', partitions: new Map() }, leaderId: 2, problem: null },
       readCopy: (_topicId: string, offset: number) => answer(offset),
+      readBacklog: async (_topicId: string, offset: number) =>
+        hasBacklog && offset === 0 ? { ...(await answer(0)), isEnd: false } : null,
       append: () => null,
     },
     peers: {
       call: (brokerId: number, { apiKey }: { apiKey: number }, { request }: { request: { offset: number } }) => {
         asked.push(`${apiKey} of ${brokerId}`);
+        offsets.push(request.offset);
         return apiKey === 20_002 ? answer(request.offset) : Promise.resolve({ status: 200, text: Buffer.from('{"id":8}') });
       },
     },
@@ -44,7 +48,7 @@ function registryAt(level: number) {
     onClose: () => undefined,
     onError: (error: unknown) => assert.fail(String(error)),
   };
-  return { registry: newRegistry(options as unknown as BrokerRegistryOptions), asked };
+  return { registry: newRegistry(options as unknown as BrokerRegistryOptions), asked, offsets };
 }
 
 const caller = { may: () => true };
@@ -65,4 +69,10 @@ test('from the level on, the leader is asked for schemas, and registers', async 
   assert.equal((await registry.latestOf('orders-value'))?.id, 7);
   assert.equal(await registry.idFor('notes-value', schema, caller), 8);
   assert.deepEqual(new Set(asked), new Set(['20002 of 2', '20003 of 2']));
+});
+
+test('a backlog comes from the own copy, and the leader is still asked for the rest', async () => {
+  const { registry, offsets } = registryAt(2, { hasBacklog: true });
+  assert.equal((await registry.latestOf('orders-value'))?.id, 7);
+  assert.deepEqual(offsets, [1]);
 });
