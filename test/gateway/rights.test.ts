@@ -1,7 +1,7 @@
 /** Callers over HTTP may do what they may as Kafka clients, on the first connection as on those after it. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { createAcls, setPassword, type Acl } from '@jackdaw/client';
+import { alterQuotas, createAcls, setPassword, type Acl } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { HttpClient, jsonRecords, plainJson } from './http-client.ts';
 
@@ -16,6 +16,7 @@ before(async () => {
     topics: ['orders', 'salaries', 'letters'],
     config: {
       'schema.registry.port': 0,
+      'admin.port': 0,
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
       'super.users': 'User:ANONYMOUS',
       'connection.failed.authentication.delay.ms': 0,
@@ -83,6 +84,24 @@ test('a stream that was cut off goes on only for who may read', async () => {
   assert.equal(await HttpClient.of(cluster, 2).refusal('GET', path), '401 401');
   const other = `/topics/salaries/events?last-event-id=${first?.id}`;
   assert.equal(await HttpClient.of(cluster, 2, 'anna:secret').refusal('GET', other), '403 40301');
+});
+
+test('a caller who writes more than the quota of the user is throttled', async () => {
+  const client = await cluster.client();
+  const leader = cluster.broker(await client.leaderOf('letters', 0)).broker;
+  const isThrottled = async (): Promise<boolean> => {
+    const page = await (await fetch(`http://127.0.0.1:${leader?.adminPort}/metrics`)).text();
+    const times = page.matchAll(/^kafka_network_requestmetrics_throttletimems\{request="Produce".* (\S+)$/gm);
+    return [...times].some(([, ms]) => Number(ms) > 0);
+  };
+  assert.equal(await isThrottled(), false);
+  assert.equal((await alterQuotas(client, { user: 'anna' }, { producer_byte_rate: 10_000 })).error, undefined);
+  const body = JSON.stringify({ records: [{ value: 'x'.repeat(20_000) }] });
+  await cluster.waitFor('throttling', async () => {
+    assert.equal((await anna.ask('POST', '/topics/letters', { body, type: jsonRecords })).status, 200);
+    return await isThrottled();
+  });
+  assert.equal((await alterQuotas(client, { user: 'anna' }, { producer_byte_rate: null })).error, undefined);
 });
 
 test('consumers belong to their user, and to groups that the user may join', async () => {

@@ -1,0 +1,79 @@
+/** Logins at the API port of a real broker under TLS: by password, by the console's cookie, and by client certificate. */
+import assert from 'node:assert/strict';
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { request } from 'node:https';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { authority, certificateOf, startSecured, tlsSettings } from './secured-brokers.ts';
+
+interface Question {
+  readonly method?: string;
+  readonly headers?: OutgoingHttpHeaders;
+  readonly body?: string;
+  readonly own?: ReturnType<typeof certificateOf>;
+}
+
+const api = { 'schema.registry.port': '0', 'schema.registry.security.protocol': 'SSL' };
+
+async function ask(
+  port: number,
+  path: string,
+  { method = 'GET', headers = {}, body, own }: Question = {},
+): Promise<IncomingMessage> {
+  const options = {
+    ...{ host: '127.0.0.1', port, path, method, headers, agent: false as const, ca: authority.certificate },
+    ...(own !== undefined && { key: own.key, cert: own.certificate }),
+  };
+  const answer = await new Promise<IncomingMessage>(
+    (resolve, reject) => void request(options, resolve).on('error', reject).end(body),
+  );
+  await text(answer);
+  return answer;
+}
+
+/** Of the registry, and of the gateway. */
+async function statuses(port: number, question: Question = {}): Promise<(number | undefined)[]> {
+  return [(await ask(port, '/subjects', question)).statusCode, (await ask(port, '/topics', question)).statusCode];
+}
+
+test('the cookie of the console is a login at the API port, for allowed pages, until its session ends', async (context) => {
+  const origin = 'https://shop.example.com';
+  const { broker } = await startSecured(context, {
+    ...{
+      ...api,
+      ...tlsSettings(),
+      'admin.port': '0',
+      'admin.security.protocol': 'SSL',
+      listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+    },
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'listener.name.sasl_plaintext.plain.sasl.jaas.config':
+      'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="wonder";',
+    'access.control.allow.origin': origin,
+  });
+  const { adminPort, registryPort: port } = broker;
+  assert.deepEqual(await statuses(port), [401, 401]);
+  const authorization = `Basic ${Buffer.from('alice:wonder').toString('base64')}`;
+  assert.deepEqual(await statuses(port, { headers: { authorization } }), [200, 200]);
+
+  const ofConsole = { 'x-jackdaw-console': '1' };
+  const body = JSON.stringify({ user: 'alice', password: 'wonder' });
+  const login = await ask(adminPort, '/api/v1/session', { method: 'POST', headers: ofConsole, body });
+  const cookie = login.headers['set-cookie']?.[0]?.split(';')[0] ?? '';
+  assert.deepEqual(await statuses(port, { headers: { cookie } }), [200, 200]);
+  const allowed = await ask(port, '/topics', { headers: { cookie, origin } });
+  assert.deepEqual([allowed.statusCode, allowed.headers['access-control-allow-credentials']], [200, 'true']);
+  assert.deepEqual(await statuses(port, { headers: { cookie, origin: 'https://other.example.com' } }), [403, 403]);
+  await ask(adminPort, '/api/v1/session', { method: 'DELETE', headers: { ...ofConsole, cookie } });
+  assert.deepEqual(await statuses(port, { headers: { cookie } }), [401, 401]);
+});
+
+test('where the API port asks for client certificates, they are the login', async (context) => {
+  const { broker } = await startSecured(context, {
+    ...{ ...api, ...tlsSettings(), listeners: 'SSL://127.0.0.1:0' },
+    'listener.name.schema.registry.ssl.client.auth': 'required',
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  });
+  assert.deepEqual(await statuses(broker.registryPort, { own: certificateOf('anna') }), [200, 200]);
+  await assert.rejects(statuses(broker.registryPort));
+});
