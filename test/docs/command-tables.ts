@@ -45,10 +45,10 @@ export const elsewhere: readonly Elsewhere[] = [
     words: 'dist/test/docs/kafka-commands.js',
   },
   {
-    command: /^jackdaw mirror (create|status|promote|delete) /,
+    command: /^jackdaw (mirror (create|status|promote|delete)|user import) /,
     step: 'a move from a running Kafka',
     file: 'test/peer/mirror/main.ts',
-    words: 'mirror promote kafka',
+    words: 'docs/coming-from-kafka.md',
   },
   {
     command: /^connect-mirror-maker\.sh /,

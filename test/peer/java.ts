@@ -14,7 +14,7 @@ import { MissingProgramError } from './missing-program.ts';
 export const kafkaVersion = '4.4.0';
 
 /** What bin/kafka-run-class.sh of Kafka gives every JVM that it starts. */
-const performanceFlags = [
+export const performanceFlags = [
   '-server',
   '-XX:+UseG1GC',
   '-XX:MaxGCPauseMillis=20',

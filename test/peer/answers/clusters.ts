@@ -19,6 +19,16 @@ export interface RunningSide {
   readonly stop: () => Promise<void>;
 }
 
+/** Processes of Kafka; broker 1 comes first in the lists. */
+export interface KafkaBrokers {
+  readonly ports: readonly number[];
+  readonly logDirs: readonly string[];
+  readonly stopBroker: (brokerId: number) => Promise<void>;
+  readonly killBroker: (brokerId: number) => Promise<void>;
+  /** Again, on its data. Resolves when it listens. */
+  readonly startBroker: (brokerId: number) => Promise<void>;
+}
+
 type Settings = Readonly<Record<string, string>>;
 
 /** Nobody measures these brokers: they start in half the time without the second compiler. */
@@ -42,8 +52,12 @@ const settings = {
   'log.retention.check.interval.ms': '3600000',
 };
 
-/** Puts the cluster into `running` before anything of it runs, so that whoever stops those stops this one too. */
 export async function startKafka(running: RunningSide[], more: Settings = {}): Promise<Side> {
+  return new Side('Kafka', { clusterId, ...(await startKafkaBrokers(running, more)) });
+}
+
+/** Puts the cluster into `running` before anything of it runs, so that whoever stops those stops this one too. */
+export async function startKafkaBrokers(running: RunningSide[], more: Settings = {}): Promise<KafkaBrokers> {
   installJava();
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-answers-'));
   const ports = await freePorts(2 * brokerIds.length);
@@ -58,9 +72,16 @@ export async function startKafka(running: RunningSide[], more: Settings = {}): P
     for (const child of children) if (isRunning(child) && child.kill('SIGKILL')) await once(child, 'exit');
     rmSync(directory, { recursive: true, force: true });
   };
-  const stopBroker = async (brokerId: number): Promise<void> => {
+  const end = async (brokerId: number, signal: NodeJS.Signals): Promise<void> => {
     const broker = brokers.get(brokerId);
-    if (broker?.kill('SIGTERM') === true) await once(broker, 'exit');
+    if (broker?.kill(signal) === true) await once(broker, 'exit');
+  };
+  const stopBroker = (brokerId: number): Promise<void> => end(brokerId, 'SIGTERM');
+  const launch = (brokerId: number): ChildProcess => {
+    const broker = spawn('java', kafkaBrokerArguments(join(directory, `${brokerId}.properties`)), java);
+    children.push(broker);
+    brokers.set(brokerId, broker);
+    return broker;
   };
   running.push({ stop, stopBroker });
   await Promise.all(
@@ -80,14 +101,13 @@ export async function startKafka(running: RunningSide[], more: Settings = {}): P
         kafkaProperties(brokerIds.length, [...own, ...Object.entries({ ...settings, ...more }).map((one) => one.join('='))]),
       );
       await runJava(kafkaFormatArguments(file), children);
-      const broker = spawn('java', kafkaBrokerArguments(file), java);
-      children.push(broker);
-      brokers.set(id, broker);
+      launch(id);
     }),
   );
   const clientPorts = ports.slice(0, brokerIds.length);
   for (const port of clientPorts) await whenListening(port, children);
-  return new Side('Kafka', { clusterId, ports: clientPorts, logDirs });
+  const startBroker = (brokerId: number): Promise<void> => whenListening(ports[brokerId - 1] ?? 0, [launch(brokerId)]);
+  return { ports: clientPorts, logDirs, stopBroker, killBroker: (brokerId) => end(brokerId, 'SIGKILL'), startBroker };
 }
 
 function placeOf(isVoter: boolean, clients: string, controller: string): string[] {

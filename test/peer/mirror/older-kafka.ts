@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '@jackdaw/testing';
-import { whenListening, type RunningSide } from '../answers/clusters.ts';
+import { whenListening, type KafkaBrokers, type RunningSide } from '../answers/clusters.ts';
 import { installJava, kafkaLibraries } from '../java.ts';
 import { clusterId, kafkaProperties } from '../kafka-node.ts';
 
@@ -21,11 +21,14 @@ const settings = [
   'transaction.state.log.num.partitions=1',
   'transaction.state.log.replication.factor=1',
   'transaction.state.log.min.isr=1',
-  'log.cleaner.backoff.ms=500',
 ];
 
-/** Returns its port. Whoever stops what is in `running` stops this one too. */
-export async function startOlderKafka(running: RunningSide[], version: string): Promise<number> {
+/** Whoever stops what is in `running` stops this one too. It is the only broker: it is never stopped before. */
+export async function startOlderKafka(
+  running: RunningSide[],
+  version: string,
+  more: Readonly<Record<string, string>>,
+): Promise<KafkaBrokers> {
   installJava(version);
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-older-kafka-'));
   const children: ChildProcess[] = [];
@@ -43,8 +46,9 @@ export async function startOlderKafka(running: RunningSide[], version: string): 
   running.push({ stop, stopBroker: async () => undefined });
   const [port = 0, metadataPort = 0] = await freePorts(2);
   const file = join(directory, 'server.properties');
-  const own = [...settings, `log.dirs=${join(directory, 'data')}`];
-  if (hasZooKeeper(version)) {
+  const logDir = join(directory, 'data');
+  const own = [...settings, ...Object.entries(more).map((one) => one.join('=')), `log.dirs=${logDir}`];
+  if (!isAtLeast(version, 3, 3)) {
     const zooKeeper = join(directory, 'zookeeper.properties');
     const ofZooKeeper = [`dataDir=${join(directory, 'zookeeper')}`, 'clientPortAddress=127.0.0.1', `clientPort=${metadataPort}`];
     writeFileSync(zooKeeper, `${ofZooKeeper.join('\n')}\n`);
@@ -64,10 +68,11 @@ export async function startOlderKafka(running: RunningSide[], version: string): 
   }
   run('kafka.Kafka', file);
   await whenListening(port, children);
-  return port;
+  const stays = (): Promise<void> => Promise.reject(new Error(`Kafka ${version} has only one broker, which has to stay`));
+  return { ports: [port], logDirs: [logDir], stopBroker: stays, killBroker: stays, startBroker: stays };
 }
 
-function hasZooKeeper(version: string): boolean {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  return major < 3 || (major === 3 && minor < 3);
+export function isAtLeast(version: string, major: number, minor: number): boolean {
+  const [ownMajor = 0, ownMinor = 0] = version.split('.').map(Number);
+  return ownMajor > major || (ownMajor === major && ownMinor >= minor);
 }

@@ -1,0 +1,60 @@
+/**
+ * Kafka's TransactionalMessageCopier, moved in the middle of its work. It copies numbered records from one topic to another, and
+ * commits its position in the same transactions, of which it aborts some. No number may be missing, or come twice.
+ */
+import { fetchOffsets, listTransactions, Producer } from '@jackdaw/client';
+import { recordsOf } from './compare.ts';
+import { startTool, type RunningTool } from './kafka-tool.ts';
+import { createAtSource, until, type Stage } from './stage.ts';
+
+export const copierGroup = 'copier';
+export const copierTopics = ['numbers', 'copied-numbers'] as const;
+const [input, output] = copierTopics;
+/** More than it copies before the move, a few at a time. */
+const records = 60_000;
+/** It copies at least so many at the new address. */
+const recordsAfter = 1_000;
+
+export async function writeNumbers(stage: Stage): Promise<void> {
+  for (const name of copierTopics) await createAtSource(stage, { name, partitions: 1 });
+  const producer = new Producer(stage.from);
+  await Promise.all(Array.from({ length: records }, (_, i) => producer.send({ topic: input, key: `${i}`, value: `${i}` })));
+  await producer.close();
+}
+
+export function startCopier(stage: Stage): RunningTool {
+  return copy(stage, stage.kafkaAddress, ['--transaction-size', '1', '--enable-random-aborts']);
+}
+
+export async function whenCopying({ from }: Stage, copier: RunningTool): Promise<void> {
+  const hasCommitted = async (): Promise<boolean> => (await fetchOffsets(from, copierGroup)).some(({ offset }) => offset > 0);
+  await Promise.race([copier.ended, until('a transaction of the copier', hasCommitted)]);
+}
+
+/** Resolves when Kafka has written the markers of a commit that it has accepted. */
+export async function stopCopier({ from }: Stage, copier: RunningTool): Promise<void> {
+  await copier.stop();
+  await until('the markers', async () => (await listTransactions(from)).every(({ state }) => !state.startsWith('Prepare')));
+}
+
+/** Starts it at the new address, and returns what is wrong once it is done. */
+export async function finishCopying(stage: Stage): Promise<string[]> {
+  const before = (await recordsOf(stage.to, output)).length;
+  await copy(stage, stage.jackdawAddress, ['--transaction-size', '200', '--max-messages', `${recordsAfter}`]).ended;
+  // The marker of the last transaction follows its commit.
+  await until('the last number', async () => (await recordsOf(stage.to, output)).length >= before + recordsAfter);
+  const values = (await recordsOf(stage.to, output)).map(({ value }) => value);
+  console.log(`TransactionalMessageCopier: ${before} records at Kafka, ${values.length - before} more here`);
+  const wrong = values.findIndex((value, i) => value !== `${i}`);
+  if (wrong >= 0) return [`${output}: record ${wrong} has the number ${values[wrong]}`];
+  return before > 0 ? [] : ['the copier was not moved in the middle of its work'];
+}
+
+function copy(stage: Stage, address: string, more: readonly string[]): RunningTool {
+  const topics = ['--input-topic', input, '--input-partition', '0', '--output-topic', output];
+  const names = ['--transactional-id', 'copier', '--consumer-group', copierGroup];
+  // It is stopped within a transaction, as a rule. That stays open at the source, and the promotion has to abort it here.
+  const timeout = ['--transaction-timeout', '900000'];
+  const args = ['--broker-list', address, ...topics, ...names, ...timeout, ...more];
+  return startTool(stage, { className: 'org.apache.kafka.tools.TransactionalMessageCopier', args });
+}

@@ -1,0 +1,116 @@
+/**
+ * The two clusters of a move, with a client for each, and the operator who types commands. Jackdaw's brokers are processes, so
+ * that they can be killed.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { nodeCodecs } from '@jackdaw/broker/codecs';
+import { Cluster, createTopics, type NewTopic } from '@jackdaw/client';
+import { freePorts } from '@jackdaw/testing';
+import { FaultCluster } from '../../faults/cluster.ts';
+import { waitFor } from '../../faults/wait.ts';
+import { startKafkaBrokers, type KafkaBrokers, type RunningSide } from '../answers/clusters.ts';
+import { kafkaVersion } from '../java.ts';
+import { startOlderKafka } from './older-kafka.ts';
+
+export interface Stage {
+  readonly kafka: KafkaBrokers;
+  readonly jackdaw: FaultCluster;
+  readonly kafkaAddress: string;
+  readonly jackdawAddress: string;
+  /** Of a listener of Jackdaw at which clients log in. */
+  readonly loginAddress: string;
+  readonly from: Cluster;
+  readonly to: Cluster;
+  /** Of topics at the source. */
+  readonly replicationFactor: number;
+  /** Where the operator types; it has `kafka.properties`. */
+  readonly directory: string;
+  /** What is to be stopped at the end. */
+  readonly running: RunningSide[];
+}
+
+export interface StageOptions {
+  readonly version: string;
+  /** Brokers of the source will be killed, and must be missed soon. */
+  readonly hasKills: boolean;
+}
+
+const program = fileURLToPath(new URL('../../../../packages/cli/bin/jackdaw.js', import.meta.url));
+/** Only what has gone wrong takes so long, also on a busy machine. */
+const patienceMs = 300_000;
+const ofSource = { 'log.cleaner.backoff.ms': '500', 'metadata.log.max.snapshot.interval.ms': '5000' };
+
+export async function setStage(running: RunningSide[], { version, hasKills }: StageOptions): Promise<Stage> {
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-move-'));
+  stopWith(running, async () => rmSync(directory, { recursive: true }));
+  const kafka =
+    version === kafkaVersion
+      ? await startKafkaBrokers(running, { ...ofSource, ...(hasKills ? { 'broker.session.timeout.ms': '20000' } : {}) })
+      : await startOlderKafka(running, version, ofSource);
+  const loginPorts = await freePorts(3);
+  const jackdaw = await FaultCluster.start({
+    // A copy has as many replicas as its source, or more where that is the default.
+    settings: ['default.replication.factor=3', 'offsets.topic.num.partitions=1', 'transaction.state.log.num.partitions=1'],
+    launch: ({ nodeId }, command) => {
+      const login = `SASL_PLAINTEXT://127.0.0.1:${loginPorts[nodeId - 1]}`;
+      const args = command.args.map((arg) => (arg.startsWith('listeners=') ? `${arg},${login}` : arg));
+      return { ...command, args: [...args, '--set', 'sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512'] };
+    },
+  });
+  stopWith(running, async () => {
+    await jackdaw.stopAll('SIGKILL');
+    if (process.exitCode === 0) rmSync(jackdaw.directory, { recursive: true });
+    else console.error(`the data and the output of Jackdaw's brokers stay in ${jackdaw.directory}`);
+  });
+  const kafkaAddress = kafka.ports.map((port) => `127.0.0.1:${port}`).join(',');
+  const jackdawAddress = jackdaw.bootstrap.join(',');
+  writeFileSync(join(directory, 'kafka.properties'), `bootstrap.servers=${kafkaAddress}\n`);
+  const connect = async (bootstrapServers: string): Promise<Cluster> => {
+    const cluster = await Cluster.connect({ bootstrapServers, codecs: nodeCodecs, deadlineMs: patienceMs });
+    stopWith(running, () => cluster.close());
+    return cluster;
+  };
+  const [from, to] = [await connect(kafkaAddress), await connect(jackdawAddress)];
+  const replicationFactor = kafka.ports.length;
+  await until('all brokers of Kafka', async () => (await from.fetchMetadata([])).brokers.length === replicationFactor);
+  const loginAddress = `127.0.0.1:${loginPorts[0]}`;
+  return { kafka, jackdaw, kafkaAddress, jackdawAddress, loginAddress, from, to, replicationFactor, directory, running };
+}
+
+export function stopWith(running: RunningSide[], stop: () => Promise<void>): void {
+  running.push({ stop, stopBroker: async () => undefined });
+}
+
+/** Runs a command line that begins with `jackdaw`, shows what it prints, and returns that. Throws when it fails. */
+export async function type({ directory, jackdawAddress }: Stage, line: string): Promise<string> {
+  console.log(`$ ${line}`);
+  const child = spawn(process.execPath, [program, ...line.split(' ').slice(1)], {
+    cwd: directory,
+    env: { ...process.env, JACKDAW_BOOTSTRAP_SERVER: jackdawAddress },
+    stdio: ['ignore', 'pipe', 'inherit'],
+    timeout: patienceMs,
+  });
+  let printed = '';
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    printed += text;
+    process.stdout.write(text);
+  });
+  const [status] = (await once(child, 'close')) as [number | null];
+  if (status !== 0) throw new Error(`${line} ended with ${status}`);
+  return printed;
+}
+
+export async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
+  await waitFor(what, async () => (await isTrue()) || undefined, patienceMs);
+}
+
+export async function createAtSource({ from, replicationFactor }: Stage, topic: NewTopic): Promise<void> {
+  const [created] = await createTopics(from, [topic.assignments === undefined ? { replicationFactor, ...topic } : topic]);
+  // On a busy machine the client asks twice.
+  if (created?.error !== undefined && created.error.codeName !== 'TOPIC_ALREADY_EXISTS') throw created.error;
+}

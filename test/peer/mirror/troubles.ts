@@ -1,0 +1,135 @@
+/**
+ * What can happen to a source while it is copied, each with what the manual tells the operator to do then
+ * (docs/coming-from-kafka.md, "When something goes wrong"). Each throws when the mirror does not behave as that page says.
+ */
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  deleteTopics,
+  listOffsets,
+  mirroredTopics,
+  problemOf,
+  Producer,
+  TransactionalProducer,
+  type Cluster,
+} from '@jackdaw/client';
+import { recordsOf } from './compare.ts';
+import { createAtSource, type, until, type Stage } from './stage.ts';
+
+/** Before the mirror begins: a log with gaps, where Kafka's cleaner has removed records, tombstones and aborted transactions. */
+export async function compactAtSource(stage: Stage, topic: string): Promise<void> {
+  const { from } = stage;
+  const eager = { 'segment.ms': '200', 'min.cleanable.dirty.ratio': '0.01', 'delete.retention.ms': '1000' };
+  await createAtSource(stage, { name: topic, partitions: 1, configs: { 'cleanup.policy': 'compact', ...eager } });
+  const producer = await TransactionalProducer.open(from, { transactionalId: topic, compression: 'lz4' });
+  const write = async (records: readonly { key: string; value: string | null }[], isKept = true): Promise<void> => {
+    producer.begin();
+    await Promise.all(records.map((record) => producer.send({ topic, ...record })));
+    await (isKept ? producer.commit() : producer.abort());
+  };
+  for (let round = 0; round < 30; round++) {
+    const changes = Array.from({ length: 20 }, (_, i) => ({ key: `${i}`, value: round > 20 && i < 5 ? null : `${round}` }));
+    await write([...changes, { key: `once-${round}`, value: 'stays' }], round % 3 !== 1);
+  }
+  // Only a record closes the segment before it.
+  await until(`the compaction of ${topic}`, async () => {
+    await write([{ key: 'last', value: 'written' }]);
+    await sleep(200);
+    return (await recordsOf(from, topic)).every(({ key }) => !/^[0-4]$/.test(key));
+  });
+  await producer.close();
+  console.log(`${topic}: Kafka has left ${(await recordsOf(from, topic)).length} records in ${await endOf(from, topic)} offsets`);
+}
+
+/** The topic is deleted at the source, and another one gets its name and more records than it had. */
+export async function createAgain(stage: Stage, topic: string): Promise<void> {
+  const { from } = stage;
+  await createAtSource(stage, { name: topic, partitions: 1 });
+  await write(from, topic, { value: 'of the first topic', count: 10 });
+  await whenCopied(stage, topic);
+  for (const { error } of await deleteTopics(from, [topic])) if (error !== undefined) throw error;
+  await createAtSource(stage, { name: topic, partitions: 1 });
+  from.forgetTopic(topic);
+  await write(from, topic, { value: 'of the second topic', count: 25 });
+  await expectStopAndCopyAgain(stage, topic, { problem: /created another one|another batch/, copied: 10 });
+}
+
+/** The only replica in sync is killed, and one that lacks copied records becomes the leader and writes others. */
+export async function electUncleanly(stage: Stage, topic: string): Promise<void> {
+  const { from, kafka } = stage;
+  const configs = { 'unclean.leader.election.enable': 'true', 'min.insync.replicas': '1' };
+  await createAtSource(stage, { name: topic, assignments: [[2, 3]], configs });
+  const whenLed = (leader: number, inSync: number): Promise<void> =>
+    until(`broker ${leader} as the leader of ${topic}, with ${inSync} in sync`, async () => {
+      const [partition] = (await from.topic(topic, { isFresh: true })).partitions;
+      return partition?.leaderId === leader && partition.isr.length === inSync;
+    });
+  await write(from, topic, { value: 'on both replicas', count: 10 });
+  await kafka.stopBroker(3);
+  await whenLed(2, 1);
+  await write(from, topic, { value: 'lost', count: 10 });
+  await whenCopied(stage, topic);
+  await kafka.killBroker(2);
+  await kafka.startBroker(3);
+  await whenLed(3, 1);
+  await write(from, topic, { value: 'of the new leader', count: 25 });
+  await kafka.startBroker(2);
+  await expectStopAndCopyAgain(stage, topic, { problem: /has lost records|no longer has offset|another batch/, copied: 20 });
+  await whenInSync(from);
+}
+
+/** One broker of each cluster gets SIGKILL, and is started again. */
+export async function killOnBothSides({ kafka, jackdaw, from, to }: Stage, brokerId: number): Promise<void> {
+  await Promise.all([kafka.killBroker(brokerId), jackdaw.kill(brokerId)]);
+  console.log(`broker ${brokerId} of both clusters is killed`);
+  await until('leaders elsewhere', async () => {
+    const { topics } = await from.fetchMetadata(null);
+    return topics.every(({ partitions }) => partitions.every(({ leaderId }) => leaderId !== brokerId));
+  });
+  jackdaw.start(brokerId);
+  await kafka.startBroker(brokerId);
+  await Promise.all([whenInSync(from), whenInSync(to)]);
+  console.log(`broker ${brokerId} of both clusters is in sync again`);
+}
+
+async function expectStopAndCopyAgain(
+  stage: Stage,
+  topic: string,
+  { problem, copied }: { readonly problem: RegExp; readonly copied: number },
+): Promise<void> {
+  const { to } = stage;
+  await until(`the stop of ${topic}`, async () => {
+    await sleep(500);
+    return (await mirroredTopics(to, null)).some((one) => one.topic === topic && problem.test(problemOf(one) ?? ''));
+  });
+  await type(stage, 'jackdaw mirror status kafka');
+  assert.equal(await endOf(to, topic), copied, `${topic} keeps what was copied, and gets nothing else`);
+  await type(stage, `jackdaw topic delete ${topic} --yes`);
+  to.forgetTopic(topic);
+  await whenCopied(stage, topic);
+}
+
+async function write(cluster: Cluster, topic: string, { value, count }: { value: string; count: number }): Promise<void> {
+  const producer = new Producer(cluster);
+  for (let i = 0; i < count; i++) await producer.send({ topic, partition: 0, value });
+  await producer.close();
+}
+
+function whenCopied({ from, to }: Stage, topic: string): Promise<void> {
+  return until(`the copy of ${topic}`, async () => {
+    const isThere = (await mirroredTopics(to, null)).some((one) => one.topic === topic);
+    return isThere && (await endOf(from, topic)) === (await endOf(to, topic));
+  });
+}
+
+function whenInSync(cluster: Cluster): Promise<void> {
+  return until('all replicas in sync', async () => {
+    await sleep(500);
+    const { topics } = await cluster.fetchMetadata(null);
+    return topics.every(({ partitions }) => partitions.every(({ isr, replicas }) => isr.length === replicas.length));
+  });
+}
+
+async function endOf(cluster: Cluster, topic: string): Promise<number | undefined> {
+  return (await listOffsets(cluster, [{ topic, partition: 0, at: 'latest' }]))[0]?.offset;
+}
