@@ -1,0 +1,57 @@
+/**
+ * MirrorMaker 2 as a process of its own, as connect-mirror-maker.sh starts it, and set up to need little CPU: one direction, one
+ * task, and batches as large as those at the source.
+ */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { mavenLibraries } from '../../test/clients/matrix/clients/java.ts';
+import { performanceFlags } from '../../test/peer/java.ts';
+import { BrokerProcess } from '../cluster/broker-process.ts';
+import { makeDirectory } from '../cluster/leftovers.ts';
+
+export const mirrorMakerVersion = '4.3.1';
+
+export interface MirrorMakerPlan {
+  /** What `installMirrorMaker` has returned. */
+  readonly libraries: string;
+  readonly source: string;
+  readonly target: string;
+  readonly topic: string;
+  readonly batchBytes: number;
+}
+
+/** The jars that the tests of clients use, too. */
+export function installMirrorMaker(): Promise<string> {
+  const names = ['connect-runtime', 'connect-file', 'connect-mirror'];
+  const artifacts = names.map((name) => `org.apache.kafka:${name}:${mirrorMakerVersion}`);
+  return mavenLibraries(`connect-${mirrorMakerVersion}`, artifacts);
+}
+
+export function startMirrorMaker({ libraries, source, target, topic, batchBytes }: MirrorMakerPlan): BrokerProcess {
+  const directory = makeDirectory();
+  const properties = [
+    'clusters=source,target',
+    `source.bootstrap.servers=${source}`,
+    `target.bootstrap.servers=${target}`,
+    'source->target.enabled=true',
+    `source->target.topics=${topic}`,
+    `source->target.producer.override.batch.size=${batchBytes}`,
+    'source->target.producer.override.linger.ms=5',
+    'replication.policy.class=org.apache.kafka.connect.mirror.IdentityReplicationPolicy',
+    'replication.factor=3',
+    'tasks.max=1',
+    // With heartbeats it runs a second worker, for the other direction.
+    'emit.heartbeats.enabled=false',
+    'offset-syncs.topic.location=target',
+    'offset.storage.partitions=1',
+    'status.storage.partitions=1',
+    'plugin.discovery=service_load',
+  ];
+  const file = join(directory, 'mirror.properties');
+  writeFileSync(file, `${properties.join('\n')}\n`);
+  const main = ['-cp', join(libraries, '*'), 'org.apache.kafka.connect.mirror.MirrorMaker', file];
+  const command = { file: 'java', args: ['-Xms256M', '-Xmx2G', ...performanceFlags, ...main], hasProbe: false };
+  const worker = new BrokerProcess(0, join(directory, 'output.log'), command);
+  worker.start();
+  return worker;
+}
