@@ -1,0 +1,209 @@
+/**
+ * The schema registry with a large `_schemas`: what a start costs, and how many schemas it registers in a second.
+ *
+ *   node dist/bench/registry.js [--records 1000000] [--schemas 100000] [--registrations 20000] [--callers 64] [--profile DIR]
+ *
+ * A producer fills the topic on three brokers. They are started again without a registry, and then with one: the difference is
+ * what the registry costs. Then callers register new schemas, at all brokers, each caller one after another. Each schema must
+ * get a new id. `--profile` leaves a CPU profile of each broker with a registry in a directory.
+ */
+import { mkdirSync } from 'node:fs';
+import { Agent, request } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { Cluster, createTopics, Producer } from '@jackdaw/client';
+import { freePorts } from '@jackdaw/testing';
+import { BrokerProcess } from './cluster/broker-process.ts';
+import { jackdaw } from './cluster/jackdaw.ts';
+import { makeDirectory } from './cluster/leftovers.ts';
+import type { NodePlan } from './cluster/side.ts';
+import { busyCores, cpuSeconds, expectProc, memoryMb } from './measure/proc.ts';
+import { BenchError, messageOf } from './run/bench-error.ts';
+
+interface Version {
+  readonly id: number;
+  readonly version: number;
+  readonly schema: string;
+}
+
+const { values } = parseArgs({
+  options: {
+    records: { type: 'string', default: '1000000' },
+    schemas: { type: 'string', default: '100000' },
+    registrations: { type: 'string', default: '20000' },
+    callers: { type: 'string', default: '64' },
+    profile: { type: 'string' },
+  },
+});
+const records = Number(values.records);
+const schemas = Number(values.schemas);
+const versionsOfSubject = 10;
+const topic = '_schemas';
+const deadlineMs = 300_000;
+const pauseMs = 20;
+const directory = makeDirectory();
+const ports = await freePorts(12);
+const nodes = [0, 1, 2].map((i): NodePlan => {
+  const own = join(directory, `node-${i + 1}`);
+  mkdirSync(own);
+  const [port = 0, controllerPort = 0, adminPort = 0] = ports.slice(4 * i);
+  return { nodeId: i + 1, port, controllerPort, adminPort, dataDir: join(own, 'data'), directory: own };
+});
+const agent = new Agent({ keepAlive: true });
+let failedAttempts = 0;
+let brokers: readonly BrokerProcess[] = [];
+
+function registryPortOf(nodeId: number): number {
+  return ports[4 * nodeId - 1] ?? 0;
+}
+
+/** Record `i` of the topic. Subjects grow side by side, so that neighbours in the topic are far apart in memory. */
+function versionAt(i: number): Version & { readonly subject: string } {
+  const subjects = Math.ceil(records / versionsOfSubject);
+  const [subject, version] = [i % subjects, Math.floor(i / subjects) + 1];
+  const id = ((subject * versionsOfSubject + version - 1) % schemas) + 1;
+  return { subject: `topic-${subject}-value`, version, id, schema: schemaText(id) };
+}
+
+/** Avro, about 400 bytes. Each can read the data of all others. */
+function schemaText(n: number): string {
+  const fields = ['id', 'customer', 'article', 'currency', 'note', `extra${n}`].map(
+    (name) => `{"name":"${name}","type":["null","string"],"default":null}`,
+  );
+  return `{"type":"record","name":"Order","namespace":"com.example.shop","fields":[${fields.join(',')}]}`;
+}
+
+async function ask(port: number, path: string, body?: unknown): Promise<string> {
+  const method = body === undefined ? 'GET' : 'POST';
+  const headers = { 'content-type': 'application/json' };
+  return await new Promise((resolve, reject) => {
+    const sent = request({ host: '127.0.0.1', port, path, method, headers, agent }, (response) => {
+      const { statusCode } = response;
+      text(response).then((said) => (statusCode === 200 ? resolve(said) : reject(new BenchError(`${path}: ${said}`))), reject);
+    });
+    sent.on('error', reject).end(JSON.stringify(body));
+  });
+}
+
+/** Tries again until `attempt` does not throw. */
+async function until<Result>(what: string, attempt: () => Promise<Result>): Promise<Result> {
+  const deadline = performance.now() + deadlineMs;
+  for (;;) {
+    for (const broker of brokers) broker.expectAlive();
+    try {
+      return await attempt();
+    } catch (error) {
+      failedAttempts++;
+      if (performance.now() > deadline) throw new BenchError(`${what}: not within ${deadlineMs} ms (${messageOf(error)})`);
+    }
+    await sleep(pauseMs);
+  }
+}
+
+/** Stops the brokers that run, and starts three on their data. Resolves with the time of the start, when they are ready. */
+async function start({ hasRegistry }: { readonly hasRegistry: boolean }): Promise<number> {
+  await Promise.all(brokers.map((broker) => broker.stop('SIGTERM')));
+  const isProfiled = hasRegistry && values.profile !== undefined;
+  brokers = nodes.map((node) => {
+    const settings = hasRegistry ? [`schema.registry.port=${registryPortOf(node.nodeId)}`] : [];
+    const command = jackdaw.command(node, { nodes, voters: nodes.length, settings, hasProbe: false, isProfiled });
+    const flags = isProfiled
+      ? ['--cpu-prof', `--cpu-prof-dir=${values.profile}`, `--cpu-prof-name=${node.nodeId}.cpuprofile`]
+      : [];
+    return new BrokerProcess(node.nodeId, join(node.directory, 'output.log'), { ...command, args: [...flags, ...command.args] });
+  });
+  const beganMs = performance.now();
+  for (const broker of brokers) broker.start();
+  for (const { nodeId, adminPort } of nodes) await until(`broker ${nodeId}`, () => ask(adminPort ?? 0, '/health/ready'));
+  return beganMs;
+}
+
+async function fill(): Promise<void> {
+  const cluster = await Cluster.connect({ bootstrapServers: nodes.map(({ port }) => `127.0.0.1:${port}`).join(',') });
+  // The cleaner would find nothing to remove, and its work would be counted.
+  const configs = { 'cleanup.policy': 'compact', 'min.insync.replicas': '2', 'min.compaction.lag.ms': '3600000' };
+  const [created] = await createTopics(cluster, [{ name: topic, partitions: 1, replicationFactor: nodes.length, configs }]);
+  if (created?.error !== undefined) throw new BenchError(`${topic}: ${created.error.message}`);
+  const producer = new Producer(cluster, { acks: -1, batchSizeBytes: 256 * 1024 });
+  const together = 10_000;
+  for (let first = 0; first < records; first += together) {
+    const sends = Array.from({ length: Math.min(together, records - first) }, (_, i) => {
+      const { subject, version, id, schema } = versionAt(first + i);
+      const key = JSON.stringify({ keytype: 'SCHEMA', subject, version, magic: 1 });
+      return producer.send({ topic, partition: 0, key, value: JSON.stringify({ subject, version, id, schema, deleted: false }) });
+    });
+    await Promise.all(sends);
+  }
+  await producer.close();
+  await cluster.close();
+}
+
+/** Each broker is asked for the last record of the topic. */
+async function whenAnswering(): Promise<void> {
+  const { subject, id, schema } = versionAt(records - 1);
+  const path = `/subjects/${subject}/versions/latest`;
+  for (const { nodeId } of nodes) {
+    const found = JSON.parse(await until(`the registry of broker ${nodeId}`, () => ask(registryPortOf(nodeId), path))) as Version;
+    if (found.id !== id || found.schema !== schema) throw new BenchError(`broker ${nodeId} has another ${path}`);
+  }
+}
+
+/** New schemas from number `first` on, each as the next version of a subject; so each is compared with the version before. */
+async function register({ first, count, callers }: Record<'first' | 'count' | 'callers', number>): Promise<void> {
+  const ids = new Set<number>();
+  let next = 0;
+  const call = async (_: unknown, caller: number): Promise<void> => {
+    while (next < count) {
+      const n = first + next++;
+      const path = `/subjects/${versionAt(n % records).subject}/versions`;
+      const port = registryPortOf((caller % nodes.length) + 1);
+      // As clients do: on a busy machine the leader may change.
+      const answer = await until(path, () => ask(port, path, { schema: schemaText(n) }));
+      const { id } = JSON.parse(answer) as Version;
+      if (id >= first) ids.add(id);
+    }
+  };
+  await Promise.all(Array.from({ length: callers }, call));
+  if (ids.size !== count) throw new BenchError(`${count} new schemas have got ${ids.size} new ids`);
+}
+
+async function measureRegistrations(load: Record<'first' | 'count' | 'callers', number>): Promise<void> {
+  const before = cpuOfEach();
+  failedAttempts = 0;
+  const beganMs = performance.now();
+  await register(load);
+  const rate = Math.round((load.count * 1000) / (performance.now() - beganMs));
+  const cpu = cpuOfEach().map((seconds, i) => (((seconds - (before[i] ?? 0)) * 1000) / load.count).toFixed(2));
+  console.log(`${load.count} registrations, ${load.callers} at once: ${rate} a second; CPU for each ${cpu.join(', ')} ms`);
+  if (failedAttempts > 0) console.log(`  ${failedAttempts} requests failed, and were sent again`);
+}
+
+function cpuOfEach(): number[] {
+  return brokers.map(({ pid }) => cpuSeconds([pid])).map(({ user, system }) => user + system);
+}
+
+function printStart(what: string, beganMs: number): void {
+  const seconds = ((performance.now() - beganMs) / 1000).toFixed(1);
+  const cpu = cpuOfEach().map((one) => one.toFixed(1));
+  const memory = brokers.map(({ pid }) => Math.round(memoryMb(pid).resident));
+  console.log(`${what} after ${seconds} s; CPU ${cpu.join(', ')} s; memory ${memory.join(', ')} MB`);
+}
+
+try {
+  expectProc();
+  console.log(`${records} records, ${schemas} schemas; others keep ${(await busyCores(1_000)).toFixed(1)} cores busy`);
+  await start({ hasRegistry: false });
+  await fill();
+  printStart('without a registry: ready', await start({ hasRegistry: false }));
+  const beganMs = await start({ hasRegistry: true });
+  await whenAnswering();
+  printStart('with a registry: all three answer', beganMs);
+  const count = Number(values.registrations);
+  await measureRegistrations({ first: schemas + 1, count, callers: Number(values.callers) });
+  await measureRegistrations({ first: schemas + 1 + count, count: Math.ceil(count / 20), callers: 1 });
+} finally {
+  agent.destroy();
+  await Promise.all(brokers.map((broker) => broker.stop(values.profile === undefined ? 'SIGKILL' : 'SIGTERM')));
+}
