@@ -234,7 +234,7 @@ test('pushes arrive as they were written, whatever their size, and positions com
     { ...plain, handle, batches: [new Uint8Array(size).fill(handle)] },
     { ...plain, handle: 9, batches: [] },
   ]);
-  const positions = [{ handle: 1, fetchOffset: 2, durableOffset: 3, logStartOffset: 4 }];
+  const positions = [{ handle: 1, fetchOffset: 2, durableOffset: 3, logStartOffset: 4, dueOffset: 1 }];
   const fetch: RpcHandlers['fetch'] = (stream) => ({
     onMessage: (message) => {
       assert.deepEqual(message, { positions });
