@@ -80,6 +80,8 @@ export class WaitingRecords {
       return found.get(offset) === 'waiting' ? [] : [this.#refusalOf(offset, found.has(offset))];
     });
     if (waiting.length === 0) return { refused, endOffset: 0 };
+    const refusal = leader.checkAppend(-1);
+    if (refusal !== ErrorCode.NONE) return refusal;
     const result = hosted.append(leader, encodeDecision(kind, waiting, broker.clock.wallMs()));
     if (result.kind === 'error') return result.error;
     if (kind === 'cancelled') state.cancel(waiting);
