@@ -171,6 +171,7 @@ export {
   deleteTopics,
   describeTopics,
   listTopics,
+  listTopicsInPages,
   type ChangeOptions,
   type CreatedTopic,
   type DescribedTopic,

@@ -34,6 +34,8 @@ const maxPartitionBytes = 2 * 1024 * 1024;
 /** In one request. More take turns, each for a shorter time: an answer about all of them would hold up the event loop. */
 const maxPartitions = 1_000;
 const minWaitMs = 100;
+/** In one request for metadata, for the same reason. */
+const maxTopics = 500;
 /** Asked for at least, however low the limit is. */
 const minBytesAtOnce = 64 * 1024;
 /** After a source or a partition has failed. */
@@ -61,6 +63,8 @@ export class Copier {
   /** Something has happened since the last look at what is to be done. */
   #isWoken = false;
   #recheck: Timer | null = null;
+  /** The walk over all copies that may have to end; `again`: something has changed since it began. */
+  #endingWalk: 'none' | 'running' | 'again' = 'none';
 
   constructor(options: CopierOptions) {
     this.#options = options;
@@ -124,10 +128,30 @@ export class Copier {
 
   /** Also when the source does not answer: it may be gone for good. */
   #endSome(): void {
-    for (const copy of this.#copies.values()) {
-      const { partition, progress } = copy;
-      if (partition.end !== null && !partition.isFinished && progress.problem === null) void this.#maybeEnd(copy);
-    }
+    if (this.#endingWalk === 'none') void this.#walkEnding();
+    else this.#endingWalk = 'again';
+  }
+
+  async #walkEnding(): Promise<void> {
+    const slices = this.#slices();
+    do {
+      this.#endingWalk = 'running';
+      for (const copy of [...this.#copies.values()]) {
+        if (slices.isOver) await new Promise<void>(slices.next);
+        const { partition } = copy;
+        const isEnding = this.#has(copy) && partition.end !== null && !partition.isFinished;
+        if (isEnding && copy.progress.problem === null) await this.#maybeEnd(copy);
+      }
+    } while (this.#mustWalkAgain);
+    this.#endingWalk = 'none';
+  }
+
+  get #mustWalkAgain(): boolean {
+    return this.#endingWalk === 'again';
+  }
+
+  #slices(): Slices {
+    return new Slices('mirror', this.#options.host.platform);
   }
 
   /** Ends a copy that is not to wait for the source, or whose end an earlier leader has begun. */
@@ -156,7 +180,7 @@ export class Copier {
     const limitMs = this.#limit.delayMs;
     if (limitMs > 0) return Math.min(limitMs, retryMs);
     const nowMs = this.#nowMs();
-    const slices = new Slices('mirror', this.#options.host.platform);
+    const slices = this.#slices();
     const ready: PartitionCopy[] = [];
     let nextMs = retryMs;
     for (const copy of [...this.#copies.values()]) {
@@ -190,9 +214,15 @@ export class Copier {
       copies.map(({ partition }) => partition.sourceTopic).filter((name) => cluster.cachedTopic(name) === undefined),
     );
     if (unknown.size === 0) return;
-    const { topics } = await cluster.fetchMetadata([...unknown]);
-    const obstacles = new Map(topics.map((topic) => [topic.name, obstacleOf(topic)]));
+    const obstacles = new Map<string, string | null>();
+    const names = [...unknown];
+    for (let start = 0; start < names.length; start += maxTopics) {
+      const { topics } = await cluster.fetchMetadata(names.slice(start, start + maxTopics));
+      for (const topic of topics) obstacles.set(topic.name, obstacleOf(topic));
+    }
+    const slices = this.#slices();
     for (const copy of copies) {
+      if (slices.isOver) await new Promise<void>(slices.next);
       const obstacle = obstacles.get(copy.partition.sourceTopic) ?? null;
       if (obstacle !== null) this.#stop(copy, obstacle);
     }
@@ -262,7 +292,9 @@ export class Copier {
   /** Those of which something is to be fetched, now that the ends of their logs are known. */
   async #prepared(copies: readonly PartitionCopy[]): Promise<PartitionCopy[]> {
     const prepared: PartitionCopy[] = [];
+    const slices = this.#slices();
     for (const copy of copies) {
+      if (slices.isOver) await new Promise<void>(slices.next);
       try {
         if (this.#nowMs() - copy.answeredMs > trustedMs) copy.doubt();
         await copy.prepare();
@@ -277,7 +309,7 @@ export class Copier {
   /** Appends what has come. Returns those that the broker did not answer for, with its error codes. */
   async #take(response: FetchResponse, copyOf: FindCopy): Promise<Map<PartitionCopy, number>> {
     const failed = new Map<PartitionCopy, number>();
-    const slices = new Slices('mirror', this.#options.host.platform);
+    const slices = this.#slices();
     for (const topic of response.responses) {
       for (const part of topic.partitions) {
         if (slices.isOver) await new Promise<void>(slices.next);
@@ -352,7 +384,9 @@ export class Copier {
       at: 'latest' as const,
     }));
     const ends = await listOffsets(cluster, queries, { withDelayed: true, deadlineMs: offsetsDeadlineMs });
+    const slices = this.#slices();
     for (const [i, copy] of asked.entries()) {
+      if (slices.isOver) await new Promise<void>(slices.next);
       const end = ends[i]?.offset;
       if (!this.#has(copy) || end === undefined) continue;
       if (copy.mayLackRecords) {

@@ -7,7 +7,7 @@ import {
   describeConfigs,
   listAcls,
   listQuotas,
-  listTopics,
+  listTopicsInPages,
   sleepUnlessAborted,
   type Cluster,
   type DescribedConfigs,
@@ -32,7 +32,8 @@ export interface MetadataCopierOptions {
 const ofMirror = ['mirror.name', 'mirror.source.topic', 'mirror.source.topic.id', 'mirror.topic.state'] as const;
 /** Between two looks at copies that are ending: an operator waits for them. */
 const endingMs = 200;
-const maxTopicsAtOnce = 500;
+/** Each has about 40 settings: an answer about more would hold up the event loop. */
+const maxTopicsAtOnce = 100;
 
 export class MetadataCopier {
   readonly #options: MetadataCopierOptions;
@@ -111,7 +112,7 @@ export class MetadataCopier {
 
   async #copyTopics(cluster: Cluster, definition: MirrorDefinition): Promise<void> {
     const { target } = this.#options;
-    const all = await listTopics(cluster);
+    const all = await listTopicsInPages(cluster);
     const selected = all.filter(
       ({ name, isInternal, errorCode }) => errorCode === 0 && !isInternal && isSelected(name, definition.topics),
     );

@@ -95,7 +95,8 @@ export class OwnCluster implements TargetCluster {
   async exclude(mirror: string, topics: readonly string[]): Promise<boolean> {
     const key = 'topics.exclude';
     const before = this.#broker.image().overridesOf(configResourceTypes.mirror, mirror).get(key) ?? '';
-    const value = topics.filter((topic) => !before.split(',').includes(topic)).join(',');
+    const excluded = new Set(before.split(','));
+    const value = topics.filter((topic) => !excluded.has(topic)).join(',');
     if (value === '') return true;
     if (before.length + 1 + value.length > maxConfigValueLength) return false;
     const configs = [{ name: key, value, configOperation: operations.append }];

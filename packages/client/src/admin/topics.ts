@@ -148,6 +148,14 @@ export async function listTopics(
   return [...metadata.topics].sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
 }
 
+/**
+ * All topics, from answers that are each read in a few milliseconds: for a client on the event loop of a broker. Kafka before 3.8
+ * has only one answer for all.
+ */
+export async function listTopicsInPages(cluster: Cluster): Promise<TopicMetadata[]> {
+  return [...(await cluster.retrying(() => describePages(cluster, null), { what: 'list topics' })).values()];
+}
+
 export interface DescribedTopic extends Outcome {
   /** Present when there is no error. */
   readonly topic: TopicMetadata | undefined;
@@ -165,9 +173,10 @@ export async function describeTopics(cluster: Cluster, names: readonly string[])
   });
 }
 
-async function describePages(cluster: Cluster, names: readonly string[]): Promise<Map<string, TopicMetadata>> {
+/** Null: all topics. */
+async function describePages(cluster: Cluster, names: readonly string[] | null): Promise<Map<string, TopicMetadata>> {
   try {
-    return await describeWithElr(cluster, names);
+    return await describeWithElr(cluster, names ?? []);
   } catch (error) {
     if (!(error instanceof UnsupportedError)) throw error;
     const metadata = await cluster.fetchMetadata(names);
@@ -175,7 +184,7 @@ async function describePages(cluster: Cluster, names: readonly string[]): Promis
   }
 }
 
-/** DescribeTopicPartitions, page by page until there is no cursor (KIP-966). */
+/** DescribeTopicPartitions, page by page until there is no cursor (KIP-966). Without names: all topics. */
 async function describeWithElr(cluster: Cluster, names: readonly string[]): Promise<Map<string, TopicMetadata>> {
   const found = new Map<string, TopicMetadata>();
   const sorted = [...new Set(names)].sort();
