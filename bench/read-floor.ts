@@ -1,6 +1,6 @@
 /**
- * The least that serving records can cost in Node: a program that only reads a file from the page cache and writes it to a socket,
- * a megabyte for each request. It prints the CPU time for each GB, to hold beside rows P5 and P20.
+ * The least that serving records can cost in Node: a program that only reads a file from the page cache and writes it to a
+ * socket, a megabyte for each request. It prints the CPU time for each GB, to hold beside rows P5 and P20.
  *
  * The reader is a second process of this program, whose CPU time does not count.
  */
