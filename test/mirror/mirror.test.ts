@@ -86,6 +86,23 @@ test('a transaction that is open when the source is given up is aborted, and hol
   );
 });
 
+test('a promotion waits for the marker of a transaction that is about to end', async (context) => {
+  const { source, to, from } = await twoClusters(context);
+  await createTopics(from, [{ name: 'orders', partitions: 1 }]);
+  const transactional = await TransactionalProducer.open(from, { transactionalId: 'billing' });
+  transactional.begin();
+  await transactional.send({ topic: 'orders', value: Buffer.from('late') });
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await until('the copy', isCopied(from, to, 'orders'));
+  const opened = openAgain(to, 'orders', 'finishing');
+  // Three fetches long, in which nothing must happen.
+  await sleep(1_500);
+  await transactional.commit();
+  await opened;
+  assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
+  assert.equal((await recordsOf(to, 'orders')).length, 1);
+});
+
 test('a copy goes on when the brokers that make it are killed, and has each record once', async (context) => {
   const { source, target, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);

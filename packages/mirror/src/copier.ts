@@ -375,7 +375,8 @@ export class Copier {
    * lost the end.
    */
   async #askEnds(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
-    const mayEnd = (copy: PartitionCopy): boolean => copy.seemsComplete && copy.partition.end === 'when complete';
+    const mayEnd = (copy: PartitionCopy): boolean =>
+      copy.seemsComplete && copy.partition.end === 'when complete' && !copy.awaitsTransaction(this.#nowMs());
     const asked = copies.filter((copy) => mayEnd(copy) || copy.mayLackRecords);
     if (asked.length === 0) return;
     const queries = asked.map(({ partition: { sourceTopic: topic, partition } }) => ({

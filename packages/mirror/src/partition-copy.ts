@@ -40,6 +40,8 @@ const maxUnreplicatedBytes = 4 * 1024 * 1024;
 const maxDamages = 3;
 /** A new leader at the source learns within so many answers how much is committed. */
 const maxEmptyEnds = 2;
+/** Longer than Kafka needs by default to replace a coordinator that has died, which then writes the markers. */
+const markerPatienceMs = 15_000;
 
 export class PartitionCopy {
   readonly partition: CopiedPartition;
@@ -70,6 +72,9 @@ export class PartitionCopy {
    * gives by ListOffsets is certain (KIP-207).
    */
   seemsComplete = false;
+  #hasOpenTransaction = false;
+  /** When a promotion first waited for one. */
+  #awaitedSinceMs: number | null = null;
   readonly #onRoom: () => void;
 
   /** `onRoom`: it may be fetched again. */
@@ -91,6 +96,15 @@ export class PartitionCopy {
   get isDue(): boolean {
     const isBusy = this.isFetching || this.#unreplicatedBytes >= maxUnreplicatedBytes;
     return !isBusy && this.#problem === null && this.partition.mayAppend && !this.partition.isEnding;
+  }
+
+  /**
+   * Whether a promotion is to wait a little longer for a transaction: its commit may be accepted, and its marker not written yet.
+   */
+  awaitsTransaction(nowMs: number): boolean {
+    if (!this.#hasOpenTransaction) return false;
+    this.#awaitedSinceMs ??= nowMs;
+    return nowMs - this.#awaitedSinceMs < markerPatienceMs;
   }
 
   /** The source may have another log than before: the last batches are compared again. */
@@ -193,7 +207,8 @@ export class PartitionCopy {
     const { partition } = this;
     // Less than was copied, sometimes: a new leader learns only later how much is committed.
     this.#sourceEnd = part.highWatermark;
-    const { divergingEpoch, highWatermark, records } = part;
+    const { divergingEpoch, highWatermark, lastStableOffset, records } = part;
+    this.#hasOpenTransaction = lastStableOffset >= 0 && lastStableOffset < highWatermark;
     if (divergingEpoch.epoch >= 0) {
       this.#problem = lostFrom(divergingEpoch.endOffset);
       return 0;
