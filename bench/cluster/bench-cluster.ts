@@ -159,7 +159,10 @@ export class BenchCluster {
 
   /** Until the brokers together take less than half a core, or for as long as a start may take. */
   async whenQuiet(): Promise<void> {
-    const used = (): number => Object.values(cpuSeconds(this.pids)).reduce((sum: number, part: number) => sum + part);
+    const used = (): number => {
+      const { user, system } = cpuSeconds(this.pids);
+      return user + system;
+    };
     for (const deadline = performance.now() + this.side.startTimeoutMs; performance.now() < deadline;) {
       const before = used();
       await new Promise((resolve) => setTimeout(resolve, 1_000));
