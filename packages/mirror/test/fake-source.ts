@@ -130,7 +130,8 @@ export function copyFrom(
 
 function partOf(partitionIndex: number, part: Partial<Part>): Part {
   return {
-    ...{ partitionIndex, errorCode: 0, highWatermark: 0, lastStableOffset: 0, logStartOffset: 0, records: null },
+    ...{ partitionIndex, errorCode: 0, highWatermark: 0, logStartOffset: 0, records: null },
+    lastStableOffset: part.highWatermark ?? 0,
     ...{ abortedTransactions: null, preferredReadReplica: -1, divergingEpoch: { epoch: -1, endOffset: -1 } },
     ...part,
   } as Part;
