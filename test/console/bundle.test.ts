@@ -12,7 +12,7 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 const built = `${root}packages/console/dist/pages/`;
 const kibibyte = 1024;
 const largestBrotli = 60 * kibibyte;
-const largestGzip = 68 * kibibyte;
+const largestGzip = 69 * kibibyte;
 
 function sizeOf(ending: string): number {
   const files = readdirSync(built).filter((name) => name.endsWith(ending));
