@@ -11,7 +11,7 @@ import { leadershipOf } from './leaders.ts';
 import { guestTopic } from './plan.ts';
 
 const meanPauseMs = 120;
-/** A change that nobody has answered may still come through for so long after the world is whole. */
+/** A change that nobody has answered may still come through for so long after the controller answers again. */
 const lateChangeMs = 1_500;
 
 const entry: Acl = {
@@ -58,6 +58,13 @@ export class Gatekeeper {
     const cluster = await this.#context.connect(this.#client);
     while (leadershipOf(this.#context.cluster, guestTopic, 0) === null) await this.#attempt(() => this.#createTopic(cluster));
     while (!this.#context.isDraining) await this.#attempt(() => this.#change(cluster));
+    // The controller may stand still for longer than the world is broken.
+    for (let isAnswered = false; !isAnswered;) {
+      await this.#attempt(async () => {
+        await deleteAcls(cluster, [{ resourceType: 'TOPIC' }]);
+        isAnswered = true;
+      });
+    }
     await this.#client.sleep(lateChangeMs);
     const rights = pick(prng, lastWords);
     while (!this.isDone) await this.#attempt(() => this.#settle(cluster, rights));
