@@ -11,7 +11,9 @@ export const idle: Work = {
   title: 'three brokers with a topic and a group, and no client',
   rows: ['P22'],
   sides: shippedSides,
-  figures: [{ row: 'P22', key: 'idleCluster.cpu', label: 'idle CPU, all nodes', unit: 'cores', better: 'less', goal: { value: 0.02 } }],
+  figures: [
+    { row: 'P22', key: 'idleCluster.cpu', label: 'idle CPU, all nodes', unit: 'cores', better: 'less', goal: { value: 0.02 } },
+  ],
   async run(context) {
     // The probe has a timer of its own.
     const cluster = await context.own({ nodes: 3, hasProbe: false });
