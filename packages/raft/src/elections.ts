@@ -203,7 +203,9 @@ function countPreVotes(core: RaftCore): void {
 
 function countVotes(core: RaftCore): void {
   const { quorumSize } = core.log.votersInForce();
-  if (countOf(core, true) >= quorumSize) becomeLeader(core);
+  // The others alone may be a majority while the driver still applies the Ready that has this node's vote.
+  const hasOwnVote = core.durable.term === core.term && core.durable.vote === core.id;
+  if (hasOwnVote && countOf(core, true) >= quorumSize) becomeLeader(core);
   else if (countOf(core, false) >= quorumSize) {
     sometimes('raft: election lost');
     becomeFollower(core, core.term, null);

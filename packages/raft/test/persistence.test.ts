@@ -177,3 +177,16 @@ test('a snapshot that was overtaken by a received one is dropped, and a cut log 
   assert.throws(() => node.node.createdSnapshot(4, utf8Encode('')), /applied up to 3/);
   assert.throws(() => node.storage.compact(3), /no snapshot covers/);
 });
+
+test('E2: the votes of all others elect a candidate only when its driver has said that its own is durable', () => {
+  const one = new NodeUnderTest({ hardState: { term: 1 } });
+  one.node.campaign();
+  one.drain();
+  const grant = { to: 1, term: 2, isGranted: true, isUnknownIdentity: false };
+  for (const from of [2, 3]) one.node.step({ ...grant, kind: 'preVoteReply', from, directoryId: `d${from}` });
+  const asking = one.node.ready();
+  for (const from of [2, 3]) one.node.step({ ...grant, kind: 'voteReply', from, directoryId: `d${from}` });
+  assert.equal(one.node.status().role, 'candidate');
+  one.persist(asking);
+  assert.equal(one.node.status().role, 'leader');
+});
