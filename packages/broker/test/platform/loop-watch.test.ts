@@ -14,13 +14,14 @@ for (const [what, work, pieces] of [
   ['one piece of work', 'long', 1],
   ['many short pieces in one turn', 'short', 100],
 ] as const) {
-  test(`a watch that rests finds a stall of ${what}`, async (context) => {
+  test(`a watch that rests finds a stall of ${what}`, { timeout: 120_000 }, async (context) => {
     const stalls: Stall[] = [];
     const watch = new LoopWatch();
     context.after(watch.follow({ onStall: (stall) => stalls.push(stall) }));
-    while (!watch.isResting) await sleep(100);
+    while (!watch.isResting) await sleep(100, undefined, { signal: context.signal });
     for (let i = 0; i < pieces; i++) during(work, () => spin(200 / pieces));
     assert.equal(watch.isResting, false);
-    while (!stalls.some((stall) => stall.heldMs >= 150 && (pieces > 1 || stall.work === work))) await sleep(100);
+    while (!stalls.some((stall) => stall.heldMs >= 150 && (pieces > 1 || stall.work === work)))
+      await sleep(100, undefined, { signal: context.signal });
   });
 }
