@@ -12,6 +12,8 @@ export interface Machine {
   /** Program and words that those of `jackdaw` follow. */
   readonly command: readonly string[];
   readonly env: NodeJS.ProcessEnv;
+  /** Matches the lines that whatever runs Node there prints by itself. */
+  readonly noise?: RegExp;
   /** An empty directory, as this process knows it and as commands on the machine do. */
   readonly here: string;
   readonly there: string;
@@ -28,6 +30,18 @@ export function linuxWithRules(): Machine {
 
 /** Resolves with what `jackdaw` prints; rejects with that when it fails. */
 export async function jackdaw(machine: Machine, words: readonly string[], input = ''): Promise<string> {
+  const withoutNoise = (text: string): string => (machine.noise === undefined ? text : text.replaceAll(machine.noise, ''));
+  let { code, output } = await run(machine, words, input);
+  // `jackdaw` never fails without a word. Had it done something all the same, a second start would show that.
+  if (code !== 0 && machine.noise !== undefined && withoutNoise(output) === '') {
+    console.log(`note  Node did not start for "jackdaw ${words.join(' ')}", and is started once more\n${output}`);
+    ({ code, output } = await run(machine, words, input));
+  }
+  if (code === 0) return withoutNoise(output);
+  throw new Error(`jackdaw ${words.join(' ')}: exit code ${code}\n${output}`);
+}
+
+async function run(machine: Machine, words: readonly string[], input: string): Promise<{ code: number | null; output: string }> {
   const [program = '', ...rest] = machine.command;
   // Node under Wine cannot use pipes as its own input and output.
   const io = mkdtempSync(join(tmpdir(), 'jackdaw-io-'));
@@ -38,9 +52,7 @@ export async function jackdaw(machine: Machine, words: readonly string[], input 
   try {
     const child = spawn(program, [...rest, ...words], { env: machine.env, stdio: [from, to, to] });
     const [code] = (await once(child, 'close')) as [number | null];
-    const output = readFileSync(outputFile, 'utf8');
-    if (code === 0) return output;
-    throw new Error(`jackdaw ${words.join(' ')}: exit code ${code}\n${output}`);
+    return { code, output: readFileSync(outputFile, 'utf8') };
   } finally {
     for (const file of files) closeSync(file);
     rmSync(io, { recursive: true });

@@ -12,7 +12,8 @@ import { linuxWithRules } from './machine.ts';
 import { steps } from './steps.ts';
 
 const [here = '', there = '', ...command] = process.argv.slice(2);
-const machine = command.length > 0 ? { command, env: process.env, here, there } : linuxWithRules();
+const linesOfWine = /^(?:(?:[0-9a-f]+:)?err:|wine: |wine client error).*\n/gm;
+const machine = command.length > 0 ? { command, env: process.env, noise: linesOfWine, here, there } : linuxWithRules();
 const cluster = new DevCluster(machine);
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.on(signal, () => void cluster.dev('down').finally(() => process.exit(1)));
