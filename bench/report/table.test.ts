@@ -53,6 +53,15 @@ test('the table has a line for each figure that was measured', () => {
   assert.equal(new Set(lines.map(({ length }) => length)).size, 1, 'columns are aligned');
 });
 
+test('beside two peers each pair has a ratio and a verdict, but page-cache mode is not set against syncs', () => {
+  const sides = [...record.sides, { ...peer, id: 'kafka-fsync', title: 'Kafka, fsync' } as const];
+  const values = { jackdaw: [100], 'page-cache': [160], kafka: [100], 'kafka-fsync': [80] };
+  const figures = [figure({ values, goal: { ratio: 1, pageCacheRatio: 1.5 } })];
+  const [head = '', , line = ''] = figureTable({ ...record, sides, figures }).split('\n');
+  assert.equal(head.match(/÷/g)?.length, 3);
+  assert.match(line, /\| 1\.00 +\| 1\.60 +\| 1\.25 +\|.*\| yes, yes, no +\|$/);
+});
+
 test('a figure of a row that a side cannot do is a dash', () => {
   const line = figureTable({ ...record, figures: [figure({ values: { jackdaw: [1] } })] }).split('\n')[2] ?? '';
   assert.match(line, /\| 1\.00 +\| – +\| – +\|/);

@@ -5,10 +5,16 @@ import type { Goal } from '../run/work.ts';
 import type { BenchRecord, MeasuredFigure, MicroResult, SideInfo } from './bench-record.ts';
 import { median, spread, summarise } from './statistics.ts';
 
+/** One of our sides, and whom it is compared with. */
+interface Pair {
+  readonly side: SideInfo;
+  readonly peer: SideInfo | undefined;
+}
+
 export function figureTable(record: BenchRecord): string {
-  const ours = record.sides.filter(({ isPeer }) => !isPeer);
-  const peer = record.sides.find(({ isPeer }) => isPeer);
-  const ratioHeads = peer === undefined ? [] : ours.map(({ title }) => `${title} ÷ ${peer.title}`);
+  const pairs = pairsOf(record.sides);
+  const compared = pairs.flatMap(({ side, peer }) => (peer === undefined ? [] : [{ side, peer }]));
+  const ratioHeads = compared.map(({ side, peer }) => `${side.title} ÷ ${peer.title}`);
   const head = ['row', 'figure', 'unit', ...record.sides.map(({ title }) => title), ...ratioHeads, 'goal', 'reached'];
   const lines = record.figures
     .toSorted((a, b) => rowNumber(a) - rowNumber(b))
@@ -18,11 +24,21 @@ export function figureTable(record: BenchRecord): string {
       figure.label,
       figure.unit,
       ...record.sides.map(({ id }) => cell(figure.values[id] ?? [])),
-      ...(peer === undefined ? [] : ours.map((side) => ratioCell(ratio(figure, side, peer)))),
+      ...compared.map(({ side, peer }) => ratioCell(ratio(figure, side, peer))),
       goalText(figure),
-      verdicts(figure, ours, peer),
+      verdicts(figure, pairs),
     ]);
   return markdown([head, ...lines]);
+}
+
+/** Page-cache mode is not compared with a Kafka that syncs: it would win by promising less. */
+function pairsOf(sides: readonly SideInfo[]): Pair[] {
+  const peers = sides.filter(({ isPeer }) => isPeer);
+  const ours = sides.filter(({ isPeer }) => !isPeer);
+  if (peers.length === 0) return ours.map((side) => ({ side, peer: undefined }));
+  return peers.flatMap((peer) =>
+    ours.filter(({ id }) => id !== 'page-cache' || peer.id !== 'kafka-fsync').map((side) => ({ side, peer })),
+  );
 }
 
 /** P2 before P11, what has no number last. */
@@ -68,8 +84,8 @@ function ratioGoal(goal: Goal, side: SideInfo, peer: SideInfo | undefined): numb
   return side.id === 'page-cache' || peer?.id === 'kafka-fsync' ? (goal.pageCacheRatio ?? goal.ratio) : goal.ratio;
 }
 
-function verdicts(figure: MeasuredFigure, ours: readonly SideInfo[], peer: SideInfo | undefined): string {
-  const answers = ours.map((side) => isReached(figure, side, peer));
+function verdicts(figure: MeasuredFigure, pairs: readonly Pair[]): string {
+  const answers = pairs.map(({ side, peer }) => isReached(figure, side, peer));
   if (answers.every((answer) => answer === undefined)) return '';
   return answers.map((answer) => (answer === undefined ? '–' : answer ? 'yes' : 'no')).join(', ');
 }

@@ -90,6 +90,8 @@ async function oneTopic(context: WorkContext): Promise<void> {
 
 async function idle(context: WorkContext, cluster: BenchCluster, prefix: string): Promise<void> {
   context.progress('idle');
+  // The metadata has the partitions before their replicas have directories.
+  await cluster.whenQuiet();
   const seconds = Math.max(3, Math.round(idleSeconds * Math.min(1, context.scale)));
   const { usage } = await context.measured(cluster, `P7-${prefix}-idle`, () => pause(seconds * 1000));
   context.record(`${prefix}.idleCpu`, usage.cpuSeconds / usage.seconds);

@@ -28,6 +28,7 @@ export const smallAppends: Work = {
     const base = uniqueName('p17');
     const topics = Array.from({ length: partitions }, (_, i) => `${base}-${i}`);
     await cluster.createTopics(topics.map((name) => newTopic(cluster, { name, partitions: 1 })));
+    await cluster.whenQuiet();
     context.progress(what);
     const load = { bootstrap: cluster.bootstrap, topics, recordBytes, inFlight, warmupSeconds, seconds };
     const { result, usage } = await context.measured(cluster, 'P17', () => produceSteadily(load));

@@ -24,7 +24,7 @@ ROW…             P1 to P22, load (latency against load), cores (one and two br
                  work as --list has it; default: all
 --peer kafka     measures Apache Kafka too (needs Java and Maven, fetches its jars once)
 --peer kafka-fsync  the same with log.flush.interval.messages=1: as durable as Jackdaw
---peer DIR       measures another release of Jackdaw: its tree, built
+--peer DIR       measures another release of Jackdaw: its tree, built. --peer may be given more than once
 --sides A,B      which of Jackdaw's modes: jackdaw (fsync, as it ships), page-cache; default both
 --rounds N       each side in turn, so many times; default 3
 --scale X        multiplies amounts of work, where less still measures the same; default 1
@@ -88,7 +88,7 @@ function parse(argv: readonly string[]) {
       args,
       allowPositionals: true,
       options: {
-        peer: { type: 'string' },
+        peer: { type: 'string', multiple: true, default: [] },
         sides: { type: 'string', default: 'jackdaw,page-cache' },
         rounds: { type: 'string', default: '3' },
         scale: { type: 'string', default: '1' },
@@ -120,7 +120,7 @@ function expectSideOf(work: Work, chosen: readonly Side[]): void {
   throw new BenchError(`${name} is not measured on ${chosen.map(({ id }) => id).join(', ')}`, `it has ${sides.join(', ')}`);
 }
 
-function sidesOf(text: string, peer: string | undefined): Side[] {
+function sidesOf(text: string, peers: readonly string[]): Side[] {
   const known = [jackdaw, jackdawPageCache];
   const chosen = text.split(',').map((id) => {
     const side = known.find((one) => one.id === id);
@@ -128,12 +128,18 @@ function sidesOf(text: string, peer: string | undefined): Side[] {
       throw new BenchError(`there is no side "${id}"`, `there are ${known.map((one) => one.id).join(', ')}`);
     return side;
   });
-  if (peer === undefined) return chosen;
+  const sides = [...chosen, ...peers.map(peerOf)];
+  const twice = sides.find(({ id }, at) => sides.findIndex((other) => other.id === id) < at);
+  if (twice !== undefined) throw new BenchError(`the side "${twice.id}" is named twice`, 'a run has one column for each');
+  return sides;
+}
+
+function peerOf(peer: string): Side {
   const named = [kafka, kafkaFsync].find(({ id }) => id === peer);
-  if (named !== undefined) return [...chosen, named];
+  if (named !== undefined) return named;
   if (!peer.includes('/'))
     throw new BenchError(`there is no peer "${peer}"`, `there is ${kafka.id}, ${kafkaFsync.id}, or the directory of a release`);
-  return [...chosen, releaseIn(resolve(peer))];
+  return releaseIn(resolve(peer));
 }
 
 function positive(name: string, text: string): number {

@@ -85,9 +85,10 @@ export interface WorkContext {
 }
 
 export const bytesPerGb = 1e9;
-/** What is measured on Jackdaw as it ships is measured on a release of it, too; and likewise for Kafka with other settings. */
+/** A release is measured where Jackdaw as it ships is; a Kafka that syncs where syncs play a part. */
 export function isMeasuredOn({ sides }: Pick<Work, 'sides'>, { id }: Pick<Side, 'id'>): boolean {
-  return sides.includes(id === 'release' ? 'jackdaw' : id === 'kafka-fsync' ? 'kafka' : id);
+  if (id === 'kafka-fsync') return sides.includes('page-cache');
+  return sides.includes(id === 'release' ? 'jackdaw' : id);
 }
 
 export const everySide: readonly SideId[] = ['jackdaw', 'page-cache', 'kafka'];
