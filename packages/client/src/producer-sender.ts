@@ -39,6 +39,14 @@ interface SenderSetup {
   readonly transaction?: TransactionLink;
 }
 
+/** What goes into one request. */
+interface Load {
+  readonly batches: ProducerBatch[];
+  sizeBytes: number;
+  /** A batch was left out for lack of room. */
+  isFull: boolean;
+}
+
 /** Newest version of Produce that leaves it to the client to make partitions part of a transaction. */
 const lastVersionThatAdds = 11;
 
@@ -140,16 +148,22 @@ export class ProducerSender {
   }
 
   #closeLingered(): void {
-    const { lingerMs } = this.#setup.options;
+    const { lingerMs, deliveryTimeoutMs } = this.#setup.options;
     const isFlushing = this.#idleWaiters.length > 0;
     const nowMs = this.#nowMs();
     for (const queue of this.#setup.queues.values()) {
       // Behind a batch that cannot go out yet, one that is being filled goes on: a busy broker gets fewer and larger batches.
       if (queue.open === undefined || queue.ready.length > 0) continue;
-      const waitMs = queue.open.createdAtMs + lingerMs - nowMs;
-      if (isFlushing || waitMs <= 0.5) queue.closeOpen();
-      else this.wakeWithin(waitMs);
+      const ageMs = nowMs - queue.open.createdAtMs;
+      if (isFlushing) queue.closeOpen();
+      else if (ageMs < lingerMs - 0.5) this.wakeWithin(lingerMs - ageMs);
+      // So does one whose leader takes no further request, until it is due to expire.
+      else if (!this.#isBusy(this.#leaderOf(queue)) || ageMs > deliveryTimeoutMs) queue.closeOpen();
     }
+  }
+
+  #isBusy(leader: number | undefined): boolean {
+    return leader !== undefined && (this.#inFlightByNode.get(leader) ?? 0) >= this.#setup.options.maxInFlight;
   }
 
   /** Fails batches that have waited too long. One that was sent before leaves a gap in the sequence. */
@@ -178,7 +192,7 @@ export class ProducerSender {
       return;
     }
     if (this.#mustEnlist()) return;
-    const byLeader = new Map<number, ProducerBatch[]>();
+    const byLeader = new Map<number, Load>();
     let lacksLeader = false;
     for (const queue of this.#setup.queues.values()) {
       if (!queue.canSend || !queue.canPipeline(this.#topicIdOf(queue.topic))) continue;
@@ -186,7 +200,10 @@ export class ProducerSender {
       if (leader === undefined) lacksLeader = true;
       else this.#gather(byLeader, leader, queue);
     }
-    for (const [leader, batches] of byLeader) this.#sendTo(leader, batches);
+    for (const [leader, { batches, isFull }] of byLeader) {
+      if (isFull) this.#moveToEnd(batches);
+      this.#sendTo(leader, batches);
+    }
     if (lacksLeader) this.#pauseFor(() => this.#refreshMetadata());
   }
 
@@ -203,19 +220,30 @@ export class ProducerSender {
     return true;
   }
 
-  #gather(byLeader: Map<number, ProducerBatch[]>, leader: number, queue: PartitionQueue): void {
-    if ((this.#inFlightByNode.get(leader) ?? 0) >= this.#setup.options.maxInFlight) return;
-    const batches = byLeader.get(leader) ?? [];
+  /** The next request begins with the partitions that found no room in this one. */
+  #moveToEnd(batches: readonly ProducerBatch[]): void {
+    const { queues } = this.#setup;
+    for (const { queue } of batches) {
+      queues.delete(queue.key);
+      queues.set(queue.key, queue);
+    }
+  }
+
+  #gather(byLeader: Map<number, Load>, leader: number, queue: PartitionQueue): void {
+    if (this.#isBusy(leader)) return;
+    let load = byLeader.get(leader);
+    if (load === undefined) byLeader.set(leader, (load = { batches: [], sizeBytes: 0, isFull: false }));
     const next = queue.ready[0] as ProducerBatch;
-    const sizeBytes = batches.reduce((sum, batch) => sum + batch.sizeBytes, next.sizeBytes);
-    if (batches.length > 0 && sizeBytes > this.#setup.options.maxRequestSizeBytes) {
+    if (load.batches.length > 0 && load.sizeBytes + next.sizeBytes > this.#setup.options.maxRequestSizeBytes) {
+      load.isFull = true;
       this.wakeWithin(0);
       return;
     }
     queue.ready.shift();
     if (queue.open !== undefined) this.wakeWithin(0);
     queue.inFlight.add(next);
-    byLeader.set(leader, [...batches, next]);
+    load.batches.push(next);
+    load.sizeBytes += next.sizeBytes;
   }
 
   #leaderOf({ topic, partition }: PartitionQueue): number | undefined {
@@ -278,7 +306,9 @@ export class ProducerSender {
     const topics = new Map<string, { index: number; records: Uint8Array }[]>();
     for (const batch of batches) {
       const part = { index: batch.queue.partition, records: batch.bytes(this.#identity as ProducerIdentity, encoding) };
-      topics.set(batch.queue.topic, [...(topics.get(batch.queue.topic) ?? []), part]);
+      const parts = topics.get(batch.queue.topic);
+      if (parts === undefined) topics.set(batch.queue.topic, [part]);
+      else parts.push(part);
     }
     const topicData = [...topics].map(([name, partitionData]) => ({
       name,
@@ -299,10 +329,10 @@ export class ProducerSender {
   #onResponse(asked: number, batches: readonly ProducerBatch[], response: ProduceResponse): void {
     const { cluster } = this.#setup;
     cluster.learnBrokers(response.nodeEndpoints);
+    const byTopic = new Map(response.responses.map((one) => [one.name === '' ? one.topicId : one.name, one]));
     for (const batch of batches) {
       const { topic, partition } = batch.queue;
-      const topicId = cluster.cachedTopic(topic)?.topicId;
-      const answers = response.responses.find((one) => one.name === topic || (one.name === '' && one.topicId === topicId));
+      const answers = byTopic.get(topic) ?? byTopic.get(this.#topicIdOf(topic));
       // With ids only, a topic that was created again while the request was under way cannot be matched: one topic, one answer.
       const only = response.responses.length === 1 ? response.responses[0] : undefined;
       const answer = (answers ?? only)?.partitionResponses.find((one) => one.index === partition);
