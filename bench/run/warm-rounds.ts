@@ -97,7 +97,7 @@ class WarmClusters {
     const running = this.#running.get(side.id);
     if (running !== undefined) return running;
     const { progress, works, profileDirectory, onWarm } = this.#options;
-    const hasReaders = works.some(({ rows }) => rows.includes('P5') || rows.includes('P20'));
+    const hasReaders = works.some((work) => isMeasuredOn(work, side) && work.rows.some((row) => row === 'P5' || row === 'P20'));
     const plan = hasReaders ? this.#options.plan : { ...this.#options.plan, reads: 0 };
     progress.head(`${side.title}: three nodes`);
     const cluster = await BenchCluster.start(side, { nodes: 3, isProfiled: profileDirectory !== undefined });

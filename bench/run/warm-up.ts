@@ -20,7 +20,7 @@ export interface WarmUpPlan {
 }
 
 /** Runs of 1 GB. */
-export const fullWarmUp: WarmUpPlan = { runRecords: 1_000_000, leastRuns: 6, mostRuns: 14, reads: 10 };
+export const fullWarmUp: WarmUpPlan = { runRecords: 1_000_000, leastRuns: 6, mostRuns: 9, reads: 10 };
 /** Without a peer, for a look at one's own last figures. */
 export const shortWarmUp: WarmUpPlan = { runRecords: 22_500, leastRuns: 2, mostRuns: 2, reads: 0 };
 
