@@ -16,7 +16,8 @@ skip() {
   exit 77
 }
 
-export WINEPREFIX=$work/prefix WINEARCH=win64 WINEDEBUG=-all,err+all WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe=' DISPLAY=
+export WINEPREFIX=$work/prefix WINEARCH=win64 WINEDEBUG=-all,err+all
+export WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe=' DISPLAY=
 # Wine 8 does not call itself a Windows that Node supports.
 export NODE_SKIP_PLATFORM_CHECK=1
 

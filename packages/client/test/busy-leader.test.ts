@@ -43,7 +43,7 @@ async function start(context: TestContext, options: ProducerOptions) {
   return {
     send: (partition: number) => producer.send({ topic: 't', partition, value: 'v'.repeat(100) }),
     finish: () => (answer(), producer.close()),
-    async next(): Promise<string> {
+    next: async (): Promise<string> => {
       answer();
       while (held.length === 0) await new Promise(setImmediate);
       const request = held.shift() as FakeRequest;
