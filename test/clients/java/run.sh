@@ -3,7 +3,8 @@
 #
 #   run.sh [WORD…]     only the checks that have one of the words in their name (what they need is run as well)
 #
-# SUITES              only these files beside this one, such as "transactions"
+# SUITES              only these files beside this one, such as "transactions"; "stopped" runs only when it is named:
+#                     "topics records stopped"
 # CLIENTS_KAFKA_LIBS  a directory with the jars (default: fetched by Maven into a cache, once)
 # BOOTSTRAP           servers of a running cluster of three to try instead of one started here, such as Apache Kafka's,
 #                     to compare; what looks into data directories is left out then
@@ -109,9 +110,11 @@ command -v java > /dev/null || skip "no Java"
 fetch_jars
 [ -n "${BOOTSTRAP:-}" ] || start_cluster
 server=(--bootstrap-server "$BOOTSTRAP")
-for suite in topics configs records groups members transactions moves perf cluster manual storage disks growth; do
+for suite in topics configs records groups members transactions moves perf cluster manual storage disks growth stopped; do
   [[ -z ${SUITES:-} || " $SUITES " == *" $suite "* ]] || continue
-  [[ $suite != @(storage|disks|growth) ]] || [ -d "$data" ] || continue
+  # It needs broker 1, which "growth" removes, and leaves no cluster for those after it.
+  [[ $suite != stopped || -n ${SUITES:-} ]] || continue
+  [[ $suite != @(storage|disks|growth|stopped) ]] || [ -d "$data" ] || continue
   # shellcheck source=/dev/null
   source "$here/$suite.sh"
 done

@@ -1,0 +1,8 @@
+# kafka-dump-log on all that a broker leaves behind after a clean stop: sourced by run.sh.
+"$node" "$jackdaw" dev down --data-dir "$data" > "$work/down.log" 2>&1
+# Segments are named by twenty digits, the files of the quorum's database by six.
+files_of() { find "$data/broker-1" -name "0000000000$1" -size +0 ! -path '*-delete/*' | paste -sd, -; }
+expect "dump-log of a stopped broker's segments" 'isvalid: true' '!isvalid: false|Exception|invalid bytes|Non-consecutive' -- \
+  tool DumpLogSegments --files "$(files_of '*.log')"
+expect "dump-log of a stopped broker's indexes" 'Dumping /' '!Found|Exception|[Mm]ismatch|out of order' -- \
+  tool DumpLogSegments --verify-index-only --files "$(files_of '*index')"
