@@ -4,13 +4,19 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { root } from './manual.ts';
 
-/** Rows of the README's table by the figure that they show. */
-const figures: ReadonlyMap<string, string> = new Map([
-  ['writes stop when a leader is killed', 'leader killed: gap p50'],
-  ['start of a broker', 'start, 1 node'],
-  ['memory of a broker under load', 'produce 1 KiB: memory of a node, peak'],
-  ['one record in each request, `acks=all`', 'one record a request'],
-  ['large batches of 1 KiB records, `acks=all`', 'produce 1 KiB'],
+const synced = /^Jackdaw, fsync$/;
+const shipped = /^Kafka [\d.]+$/;
+
+/** Rows of the README's table: the figure that each shows, and the heads of its two columns in the results. */
+const figures: ReadonlyMap<string, readonly [string, RegExp, RegExp]> = new Map([
+  ['large batches of 1 KiB records, on three disks before they are acknowledged', ['produce 1 KiB', synced, /^Kafka .*fsync$/]],
+  ['the same, in the memory of three brokers', ['produce 1 KiB', /^Jackdaw, page cache$/, shipped]],
+  ['one record in each request, `acks=all`', ['one record a request', synced, shipped]],
+  ['single records to 1,000 topics', ['single records to 1,000 topics', synced, shipped]],
+  ['one consumer', ['consume 1 KiB, cached', synced, shipped]],
+  ['writes stop when a leader is killed', ['leader killed: gap p50', synced, shipped]],
+  ['start of a broker', ['start, 1 node', synced, shipped]],
+  ['memory of a broker under load', ['produce 1 KiB: memory of a node, peak', synced, shipped]],
 ]);
 
 /** Of rounding, and of a last digit. */
@@ -28,12 +34,14 @@ test('the headline figures of the README are the newest ones', () => {
   const shown = rowsOf('README.md').filter(([, label = '']) => figures.has(label));
   assert.equal(shown.length, figures.size);
   for (const [, label = '', ours = '', kafka = ''] of shown) {
-    const measured = results.find((cells) => cells[2] === figures.get(label)) ?? [];
-    // Row, figure, unit, Jackdaw with fsync, in page-cache mode, Kafka.
-    for (const [text, cell] of [
-      [ours, measured[4]],
-      [kafka, measured[6]],
+    const [figure, ourHead, theirHead] = figures.get(label) ?? assert.fail(label);
+    const at = results.findIndex((cells) => cells[2] === figure);
+    const heads = results.slice(0, at).findLast((cells) => cells[1] === 'row') ?? [];
+    for (const [text, head] of [
+      [ours, ourHead],
+      [kafka, theirHead],
     ] as const) {
+      const cell = results[at]?.[heads.findIndex((one) => head.test(one))];
       const value = numberOf(cell ?? '');
       const isClose = Math.abs(numberOf(text) - value) <= tolerance * value;
       assert.ok(isClose, `${label}: the README says ${text}, bench/results.md ${cell}`);
