@@ -14,6 +14,7 @@ export {
   type RaftIndex,
   type Term,
 } from './ids.ts';
+export { FairBudget, type Lease } from './fair-budget.ts';
 export { grouped } from './grouped.ts';
 export { Prng, type Randomness } from './prng.ts';
 export { buggify, setProbes, sometimes, type Probes } from './probes.ts';
