@@ -47,7 +47,7 @@ RUN npm sbom --sbom-format cyclonedx --omit dev --package-lock-only > sbom.json 
 
 FROM debian:bookworm-slim
 # docker build --build-arg VERSION=… --build-arg REVISION=$(git rev-parse HEAD)
-ARG VERSION=0.2.0
+ARG VERSION=0.4.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Jackdaw" \
   org.opencontainers.image.description="A Kafka-protocol broker cluster in TypeScript" \

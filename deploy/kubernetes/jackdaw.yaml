@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   maxUnavailable: 1
@@ -25,7 +25,7 @@ metadata:
   labels:
     app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 automountServiceAccountToken: false
 ---
@@ -36,7 +36,7 @@ metadata:
   labels:
     app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 data:
   server.properties: |
@@ -87,7 +87,7 @@ metadata:
   labels:
     app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   selector:
@@ -105,7 +105,7 @@ metadata:
   labels:
     app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/component: brokers
 spec:
@@ -127,7 +127,7 @@ metadata:
   labels:
     app.kubernetes.io/name: jackdaw
     app.kubernetes.io/instance: jackdaw
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   serviceName: jackdaw-brokers
@@ -176,7 +176,7 @@ spec:
               app.kubernetes.io/instance: jackdaw
       containers:
         - name: broker
-          image: jackdaw:0.2.0
+          image: jackdaw:0.4.0
           imagePullPolicy: IfNotPresent
           command: [sh, /etc/jackdaw/start.sh]
           env:
