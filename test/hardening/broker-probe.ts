@@ -30,6 +30,11 @@ export function batchOf(value: string, options: { key?: string; codec?: 0 | 1 | 
   return encodeBatch({ records, codec: options.codec ?? 0 }, nodeCodecs);
 }
 
+/** A test passes a connection instead of a port when it had to authenticate first. The connection is closed after use. */
+async function connectionTo(port: number | RawConnection): Promise<RawConnection> {
+  return typeof port === 'number' ? RawConnection.open(port) : port;
+}
+
 /** A broker tells of a topic a moment before it leads its partitions, as Kafka's does. */
 async function areLed(connection: RawConnection, topic: string, partitions: readonly { partitionIndex: number }[]) {
   for (const { partitionIndex } of partitions) {
@@ -41,11 +46,11 @@ async function areLed(connection: RawConnection, topic: string, partitions: read
 
 /** Creates a topic with one replica and waits until it can be written. */
 export async function createTopic(
-  port: number,
+  port: number | RawConnection,
   name: string,
   options: { partitions?: number; configs?: Record<string, string> } = {},
 ) {
-  const connection = await RawConnection.open(port);
+  const connection = await connectionTo(port);
   try {
     const configs = Object.entries(options.configs ?? {}).map(([key, value]) => ({ name: key, value }));
     const topic = { name, numPartitions: options.partitions ?? 1, replicationFactor: 1, assignments: [], configs };
@@ -161,8 +166,8 @@ export function valuesOf(records: Uint8Array | null): string[] {
 }
 
 /** Throws unless a new connection gets right answers to ApiVersions, Metadata, Produce and Fetch. */
-export async function expectServing(port: number, topic: string): Promise<void> {
-  const connection = await RawConnection.open(port);
+export async function expectServing(port: number | RawConnection, topic: string): Promise<void> {
+  const connection = await connectionTo(port);
   try {
     const versions = await connection.request({
       request: apiVersionsRequest,

@@ -28,6 +28,8 @@ export interface ProcessOptions {
   readonly logFile?: number;
   /** Flags of Node itself. */
   readonly nodeFlags?: readonly string[];
+  /** Allocations beyond this size fail (`ulimit -d`). */
+  readonly maxMemoryBytes?: number;
 }
 
 export interface Ended {
@@ -64,7 +66,8 @@ export class BrokerProcess {
       ...settings,
     ];
     const args = [...(options.nodeFlags ?? []), program, 'server', 'start', ...sets.flatMap((one) => ['--set', one])];
-    const child = spawn(process.execPath, args, {
+    const [command = '', ...commandArgs] = [...memoryCap(options.maxMemoryBytes), process.execPath, ...args];
+    const child = spawn(command, commandArgs, {
       env: { ...cleanEnvironment(), ...options.env },
       stdio: ['ignore', options.logFile ?? 'pipe', 'pipe'],
     });
@@ -161,6 +164,11 @@ export class BrokerProcess {
   #onOutput(chunk: Buffer): void {
     if (this.#output.length < maxOutputBytes) this.#output += chunk.toString();
   }
+}
+
+/** A command prefix that caps memory. The shell replaces itself with the broker, so the pid stays the same. */
+function memoryCap(maxBytes: number | undefined): string[] {
+  return maxBytes === undefined ? [] : ['sh', '-c', `ulimit -c 0 && ulimit -d ${maxBytes / 1024} && exec "$@"`, 'sh'];
 }
 
 /** Whether the port accepts connections and answers on them; a broker that is starting ends them. */

@@ -1,0 +1,163 @@
+/**
+ * A broker process capped at 1 GiB of memory, the limit in the Helm chart, for tests of what clients can make it use.
+ *
+ * It reports peak memory and CPU time from /proc, so it needs Linux. CPU time, unlike wall time, does not depend on what else
+ * the machine is doing.
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { apis, ErrorCode } from '@jackdaw/protocol';
+import { freePorts } from '@jackdaw/testing';
+import { createTopic, expectServing } from '../hardening/broker-probe.ts';
+import { BrokerProcess } from '../hardening/broker-process.ts';
+import { RawConnection } from '../hardening/raw-connection.ts';
+
+export const mebibyte = 1024 * 1024;
+/** For the `skip` option of a test. */
+export const skipUnlessLinux = process.platform !== 'linux' && 'needs /proc and ulimit -d';
+
+export interface CappedBrokerOptions {
+  /** Each "key=value". */
+  readonly settings?: readonly string[];
+  /** Enables SASL/PLAIN with these users and `admin`. The password of a user is {@link passwordOf} the name. */
+  readonly users?: readonly string[];
+}
+
+export function passwordOf(user: string): string {
+  return `${user}-password-for-tests`;
+}
+
+export class CappedBroker {
+  readonly process: BrokerProcess;
+  readonly #hasUsers: boolean;
+  readonly #connections: RawConnection[] = [];
+
+  private constructor(broker: BrokerProcess, hasUsers: boolean) {
+    this.process = broker;
+    this.#hasUsers = hasUsers;
+  }
+
+  /** Starts a broker with one topic, `steady`, which {@link expectServing} uses. */
+  static async start({ settings = [], users }: CappedBrokerOptions = {}): Promise<CappedBroker> {
+    const [port = 0, controllerPort = 0] = await freePorts(2);
+    const started = await BrokerProcess.start({
+      port,
+      controllerPort,
+      dataDir: mkdtempSync(join(tmpdir(), 'jackdaw-limits-')),
+      // The long session keeps a busy test machine from fencing the broker.
+      settings: ['broker.session.timeout.ms=60000', ...(users ? saslSettings(users, port, controllerPort) : []), ...settings],
+      maxMemoryBytes: 1024 * mebibyte,
+    });
+    const broker = new CappedBroker(started, users !== undefined);
+    await broker.createTopic('steady');
+    return broker;
+  }
+
+  get port(): number {
+    return this.process.port;
+  }
+
+  get isAlive(): boolean {
+    return this.process.isRunning;
+  }
+
+  /** The largest resident set since the start or {@link resetPeakRss}. */
+  get peakRssBytes(): number {
+    return Number(/^VmHWM:\s+(\d+) kB$/m.exec(this.#readProc('status'))?.[1]) * 1024;
+  }
+
+  resetPeakRss(): void {
+    writeFileSync(`/proc/${this.process.pid}/clear_refs`, '5');
+  }
+
+  /** CPU time of all threads, in steps of 10 ms. */
+  get cpuMs(): number {
+    const fields = this.#readProc('stat').split(') ')[1]?.split(' ') ?? [];
+    return (Number(fields[11]) + Number(fields[12])) * 10;
+  }
+
+  /** CPU time of the thread that runs the event loop. */
+  get eventLoopCpuMs(): number {
+    return Number(this.#readProc(`task/${this.process.pid}/schedstat`).split(' ')[0]) / 1e6;
+  }
+
+  /** Opens a connection that {@link stop} closes. It is authenticated if the broker has users. */
+  async open(user = 'admin'): Promise<RawConnection> {
+    const connection = await RawConnection.open(this.port);
+    this.#connections.push(connection);
+    if (this.#hasUsers) await authenticate(connection, user);
+    return connection;
+  }
+
+  /** Returns the topic id. */
+  async createTopic(name: string, options?: Parameters<typeof createTopic>[2]): Promise<string> {
+    return createTopic(await this.open(), name, options);
+  }
+
+  /** Throws unless the broker is alive and a new client can produce a record and fetch it. */
+  async expectServing(user = 'admin'): Promise<void> {
+    this.#expectAlive();
+    await expectServing(await this.open(user), 'steady');
+  }
+
+  /** Runs `work` while a second client polls. Returns the most event loop CPU time that one of its requests waited for. */
+  async longestStallMs(work: () => Promise<unknown>): Promise<number> {
+    const other = await this.open();
+    const progress = { isDone: false };
+    const working = work().finally(() => (progress.isDone = true));
+    working.catch(() => undefined);
+    let longestMs = 0;
+    while (!progress.isDone) {
+      const beforeMs = this.eventLoopCpuMs;
+      await other.request({ ...apis.apiVersions, version: 0, body: {}, timeoutMs: 120_000 }).catch(async (error: unknown) => {
+        await sleep(500);
+        this.#expectAlive();
+        throw error;
+      });
+      await sleep(2);
+      longestMs = Math.max(longestMs, this.eventLoopCpuMs - beforeMs);
+    }
+    other.close();
+    await working;
+    return longestMs;
+  }
+
+  /** Kills the broker and deletes its data. */
+  async stop(): Promise<void> {
+    for (const connection of this.#connections) connection.close();
+    await this.process.kill();
+    rmSync(this.process.options.dataDir, { recursive: true, force: true });
+  }
+
+  #expectAlive(): void {
+    assert.ok(this.isAlive, `the broker died:\n${this.process.output.slice(-3000)}`);
+  }
+
+  #readProc(file: string): string {
+    this.#expectAlive();
+    return readFileSync(`/proc/${this.process.pid}/${file}`, 'utf8');
+  }
+}
+
+function saslSettings(users: readonly string[], port: number, controllerPort: number): string[] {
+  const entries = ['admin', ...users].map((user) => `user_${user}="${passwordOf(user)}"`).join(' ');
+  const login = `username="admin" password="${passwordOf('admin')}"`;
+  const module = 'org.apache.kafka.common.security.plain.PlainLoginModule';
+  return [
+    `listeners=SASL_PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`,
+    'inter.broker.listener.name=SASL_PLAINTEXT',
+    'sasl.enabled.mechanisms=PLAIN',
+    'sasl.mechanism.inter.broker.protocol=PLAIN',
+    `listener.name.sasl_plaintext.plain.sasl.jaas.config=${module} required ${login} ${entries};`,
+  ];
+}
+
+async function authenticate(connection: RawConnection, user: string): Promise<void> {
+  await connection.request({ ...apis.saslHandshake, version: 1, body: { mechanism: 'PLAIN' } });
+  const authBytes = Buffer.from(`\0${user}\0${passwordOf(user)}`);
+  const response = await connection.request({ ...apis.saslAuthenticate, version: 1, body: { authBytes } });
+  assert.equal(response.errorCode, ErrorCode.NONE, `authentication of ${user}: ${response.errorMessage}`);
+}
