@@ -1,75 +1,72 @@
-// `npm test`: runs every compiled test of the tree with node:test. Node 20 knows no glob patterns for --test, so the
-// files are found here. Arguments narrow the run: `npm test -- raft tidy` runs what has one of these words in its path. Without
-// any, the files of slow-tests.mjs are left out; `--slow` runs these alone.
-// Long programs (fault harness, fuzzers, benchmarks) are no *.test.js files and run from .ci/run.
+// `npm test`: runs the compiled tests with node:test. Node 20 has no glob patterns for --test, so this script finds the files.
+//
+//   npm test                  every test file except those listed in slow-tests.mjs
+//   npm test -- --slow        only the slow ones
+//   npm test -- raft tidy     the files, slow or not, whose compiled path contains one of the words
+//
+// Other options are passed to node. The fault harness, fuzzers and benchmarks are not test files; .ci/run starts them.
 import { spawn } from 'node:child_process';
-import { readdirSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { existsSync } from 'node:fs';
 import { linkPackages } from './link-packages.mjs';
-import { isSlow } from './slow-tests.mjs';
+import { projectFiles, root } from './project-files.mjs';
+import { isSlow, slowTests } from './slow-tests.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
-/** Two cores are what every machine has; tests that start brokers are slow with more beside them. */
+/** Tests that start brokers slow each other down, so assume only two cores. */
 const concurrency = 2;
-/** Bootstrap servers of the cluster that client and CLI are tested against. */
+/** Bootstrap servers of the cluster that the client and the CLI are tested against. */
 const bootstrapVariable = 'JACKDAW_TEST_BOOTSTRAP';
 
 linkPackages();
 const words = process.argv.slice(2).filter((argument) => !argument.startsWith('-'));
 const wantsSlow = process.argv.includes('--slow');
 const flags = process.argv.slice(2).filter((argument) => argument.startsWith('-') && argument !== '--slow');
-const directories = [...readdirSync(`${root}packages`).map((name) => `packages/${name}/dist/test`), 'dist/test', 'dist/bench'];
-const files = directories.flatMap(testFiles).filter(isChosen);
+// The list comes from the sources: tsc keeps the output of a deleted file, and skips a file that no tsconfig includes.
+const allFiles = projectFiles()
+  .filter((path) => /\.test\.tsx?$/.test(path))
+  .map(compiledPath);
+const files = allFiles.filter(isSelected);
+const problems = [
+  ...words.filter(matchesNothing).map((word) => `no test file has "${word}" in its path`),
+  ...slowTests.filter(matchesNothing).map((word) => `scripts/slow-tests.mjs lists "${word}", which matches no test file`),
+  ...files.filter((path) => !existsSync(root + path)).map((path) => `${path} is missing: run npm run build`),
+];
 
-if (files.length === 0) {
-  console.error(`no compiled test ${words.length === 0 ? 'found: run npm run build' : `has ${words.join(' or ')} in its path`}`);
+if (problems.length > 0) {
+  console.error(problems.join('\n'));
   process.exitCode = 1;
 } else {
-  const cluster = await clusterFor(files);
+  const cluster = await startSharedCluster();
   const preload = new URL('write-reports-at-once.mjs', import.meta.url).href;
-  // A test that fails may leave a client behind that dials for ever: that must not hide its failure behind a hang.
+  // A failed test may leave a client behind that reconnects forever. --test-force-exit keeps that from becoming a hang.
   const options = ['--test', '--test-force-exit', `--test-concurrency=${concurrency}`, '--test-reporter=spec', ...flags];
   const env = cluster === null ? process.env : { ...process.env, [bootstrapVariable]: cluster.bootstrapServers };
   const child = spawn(process.execPath, ['--import', preload, ...options, ...files], { cwd: root, stdio: 'inherit', env });
-  // Whoever ends this ends the tests first, and then the cluster that they talk to.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
+  // On a signal, stop the tests first and then the cluster that they use.
+  for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) process.on(signal, () => child.kill(signal));
   child.on('exit', (code) => {
     process.exitCode = code ?? 1;
     void cluster?.stop();
   });
 }
 
-function isChosen(path) {
+/** @param {string} source */
+function compiledPath(source) {
+  return source.replace(/^(packages\/[^/]+\/)?/, '$1dist/').replace(/\.tsx?$/, '.js');
+}
+
+/** @param {string} word */
+function matchesNothing(word) {
+  return !allFiles.some((path) => path.includes(word));
+}
+
+/** @param {string} path */
+function isSelected(path) {
   return words.length === 0 ? isSlow(path) === wantsSlow : words.some((word) => path.includes(word));
 }
 
-/** Tests that talk to a cluster of anybody's (`against-…`) get one of ours, unless the variable names another. */
-async function clusterFor(chosen) {
-  if (process.env[bootstrapVariable] !== undefined || !chosen.some((path) => path.includes('/against-'))) return null;
+/** The `against-*` tests run against any cluster. Starts one for them unless the environment names one. */
+async function startSharedCluster() {
+  if (process.env[bootstrapVariable] !== undefined || !files.some((path) => path.includes('/against-'))) return null;
   const { startCluster } = await import('../packages/testing/dist/src/index.js');
   return await startCluster({ brokers: 3 });
-}
-
-/** Compiled tests whose source is still there: tsc leaves the output of a removed file behind. */
-function testFiles(directory) {
-  return list(directory)
-    .filter((path) => path.endsWith('.test.js'))
-    .filter((path) => sources(directory).has(path.replace(/\bdist\//, '').replace(/\.js$/, '.ts')))
-    .toSorted();
-}
-
-function sources(directory) {
-  return new Set(list(directory.replace(/\bdist\//, '')));
-}
-
-function list(directory) {
-  try {
-    const entries = readdirSync(root + directory, { withFileTypes: true, recursive: true });
-    return entries
-      .filter((entry) => entry.isFile())
-      .map((entry) => `${entry.parentPath ?? entry.path}/${entry.name}`.slice(root.length));
-  } catch (error) {
-    if (error.code === 'ENOENT') return [];
-    throw error;
-  }
 }

@@ -1,23 +1,38 @@
-/** The steps of `.ci/run`: what each of them calls. */
+/** Reads the CI steps from `.ci/steps.sh`, so that tests can check what each step runs. */
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { root } from './manual.ts';
 
-const script = readFileSync(`${root}.ci/run`, 'utf8');
+const table = readFileSync(`${root}.ci/steps.sh`, 'utf8').replaceAll(/\\\n +/g, '');
+const functions = readFileSync(`${root}.ci/commands.sh`, 'utf8');
+const variables = new Map([...table.matchAll(/^(\w+)=(\S+)$/gm)].map(([, name = '', value = '']) => [name, value]));
 
-/** The command of a step, with the function of the script that it may call; undefined without such a step. */
+export const suiteNames: readonly string[] = [...table.matchAll(/^suite (\w+)/gm)].map(([, name = '']) => name);
+
+/** Step name → its command, with variables expanded. */
+export const steps: ReadonlyMap<string, string> = new Map(
+  [...table.matchAll(/^step "(.+?)" \d+ (.+)$/gm)].map(([, name = '', command = '']) => [
+    name,
+    command.replaceAll(/\$(\w+)/g, (text, variable: string) => variables.get(variable) ?? text),
+  ]),
+);
+
+/** The step's command, or the body of the shell function that it consists of. Undefined if there is no such step. */
 export function textOfStep(name: string): string | undefined {
-  const line = script.split('\n').find((one) => /^(step|program|script) "/.test(one) && one.split('"')[1] === name);
-  const command = line?.slice(line.indexOf(name) + name.length + 1).replace(/^ \d+ /, '');
+  const command = steps.get(name);
   if (command === undefined) return undefined;
-  const start = script.indexOf(`\n${command}() {`);
-  return start < 0 ? command : script.slice(start, script.indexOf('\n}', start));
+  const start = functions.indexOf(`\n${command}() {`);
+  return start < 0 ? command : functions.slice(start, functions.indexOf('\n}', start));
 }
 
-/** Whether the step starts a program in whose directory the file is. */
-export function reaches(step: string, file: string): boolean {
-  const started = [...(textOfStep(step) ?? '').matchAll(/[\w./-]+\.(?:js|sh)\b/g)].map(([program]) =>
-    program.replace(/^dist\//, ''),
+/** The source files of the programs and scripts that the step starts. */
+export function programsOfStep(name: string): string[] {
+  return [...(textOfStep(name) ?? '').matchAll(/[\w./-]+\.(?:m?js|sh)\b/g)].map(([program]) =>
+    program.includes('dist/') ? program.replace('dist/', '').replace(/\.js$/, '.ts') : program,
   );
-  return started.some((program) => file.startsWith(`${dirname(program)}/`));
+}
+
+/** Whether the step starts a program in the file's directory or above it. */
+export function reaches(step: string, file: string): boolean {
+  return programsOfStep(step).some((program) => file.startsWith(`${dirname(program)}/`));
 }

@@ -11,12 +11,12 @@ export interface Elsewhere {
 }
 
 export const elsewhere: readonly Elsewhere[] = [
-  { command: /^npm ci$/, step: 'npm ci', file: '.ci/run', words: 'npm ci --no-audit' },
-  { command: /^npm test( --.*)?$/, step: 'tests', file: '.ci/run', words: 'scripts/run-tests.mjs' },
+  { command: /^npm ci$/, step: 'npm ci', file: '.ci/steps.sh', words: 'npm ci --no-audit' },
+  { command: /^npm test( --.*)?$/, step: 'tests', file: '.ci/steps.sh', words: 'npm test' },
   // Between the two, somebody stops the broker: packages/cli/test/broker-leaves.test.ts.
-  { command: /^jackdaw broker (drain 4 --watch|remove 4)$/, step: 'tests', file: '.ci/run', words: 'scripts/run-tests.mjs' },
-  { command: /^npm run test:slow$/, step: 'tests: the slow ones', file: '.ci/run', words: 'run-tests.mjs --slow' },
-  { command: /^npm run lint$/, step: 'lint and format', file: '.ci/run', words: 'npm run --silent lint' },
+  { command: /^jackdaw broker (drain 4 --watch|remove 4)$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: '--slow' },
+  { command: /^npm run test:slow$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: 'run-tests.mjs --slow' },
+  { command: /^npm run lint$/, step: 'lint and format', file: '.ci/steps.sh', words: 'npm run --silent lint' },
   { command: /^npm pack$/, step: 'installation', file: 'test/install/run.sh', words: 'npm pack --silent' },
   {
     command: /^docker-compose (up -d broker-4|stop|rm|exec) ?/,
@@ -46,13 +46,13 @@ export const elsewhere: readonly Elsewhere[] = [
   },
   {
     command: /^jackdaw (mirror (create|status|promote|delete)|user import) /,
-    step: 'a move from a running Kafka',
+    step: 'migration from a running Kafka',
     file: 'test/peer/mirror/main.ts',
     words: 'docs/coming-from-kafka.md',
   },
   {
     command: /^connect-mirror-maker\.sh /,
-    step: 'clients of every age: a slice',
+    step: 'client matrix: a slice',
     file: 'test/clients/matrix/drivers/mirror.ts',
     words: 'docs/coming-from-kafka.md',
   },

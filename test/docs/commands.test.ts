@@ -49,7 +49,7 @@ test('the manual has commands, and each entry of the tables stands for one', () 
 test('what needs Java, a registry or minutes is in the step of .ci/run that the table names', () => {
   for (const { step, file, words } of elsewhere) {
     assert.ok(textOfStep(step) !== undefined, `.ci/run has no step "${step}"`);
-    assert.ok(file === '.ci/run' || reaches(step, file), `"${step}" does not start ${file}`);
+    assert.ok(file === '.ci/steps.sh' || reaches(step, file), `"${step}" does not start ${file}`);
     assert.ok(readFileSync(root + file, 'utf8').includes(words), `${file} does not have: ${words}`);
   }
 });

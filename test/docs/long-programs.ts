@@ -32,7 +32,7 @@ const simulator = await compiled<Simulator>('packages/sim/dist/src/batch/command
 /** By their names in package.json. */
 export const longPrograms: ReadonlyMap<string, LongProgram> = new Map<string, LongProgram>([
   ['faults', { step: 'faults: killed brokers', read: (args) => chooseRows(readFaults(args).only) }],
-  ['clients', { step: 'clients of every age: a slice', read: (args) => chooseClients(readClients(args)) }],
+  ['clients', { step: 'client matrix: a slice', read: (args) => chooseClients(readClients(args)) }],
   ['fuzz', { step: 'fuzz: every target', read: readFuzz }],
   ['mutants', { step: 'mutants: a slice', read: readMutants }],
   ['bench', { step: 'bench: micro and P1, short', read: (args) => bench.readCommandLine(args) }],

@@ -1,0 +1,64 @@
+# Functions that the steps in .ci/steps.sh call. Each step runs in its own shell, which sources this file.
+
+skip() {
+  echo "SKIPPED: $*" >&2
+  exit 77
+}
+
+# program FILE ARGUMENT...: runs a compiled program. tsc leaves old output behind, so the source must still exist.
+program() {
+  local source=${1/dist\//}
+  source=${source%.js}.ts
+  if [[ ! -f $source ]]; then
+    echo "$source does not exist. If it was moved or renamed, update .ci/steps.sh." >&2
+    exit 1
+  fi
+  exec node "$@"
+}
+
+can_install() { [[ $(id -u) == 0 ]] && command -v apt-get >/dev/null; }
+
+apt_install() {
+  can_install || skip "not installed, and this user cannot install it: $*"
+  apt-get install -y -qq --no-install-recommends "$@" >/dev/null 2>&1 ||
+    { apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@" >/dev/null; }
+  echo "installed: $*"
+}
+
+# Fault injection needs packet filters, and a C compiler for the libraries that it preloads into brokers.
+install_fault_tools() {
+  local missing=()
+  command -v ip >/dev/null || missing+=(iproute2)
+  command -v iptables >/dev/null || missing+=(iptables)
+  command -v cc >/dev/null || missing+=(gcc libc6-dev)
+  ((${#missing[@]} == 0)) || apt_install "${missing[@]}"
+}
+
+install_browser() { command -v chromium >/dev/null || apt_install chromium; }
+
+containers() {
+  if ! docker info >/dev/null 2>&1 && can_install; then
+    trap '.ci/docker-engine.sh down' EXIT
+    .ci/docker-engine.sh up || skip 'no container engine is available'
+  fi
+  bash deploy/smoke-test.sh
+}
+
+# Compares our message definitions with those in Kafka's jars, which the earlier steps of the suite download.
+definitions() {
+  local output
+  output=$(node scripts/run-tests.mjs protocol/dist/test/kafka-definitions) || { echo "$output" && exit 1; }
+  echo "$output"
+  [[ $output != *SKIPPED* ]] || skip "Kafka's jars are not available"
+}
+
+# with_helm COMMAND...: installs helm from conda-forge if it is missing.
+with_helm() {
+  local helm=${XDG_CACHE_HOME:-$HOME/.cache}/jackdaw/helm
+  if ! command -v helm >/dev/null && command -v micromamba >/dev/null; then
+    [[ -x $helm/bin/helm ]] || micromamba create -y -q -p "$helm" -c conda-forge kubernetes-helm >/dev/null ||
+      skip 'helm is not available'
+    export PATH=$PATH:$helm/bin
+  fi
+  "$@"
+}

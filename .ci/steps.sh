@@ -1,0 +1,81 @@
+# Every check of the project, by suite: `step NAME TIMEOUT-IN-MINUTES COMMAND...`. .ci/run sources this file, and
+# .ci/commands.sh defines the functions that steps call. CONTRIBUTING.md says which suite covers which kind of change.
+
+sim=packages/sim/dist/src/main.js
+faults=dist/test/faults/main.js
+# One mutant each for the log, the quorum, metadata, replication, groups and clients.
+mutants=ack-before-leader-fsync,append-acked-before-fsync,assignment-of-another,follows-by-old-metadata
+mutants+=,retention-forgets-epochs,acks-all-not-awaited,recovery-point-too-high,removed-leader-counts-itself
+
+suite setup 'runs before the gate and before every suite'
+step "install: fault injection tools" 5 install_fault_tools
+step "install: a browser" 10 install_browser
+step "npm ci" 10 npm ci --no-audit --no-fund
+step "build" 5 npm run --silent build
+
+suite gate 'must pass before a change lands'
+step "lint and format" 5 npm run --silent lint
+step "tests" 15 npm test
+step "simulator: a few seeds" 5 program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
+step "clients in Python" 8 bash test/clients/python/run.sh
+step "faults: a killed leader and controller" 4 program $faults --only kill-leader,kill-controller --cycles 1 --seed 1 --slack 3
+step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
+
+suite slow 'test files that are too slow for npm test'
+step "tests: the slow ones" 30 node scripts/run-tests.mjs --slow
+
+suite simulator 'whole clusters on virtual time, and known bugs that the simulator must find'
+step "simulator: seeds" 18 program $sim --seeds 400 --first-seed 1 --jobs 2 --check-determinism 20
+step "simulator: delays and schedules" 4 program $sim --seeds 30 --first-seed 4000000000 --jobs 2 --check-determinism 15
+step "mutants: a slice" 8 program dist/test/mutants/main.js --tries 20 --jobs 2 --baseline 1 --only "$mutants"
+
+suite faults 'real brokers with killed processes, bad networks and bad disks'
+step "faults: killed brokers" 6 program $faults --cycles 2 --seed 1 --slack 3 \
+  --only kill-leader,kill-controller,kill-random,kill-all,secured-kill-leader
+step "faults: brokers replaced" 6 program $faults --only replace-brokers,move-kill --cycles 3 --seed 1 --slack 4
+step "faults: exactly once" 8 program $faults --only exactly-once --cycles 4 --seed 1
+step "faults: a queue" 8 program $faults --only queue --cycles 4 --seed 1
+step "faults: retried payments" 6 program dist/test/faults/payments/main.js --kills 3 --calm-seconds 4
+step "faults: signals" 5 program $faults --only stall,stop,pause-leader --cycles 1 --seed 1 --slack 3
+step "faults: bad networks" 6 program $faults --cycles 1 --seed 1 --slack 3 \
+  --only isolate-leader,bridge,one-way-in,flapping,reset-links
+step "faults: power cuts" 5 program $faults --only power-cut --cycles 3 --seed 1
+step "faults: disks and clocks" 5 program $faults --only disk-full,byte-flip,clock-jump --cycles 1 --seed 1 --slack 3
+
+suite fuzz 'malformed input for every parser and for a running broker'
+step "fuzz: every target" 10 program dist/test/fuzz/fuzz.js --executions 20000 --seconds 1 --jobs 2 --seed 1 --no-save --quiet
+step "fuzz: a live broker" 10 program dist/test/hardening/fuzz-live.js 100000
+
+suite clients "Kafka's Java tools, and client libraries in several languages and versions"
+step "Kafka's Java tools" 16 bash test/clients/java/run.sh
+step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice --minutes 5
+step "client matrix with TLS and SASL: a slice" 5 program dist/test/clients/matrix/main.js --secure --slice --quick --minutes 3
+
+suite kafka 'comparisons with a running Apache Kafka and with its libraries'
+step "responses compared with Kafka's" 5 program dist/test/peer/answers/main.js
+step "responses compared with Kafka's, with ACLs" 10 program dist/test/peer/answers/main.js --acls
+step "migration from a running Kafka" 8 program dist/test/peer/mirror/main.js
+step "message definitions compared with Kafka's" 2 definitions
+step "Avro compatibility compared with Java's" 5 program packages/schemas/dist/test/avro/beside-java/main.js
+
+suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)'
+step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1
+step "upgrade from 0.2.0" 10 bash test/upgrade/run.sh 7af1aae
+
+suite packaging 'npm packages, the Debian package, the container image and the Helm chart'
+step "installation" 10 bash test/install/run.sh 20 24
+step "installation of the test cluster" 8 bash test/install/testing.sh 20 24
+step "Debian package" 10 bash test/install/debian.sh
+step "Kubernetes: the chart" 5 with_helm bash test/kubernetes/chart.sh
+step "Kubernetes: restarts and resizes" 6 with_helm program dist/test/kubernetes/main.js
+step "containers" 12 containers
+
+suite windows "Windows's file system rules, and Node.js for Windows under Wine"
+step "Windows: file system rules" 8 program dist/test/windows/main.js
+step "Windows: Node under Wine" 5 bash test/windows/wine.sh
+
+suite bench 'short runs that keep the benchmarks working'
+step "bench: micro and P1, short" 6 program dist/bench/main.js --quick
+step "bench: event loop stalls, short" 8 program dist/bench/stalls.js --quick
+step "bench: scheduled records, short" 5 program dist/bench/schedules.js --pending 100000 --due 5000 --seconds 1
+step "bench: the schema registry, short" 3 program dist/bench/registry.js --records 5000 --schemas 500 --registrations 300
