@@ -132,12 +132,15 @@ test('retention takes what is delivered and leaves what waits, also over a crash
   };
   await jackdaw.produce('later', [{ value: 'first', headers: later('1ms') }]);
   await jackdaw.waitFor('the end of the first', async () => (await startOf()) > 1);
-  await jackdaw.produce('later', [{ value: 'second', headers: later('3s') }]);
-  await jackdaw.produce('later', [{ value: 'third', headers: later('1ms') }]);
+  await jackdaw.produce('later', [
+    { value: 'second', headers: later('3s') },
+    { value: 'third', headers: later('1ms') },
+  ]);
+  const [written] = await listOffsets(await jackdaw.client(), [{ topic: 'later', partition: 0, at: 'latest' }]);
+  assert.ok(written !== undefined);
   await jackdaw.values('orders', { count: 2 });
   await jackdaw.broker(1).kill();
   await jackdaw.broker(1).start();
   assert.deepEqual(await jackdaw.values('orders', { count: 3 }), ['first', 'third', 'second']);
-  const before = await startOf();
-  await jackdaw.waitFor('the end of the rest', async () => (await startOf()) > before);
+  await jackdaw.waitFor('retention to delete all three records', async () => (await startOf()) >= written.offset);
 });
