@@ -19,6 +19,7 @@ const address = adminAddress(broker.words, {
 if (address === null) console.log('the broker runs; with admin.port=-1 it cannot be asked whether it is ready');
 else ask(address);
 
+/** @param {NonNullable<typeof address>} address */
 function ask({ host, port, isSecure }) {
   // The certificate is made for the broker's own names, and this is the same machine.
   const options = { host, port, path: '/health/ready', timeout: 2_000, rejectUnauthorized: false };
@@ -33,10 +34,13 @@ function ask({ host, port, isSecure }) {
   });
 }
 
-/** Command line, environment and directory of the broker; where none is found, those of this process tell as much. */
+/**
+ * Command line, environment and directory of the broker; where none is found, those of this process tell as much.
+ * @param {string | undefined} pid
+ */
 function brokerProcess(pid) {
   const pids = pid === undefined ? readable(() => readdirSync('/proc'), []).filter((name) => /^\d+$/.test(name)) : [pid];
-  for (const id of pids.toSorted((a, b) => a - b)) {
+  for (const id of pids.toSorted((a, b) => Number(a) - Number(b))) {
     const words = readable(() => textsIn(`/proc/${id}/cmdline`), []);
     const start = words.findIndex((word, at) => word === 'server' && words[at + 1] === 'start');
     if (start < 0) continue;
@@ -50,11 +54,18 @@ function brokerProcess(pid) {
   return { words: [], env: process.env, directory: process.cwd() };
 }
 
+/** @param {string} path */
 function textsIn(path) {
   return readFileSync(path, 'utf8').split('\0').slice(0, -1);
 }
 
-/** Processes end while one looks, and some belong to other users. */
+/**
+ * Processes end while one looks, and some belong to other users.
+ * @template T
+ * @param {() => T} read
+ * @param {T} otherwise
+ * @returns {T}
+ */
 function readable(read, otherwise) {
   try {
     return read();

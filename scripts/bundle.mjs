@@ -32,7 +32,11 @@ const prebuilds = fileURLToPath(new URL('../packages/cli/dist/prebuilds', import
 const pagesInputs = fileURLToPath(new URL('../packages/console/dist/pages-inputs.json', import.meta.url));
 const cacheMaker = fileURLToPath(new URL('code-cache.mjs', import.meta.url));
 
-/** For a file that is to be at `outfile`. */
+/**
+ * For a file that is to be at `outfile`.
+ * @param {string} outfile
+ * @returns {import('esbuild').Plugin}
+ */
 const ownPlace = (outfile) => ({
   name: 'own place',
   setup({ onLoad }) {
@@ -49,7 +53,10 @@ const ownPlace = (outfile) => ({
   },
 });
 
-/** Only help texts need it, and its regular expressions take 20 ms of CPU to compile; there are two versions of it. */
+/**
+ * Only help texts need it, and its regular expressions take 20 ms of CPU to compile; there are two versions of it.
+ * @type {import('esbuild').Plugin}
+ */
 const lateStringWidth = {
   name: 'string-width when it is asked',
   setup({ onLoad, onResolve, resolve }) {
@@ -69,6 +76,7 @@ export default (text, options) => (real ??= require(${JSON.stringify(path)}).def
 /**
  * proto-loader describes every message once more as a message, for reflection, which no broker offers; the code for that
  * takes 40 ms of CPU to make itself and the descriptions. The services get none here.
+ * @type {import('esbuild').Plugin}
  */
 const noReflection = {
   name: 'no reflection',
@@ -86,6 +94,7 @@ for (const kind of [Root, Type, Enum]) kind.prototype.toDescriptor = () => none;
  * classic-level is JavaScript but for its binding, which looks for a binary in its own package. Here the binaries lie beside the
  * one file, so that an installed command needs neither that package nor its install script. Where there is none for a machine,
  * a clone has one that was compiled there.
+ * @type {import('esbuild').Plugin}
  */
 const nativeLevel = {
   name: 'native part of classic-level',
@@ -136,12 +145,16 @@ async function bundled() {
     absWorkingDir: root,
   });
   return {
-    code: await asciiOf(outputFiles[0].text),
+    code: await asciiOf(textOf(outputFiles)),
     inputs: Object.keys(metafile.inputs).map((path) => join(root, path.replace(/^(late|binding):.*?(?=node_modules)/, ''))),
   };
 }
 
-/** A thread has a file of its own: a small part of the whole, so that it starts in a moment. */
+/**
+ * A thread has a file of its own: a small part of the whole, so that it starts in a moment.
+ * @param {string} outfile
+ * @param {string} entryPoint
+ */
 async function buildThread(outfile, entryPoint) {
   const { outputFiles } = await build({
     entryPoints: [entryPoint],
@@ -158,16 +171,26 @@ async function buildThread(outfile, entryPoint) {
     logLevel: 'warning',
     absWorkingDir: root,
   });
-  write(outfile, outputFiles[0].text);
+  write(outfile, textOf(outputFiles));
 }
 
-/** esbuild writes code in ASCII; what is left stands in comments. */
+/** @param {import('esbuild').OutputFile[]} outputFiles */
+function textOf([file]) {
+  if (file === undefined) throw new Error('esbuild produced no output');
+  return file.text;
+}
+
+/**
+ * esbuild writes code in ASCII; what is left stands in comments.
+ * @param {string} text
+ */
 async function asciiOf(text) {
   const { code } = await transform(text, { minifyWhitespace: true, legalComments: 'none' });
   if (!isAscii(code)) throw new Error('the one file has code that is not ASCII');
   return Array.from(text, (character) => (isAscii(character) ? character : '?')).join('');
 }
 
+/** @param {string} text */
 function isAscii(text) {
   for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return false;
   return true;
@@ -177,7 +200,10 @@ function isAscii(text) {
 const clocks =
   'setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, clearImmediate, queueMicrotask, Date, performance';
 
-/** A function expression, as {@link loadBundle} takes it, that begins with a name of its content. */
+/**
+ * A function expression, as {@link loadBundle} takes it, that begins with a name of its content.
+ * @param {string} code
+ */
 function wrapped(code) {
   const id = `/* ${createHash('sha256').update(code).digest('hex')} */`.padEnd(idLength);
   return `${id}((${clocks}) => function (exports, require, module, __oneFile) {${code}\n})(${clocks})`;
@@ -194,20 +220,32 @@ function writeTypes() {
   }
 }
 
-/** At once: a process that starts now reads the old file or the new one. */
+/**
+ * At once: a process that starts now reads the old file or the new one.
+ * @param {string} file
+ * @param {string} content
+ */
 function write(file, content) {
   const temporary = `${file}.${process.pid}.tmp`;
   writeFileSync(temporary, content);
   renameSync(temporary, file);
 }
 
-/** Under Windows `fs.cpSync` of Node 22 fails when a letter outside ASCII is in the path (nodejs/node#61067). */
-/** Programs that run have the old file in their memory: written into, it would end them without a word. */
+/**
+ * Programs that run have the old file in their memory: written into, it would end them without a word.
+ * @param {string} from
+ * @param {string} to
+ */
 function replaceFile(from, to) {
   copyFileSync(from, `${to}.${process.pid}`);
   renameSync(`${to}.${process.pid}`, to);
 }
 
+/**
+ * On Windows, `fs.cpSync` of Node 22 fails when the path contains a non-ASCII character (nodejs/node#61067).
+ * @param {string} from
+ * @param {string} to
+ */
 function copyTree(from, to) {
   mkdirSync(to, { recursive: true });
   for (const entry of readdirSync(from, { withFileTypes: true })) {
@@ -221,6 +259,7 @@ if (!isBundleFresh()) {
   const { code, inputs } = await bundled();
   const source = wrapped(code);
   removeFile(codeCache);
+  /** @type {string[]} */
   const ofPages = existsSync(pagesInputs) ? JSON.parse(readFileSync(pagesInputs, 'utf8')) : [];
   write(licenses, licensesOf([...inputs, ...ofPages.map((path) => join(root, path))]));
   copyTree(join(root, 'node_modules/classic-level/prebuilds'), prebuilds);

@@ -15,13 +15,17 @@ const limitMs = 30_000;
 async function freePort() {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const { port } = server.address();
+  const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
   server.close();
   await once(server, 'close');
   return port;
 }
 
-/** Runs a broker until it serves, and stops it. */
+/**
+ * Runs a broker until it serves, and stops it.
+ * @param {import('../packages/cli/bin/bundle.js').BundleExports['main']} main
+ * @param {string} directory
+ */
 async function runBroker(main, directory) {
   const port = await freePort();
   const settings = [
@@ -32,9 +36,9 @@ async function runBroker(main, directory) {
     'admin.port=0',
   ];
   const say = process.stderr.write.bind(process.stderr);
-  process.stderr.write = (text, ...rest) => {
+  process.stderr.write = (text) => {
     // What `server start` says to its user when clients are served.
-    if (!String(text).includes('serves on port')) return say(text, ...rest);
+    if (!String(text).includes('serves on port')) return say(text);
     setImmediate(() => process.emit('SIGTERM'));
     return true;
   };

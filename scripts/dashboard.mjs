@@ -73,7 +73,7 @@ const panels = rows.flatMap((row, y) =>
     datasource,
     gridPos: { h: rowHeight, w: width / row.length, x: (x * width) / row.length, y: y * rowHeight },
     fieldConfig: { defaults: { unit, min: 0, custom: { fillOpacity: 10, showPoints: 'never' } }, overrides: [] },
-    targets: curves.map(([expr, legendFormat], n) => ({
+    targets: curves.map(([expr = '', legendFormat], n) => ({
       refId: String.fromCodePoint(65 + n),
       datasource,
       expr: expr.replaceAll('$own', 'job=~"$job"'),

@@ -5,10 +5,12 @@ import { join } from 'node:path';
 /**
  * `inputs`: paths of bundled files. Packages in alphabetical order, each with its license text where it has one. LevelDB and
  * snappy are in the binaries of classic-level.
+ * @param {string[]} inputs
  */
 export function licensesOf(inputs) {
-  const directories = new Set(inputs.map((path) => /^(?:.*[/\\])?node_modules[/\\](?:@[^/\\]+[/\\])?[^/\\]+/.exec(path)?.[0]));
-  directories.delete(undefined);
+  const directories = new Set(
+    inputs.flatMap((path) => /^(?:.*[/\\])?node_modules[/\\](?:@[^/\\]+[/\\])?[^/\\]+/.exec(path)?.[0] ?? []),
+  );
   const texts = [...directories].map((directory) => {
     const { name, version, license } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
     const files = readdirSync(directory).filter((one) => /^licen[cs]e/i.test(one));

@@ -3,11 +3,11 @@
 //
 // It holds what the package of the whole repository holds, under a name and with a door of its own. `npm pack` in
 // packages/testing would name the other packages of the repository as dependencies, which no registry has.
-import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { runNpm } from './run-npm.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const whole = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -29,7 +29,7 @@ const manifest = {
 
 const directory = mkdtempSync(join(tmpdir(), 'jackdaw-pack-'));
 try {
-  for (const path of whole.files.filter((file) => !file.includes('*')))
+  for (const path of whole.files.filter((/** @type {string} */ file) => !file.includes('*')))
     cpSync(join(root, path), join(directory, path), { recursive: true });
   cpSync(join(root, 'protos'), join(directory, 'protos'), { recursive: true });
   cpSync(join(root, 'LICENSE'), join(directory, 'LICENSE'));
@@ -40,9 +40,7 @@ try {
   // The file goes where the command was given, if no other place is named.
   const destination = `--pack-destination=${process.env.INIT_CWD ?? resolve()}`;
   const args = ['pack', directory, '--ignore-scripts', destination, ...process.argv.slice(2)];
-  // npm itself is a script; `npm_execpath` is the one that runs this.
-  const { status } = spawnSync(process.execPath, [process.env.npm_execpath, ...args], { cwd: root, stdio: 'inherit' });
-  process.exitCode = status ?? 1;
+  process.exitCode = runNpm(args);
 } finally {
   rmSync(directory, { recursive: true, force: true });
 }

@@ -36,6 +36,10 @@ const written = await Promise.all([...files].map(([name, content]) => writeAll(n
 for (const name of readdirSync(to)) if (!written.flat().includes(name)) rmSync(join(to, name), { recursive: true });
 write(inputsFile, `${JSON.stringify(Object.keys(metafile.inputs), null, 2)}\n`);
 
+/**
+ * @param {string} name
+ * @param {string | Uint8Array} content
+ */
 async function writeAll(name, content) {
   const brotliOptions = { params: { [constants.BROTLI_PARAM_SIZE_HINT]: content.length } };
   const [zipped, packed] = await Promise.all([
@@ -48,7 +52,11 @@ async function writeAll(name, content) {
   return [name, `${name}.gz`, `${name}.br`];
 }
 
-/** At once: a broker that reads it now gets the old file or the new one. */
+/**
+ * At once: a broker that reads it now gets the old file or the new one.
+ * @param {string} file
+ * @param {string | Uint8Array} content
+ */
 function write(file, content) {
   const temporary = `${file}.${process.pid}.tmp`;
   writeFileSync(temporary, content);

@@ -31,6 +31,7 @@ export const slowTests = [
   'packages/metadata/dist/test/balance/plan-moves',
 ];
 
+/** @param {string} path */
 export function isSlow(path) {
   return slowTests.some((word) => path.includes(word));
 }

@@ -4,12 +4,13 @@
  * tidy/tables.ts.
  */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import * as graph from './tidy/graph.ts';
 import { forbiddenPartEdges, partTableFaults } from './tidy/parts.ts';
 import * as rules from './tidy/rules.ts';
-import { sourceFiles, textFiles, type Violation } from './tidy/source-tree.ts';
-import { emptyNamePattern, limits, partEdges, partExceptions } from './tidy/tables.ts';
+import { root, sourceFiles, textFiles, type Violation } from './tidy/source-tree.ts';
+import { emptyNamePattern, limits, partEdges, partExceptions, purePackages } from './tidy/tables.ts';
 
 function expectNone(violations: readonly Violation[]): void {
   const lines = violations.map(({ path, line, message }) => `  ${path}:${line}: ${message}`);
@@ -21,6 +22,16 @@ test('the tree is found', () => {
   assert.deepEqual(graph.unknownPackages(sourceFiles), [], 'packages that the table of edges does not know');
 });
 
+test('source in a folder named data, and .tsx files, are checked', () => {
+  assert.ok(sourceFiles.some(({ path }) => path.startsWith('packages/schemas/src/data/')));
+  assert.ok(sourceFiles.some(({ path }) => path.endsWith('.tsx')));
+});
+
+test("the linter's purity rules cover every pure package", () => {
+  const [, listed = ''] = /"packages\/\{([a-z,]+)\}\/src\//.exec(readFileSync(`${root}.oxlintrc.json`, 'utf8')) ?? [];
+  assert.deepEqual(new Set(listed.split(',')), purePackages);
+});
+
 test(`a function has at most ${limits.functionLines} lines`, () => expectNone(sourceFiles.flatMap(rules.longFunctions)));
 
 test(`a function takes at most ${limits.parameters} parameters`, () => expectNone(sourceFiles.flatMap(rules.manyParameters)));
@@ -28,7 +39,7 @@ test(`a function takes at most ${limits.parameters} parameters`, () => expectNon
 test(`a file has at most ${limits.fileLines} lines`, () => expectNone(sourceFiles.flatMap(rules.longFile)));
 
 test(`a line of code has at most ${limits.columns} columns`, () => {
-  expectNone(textFiles.filter(({ path }) => /\.(ts|mjs|js|proto|sh|py|c)$/.test(path)).flatMap(rules.longLines));
+  expectNone(textFiles.filter(({ path }) => /\.(tsx?|mjs|js|proto|sh|py|c)$/.test(path)).flatMap(rules.longLines));
 });
 
 test('a file begins with what it is for', () => expectNone(sourceFiles.flatMap(rules.missingHeader)));

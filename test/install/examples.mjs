@@ -3,11 +3,13 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+const [directory] = process.argv.slice(2);
+if (directory === undefined) throw new Error('usage: examples.mjs DIRECTORY');
 const guide = readFileSync(new URL('../../docs/testing.md', import.meta.url), 'utf8');
 for (const section of guide.split(/^## /m).slice(1)) {
   const folder = section.slice(0, section.indexOf('\n')).replace(':', '-').toLowerCase();
-  for (const [, code, file] of section.matchAll(/^```[jt]s\n(\/\/ (\S+)\n.*?)^```$/gms)) {
-    mkdirSync(join(process.argv[2], folder), { recursive: true });
-    writeFileSync(join(process.argv[2], folder, file), code);
+  for (const [, code = '', file = ''] of section.matchAll(/^```[jt]s\n(\/\/ (\S+)\n.*?)^```$/gms)) {
+    mkdirSync(join(directory, folder), { recursive: true });
+    writeFileSync(join(directory, folder, file), code);
   }
 }

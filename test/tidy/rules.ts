@@ -88,8 +88,8 @@ export function inheritance(file: SourceFile): Violation[] {
 /** Relative imports name the file that is there. */
 export function importEndings(file: SourceFile): Violation[] {
   return file.imports
-    .filter(({ specifier }) => specifier.startsWith('.') && !specifier.endsWith('.ts'))
-    .map(({ specifier, line }) => fault(file, line, `${specifier}: a relative import ends in .ts`));
+    .filter(({ specifier }) => specifier.startsWith('.') && !/\.tsx?$/.test(specifier))
+    .map(({ specifier, line }) => fault(file, line, `${specifier}: a relative import ends in .ts or .tsx`));
 }
 
 /** A test that is left out says so at run time and loudly; one that runs alone hides the others. */

@@ -39,33 +39,18 @@ export interface Violation {
   readonly message: string;
 }
 
-const skippedDirectories: ReadonlySet<string> = new Set(['node_modules', 'dist', 'testdata', 'data', 'results', '__pycache__']);
-const textEndings = [
-  '.ts',
-  '.mjs',
-  '.js',
-  '.md',
-  '.proto',
-  '.sh',
-  '.yml',
-  '.yaml',
-  '.json',
-  '.py',
-  '.c',
-  '.java',
-  '/run',
-  'Dockerfile',
-];
-const topDirectories = ['.ci', 'bench', 'bin', 'deploy', 'docs', 'packages', 'protos', 'scripts', 'test'];
-const topFiles = ['ARCHITECTURE.md', 'CONTRIBUTING.md', 'README.md', 'docker-compose.yml', 'package.json'];
+/** Build output and caches at any depth; local data at the top level only, because `packages/schemas/src/data` is source. */
+const generatedPattern = /^(\.git|data|tmp)$|(^|\/)(node_modules|dist|dist-test|__pycache__)$/;
+/** Recorded inputs and results, which are not written by hand. */
+const recordedPattern = /^(bench\/results|package-lock\.json|test\/fuzz\/(corpus|regressions))$|\/testdata$/;
 
-/** Every text file that people write. */
-export const textFiles: readonly TextFile[] = [...topFiles, ...topDirectories.flatMap((directory) => walk(directory))].map(
-  (path) => ({ path, text: readFileSync(root + path, 'utf8') }),
-);
+/** Every text file that people write. Anything that is not excluded above is included, whatever its name. */
+export const textFiles: readonly TextFile[] = walk('')
+  .map((path) => ({ path, text: readFileSync(root + path, 'utf8') }))
+  .filter(({ text }) => !text.includes('\0'));
 
 /** Every TypeScript file. */
-export const sourceFiles: readonly SourceFile[] = textFiles.filter(({ path }) => path.endsWith('.ts')).map(sourceFileOf);
+export const sourceFiles: readonly SourceFile[] = textFiles.filter(({ path }) => /\.tsx?$/.test(path)).map(sourceFileOf);
 
 export function sourceFileOf({ path, text }: TextFile): SourceFile {
   const tokens = tokenize(text);
@@ -104,16 +89,11 @@ function importsOf(code: readonly Token[]): Import[] {
   return imports;
 }
 
-function walk(directory: string): string[] {
-  let entries;
-  try {
-    entries = readdirSync(root + directory, { withFileTypes: true });
-  } catch {
-    return [];
-  }
-  return entries.flatMap((entry) => {
-    const path = `${directory}/${entry.name}`;
-    if (entry.isDirectory()) return skippedDirectories.has(entry.name) ? [] : walk(path);
-    return entry.isFile() && textEndings.some((ending) => path.endsWith(ending)) ? [path] : [];
+function walk(prefix: string): string[] {
+  return readdirSync(root + prefix, { withFileTypes: true }).flatMap((entry) => {
+    const path = prefix + entry.name;
+    if (generatedPattern.test(path) || recordedPattern.test(path)) return [];
+    if (entry.isDirectory()) return walk(`${path}/`);
+    return entry.isFile() ? [path] : [];
   });
 }

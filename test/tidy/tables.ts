@@ -206,7 +206,7 @@ export const programs: readonly RegExp[] = [
   /^packages\/sim\/test\/batch\/fake-worker\.ts$/,
   /^packages\/broker\/src\/config\/docs-main\.ts$/,
   // Their bundler knows who imports whom, also from .tsx files; test/console/bundle.test.ts looks for what it leaves out.
-  /^packages\/console\/pages\/.+\.ts$/,
+  /^packages\/console\/pages\/.+\.tsx?$/,
   /^test\/install\/types\.ts$/,
   /^test\/peer\/golden\/main\.ts$/,
   /^test\/faults\/payments\/main\.ts$/,

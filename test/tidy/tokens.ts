@@ -124,7 +124,8 @@ class Tokenizer {
   #isOperandExpected(): boolean {
     const last = this.#lastCode;
     if (last === null) return true;
-    if (last.kind === 'punctuator') return ![')', ']', '}', '`'].includes(last.text);
+    // `</` closes a JSX element.
+    if (last.kind === 'punctuator') return ![')', ']', '}', '`', '<'].includes(last.text);
     return last.kind === 'word' && operatorWords.has(last.text);
   }
 

@@ -5,6 +5,12 @@ const { createRequire } = require('node:module');
 const path = require('node:path');
 const { Script } = require('node:vm');
 
+/**
+ * @typedef {object} BundleExports
+ * @property {typeof import('../dist/src/main.js').main} main
+ * @property {() => typeof import('../../testing/dist/src/installed.js')} testing
+ */
+
 const bundle = path.join(__dirname, '../dist/jackdaw.cjs');
 /** What it belongs to ({@link cacheHeader}), then what `createCachedData` gave. */
 const codeCache = path.join(__dirname, '../dist/jackdaw.cache');
@@ -28,7 +34,7 @@ function loadBundle({ withCache = true } = {}) {
   const source = readFileSync(bundle, 'latin1');
   const cachedData = withCache ? readCache(source) : undefined;
   const script = new Script(source, { filename: bundle, cachedData });
-  const module = { exports: {} };
+  const module = { exports: /** @type {BundleExports} */ ({}) };
   script.runInThisContext()(module.exports, createRequire(bundle), module, bundle);
   const isCached = cachedData !== undefined && script.cachedDataRejected === false;
   return { exports: module.exports, cacheHeader: cacheHeader(source), script, isCached };
@@ -37,6 +43,7 @@ function loadBundle({ withCache = true } = {}) {
 /**
  * Names the source and the build of Node. V8 refuses bytecode of other flags and of another version, but Node's releases patch V8
  * without a new version: a process with bytecode of another release may crash.
+ * @param {string} source
  */
 function cacheHeader(source) {
   const { version, arch, platform, config } = process;
@@ -45,19 +52,25 @@ function cacheHeader(source) {
   return header.padEnd(8 * Math.ceil(header.length / 8));
 }
 
-/** Bytecode that belongs to this source and this Node. */
+/**
+ * Bytecode that belongs to this source and this Node.
+ * @param {string} source
+ */
 function readCache(source) {
   try {
     const bytes = readFileSync(codeCache);
     const header = cacheHeader(source);
-    if (bytes.latin1Slice(0, header.length) === header) return bytes.subarray(header.length);
+    if (bytes.toString('latin1', 0, header.length) === header) return bytes.subarray(header.length);
   } catch {
     // Never made, or not to be read: the source alone does.
   }
   return undefined;
 }
 
-/** 0 when there is no such file. */
+/**
+ * 0 when there is no such file.
+ * @param {string} file
+ */
 function modifiedMs(file) {
   return statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }

@@ -11,9 +11,13 @@ const { isBundleFresh, loadBundle } = require('./bundle.js');
 // the usual 4 nothing could be read, no name looked up and no metadata committed until then. Read when the pool is first used.
 if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '12';
 
-/** The rest would fail with a stack. So this file keeps to what old versions can read. */
+/**
+ * The rest would fail with a stack. So this file keeps to what old versions can read.
+ * @param {number} major
+ * @param {number} minor
+ */
 function expectVersion(major, minor) {
-  const [ownMajor, ownMinor] = process.versions.node.split('.').map(Number);
+  const [ownMajor = 0, ownMinor = 0] = process.versions.node.split('.').map(Number);
   if (ownMajor > major || (ownMajor === major && ownMinor >= minor)) return;
   process.stderr.write(`error: OLD_NODE: jackdaw needs Node.js ${major}.${minor} or newer, and this is ${process.versions.node}
 hint: https://nodejs.org has newer ones\n`);
@@ -26,7 +30,7 @@ async function run() {
 }
 
 function loadModules() {
-  if ('enableCompileCache' in nodeModule) nodeModule.enableCompileCache();
+  if ('enableCompileCache' in nodeModule && typeof nodeModule.enableCompileCache === 'function') nodeModule.enableCompileCache();
   return import('../dist/src/main.js');
 }
 

@@ -84,18 +84,22 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
         </button>
       </p>
       {error !== null && <Problem text={error} />}
-      {changes !== null && (
-        <div class="preview">
-          <Table
-            label="What will change"
-            columns={changeColumns}
-            rows={changes}
-            keyOf={(one) => `${one.topic}-${one.partition}`}
-            empty="Nothing would change."
-          />
-        </div>
-      )}
+      {changes !== null && <Preview changes={changes} />}
     </Dialog>
+  );
+}
+
+function Preview({ changes }: { changes: readonly OffsetChange[] }) {
+  return (
+    <div class="preview">
+      <Table
+        label="What will change"
+        columns={changeColumns}
+        rows={changes}
+        keyOf={(one) => `${one.topic}-${one.partition}`}
+        empty="Nothing would change."
+      />
+    </div>
   );
 }
 

@@ -67,16 +67,7 @@ export function Produce({ topic, partitions }: { topic: string; partitions: numb
         <input type="checkbox" checked={isTombstone} onChange={(event) => setIsTombstone(event.currentTarget.checked)} />
         No value: deletes the key in a compacted topic
       </label>
-      <label class="field">
-        <span>Headers</span>
-        <textarea
-          rows={2}
-          spellcheck={false}
-          placeholder="name=value, one a line"
-          value={headers}
-          onInput={(event) => setHeaders(event.currentTarget.value)}
-        />
-      </label>
+      <HeadersField value={headers} onText={setHeaders} />
       {error !== null && <Problem text={error} />}
       <div class="actions">
         <small class="quiet">Ctrl+Enter</small>
@@ -84,17 +75,38 @@ export function Produce({ topic, partitions }: { topic: string; partitions: numb
           Write
         </button>
       </div>
-      <ul class="written" aria-live="polite">
-        {written.map((place) => (
-          <li key={`${place.partition}:${place.offset}`}>
-            Written to partition {place.partition} at{' '}
-            <a href={linkTo(['topics', topic, 'messages'], { partition: place.partition, from: String(place.offset) })}>
-              offset {count(place.offset)}
-            </a>
-          </li>
-        ))}
-      </ul>
+      <WrittenRecords topic={topic} written={written} />
     </form>
+  );
+}
+
+function HeadersField({ value, onText }: { value: string; onText: (text: string) => void }) {
+  return (
+    <label class="field">
+      <span>Headers</span>
+      <textarea
+        rows={2}
+        spellcheck={false}
+        placeholder="name=value, one a line"
+        value={value}
+        onInput={(event) => onText(event.currentTarget.value)}
+      />
+    </label>
+  );
+}
+
+function WrittenRecords({ topic, written }: { topic: string; written: readonly Written[] }) {
+  return (
+    <ul class="written" aria-live="polite">
+      {written.map((place) => (
+        <li key={`${place.partition}:${place.offset}`}>
+          Written to partition {place.partition} at{' '}
+          <a href={linkTo(['topics', topic, 'messages'], { partition: place.partition, from: String(place.offset) })}>
+            offset {count(place.offset)}
+          </a>
+        </li>
+      ))}
+    </ul>
   );
 }
 
