@@ -24,6 +24,11 @@ interface Holder {
   readonly taken: TakenRecord;
 }
 
+interface FetchLimits {
+  readonly maxWaitMs: number;
+  readonly maxRecords: number;
+}
+
 let nextLane = 1;
 
 /** Until the coordinator has named another. */
@@ -63,7 +68,6 @@ export class ShareConsumer {
     this.#sessionOptions = {
       ...{ groupId: options.groupId, memberId: this.memberId, lane: `${this.#lane}-fetch` },
       maxBytes: options.maxBytes ?? 50 * 1024 * 1024,
-      maxPollRecords: options.maxPollRecords ?? 500,
       acquireMode: options.acquireMode ?? 'batch_optimized',
     };
   }
@@ -78,8 +82,11 @@ export class ShareConsumer {
     return Math.max(0, ...[...this.#sessions.values()].map((session) => session.lockTimeoutMs));
   }
 
-  /** The next records; an empty list when `timeoutMs` has passed, or {@link interrupt} was called. The first call joins. */
-  async poll(timeoutMs: number): Promise<SharedRecord[]> {
+  /**
+   * The next records; an empty list when `timeoutMs` has passed, or {@link interrupt} was called. The first call joins.
+   * `maxRecords` replaces `maxPollRecords` in the fetches that this call sends.
+   */
+  async poll(timeoutMs: number, maxRecords = this.#options.maxPollRecords ?? 500): Promise<SharedRecord[]> {
     const deadlineMs = this.#platform.clock.monotonicMs() + timeoutMs;
     while (!this.#isClosed) {
       if (this.#failure !== undefined) {
@@ -92,7 +99,7 @@ export class ShareConsumer {
       const remainingMs = deadlineMs - this.#platform.clock.monotonicMs();
       if (records.length > 0 || remainingMs <= 0) return records;
       if (this.#memberEpoch === joinEpoch) this.#startHeartbeat();
-      else this.#askLeaders();
+      else this.#askLeaders(maxRecords);
       if (await this.#sleepUntilWoken(remainingMs)) return [];
     }
     return [];
@@ -145,7 +152,7 @@ export class ShareConsumer {
     });
   }
 
-  #askLeaders(): void {
+  #askLeaders(maxRecords: number): void {
     const byLeader = new Map<number, SharedPartition[]>();
     const places = this.#places();
     for (const place of places) {
@@ -157,7 +164,7 @@ export class ShareConsumer {
     const leaders = [...byLeader.keys()].toSorted((a, b) => a - b);
     const { maxWaitMs = 500, acquireMode } = this.#options;
     if (acquireMode !== 'record_limit') {
-      for (const leader of leaders) this.#take(leader, byLeader.get(leader) ?? [], maxWaitMs);
+      for (const leader of leaders) this.#take(leader, byLeader.get(leader) ?? [], { maxWaitMs, maxRecords });
       return;
     }
     // One after the other: answers of several could bring more than the limit.
@@ -165,14 +172,14 @@ export class ShareConsumer {
     const next = leaders.find((leader) => leader > this.#lastAsked) ?? leaders[0];
     if (next === undefined) return;
     this.#lastAsked = next;
-    this.#take(next, byLeader.get(next) ?? [], Math.ceil(maxWaitMs / leaders.length));
+    this.#take(next, byLeader.get(next) ?? [], { maxWaitMs: Math.ceil(maxWaitMs / leaders.length), maxRecords });
   }
 
-  #take(leader: number, places: readonly SharedPartition[], maxWaitMs: number): void {
+  #take(leader: number, places: readonly SharedPartition[], { maxWaitMs, maxRecords }: FetchLimits): void {
     this.#inBackground(leader, async () => {
       const session = this.#sessions.get(leader) ?? new ShareSession(this.#cluster, leader, this.#sessionOptions);
       this.#sessions.set(leader, session);
-      for (const taken of await session.take(places, maxWaitMs)) {
+      for (const taken of await session.take(places, maxWaitMs, maxRecords)) {
         this.#holders.set(taken.record, { session, taken });
         this.#arrived.push(taken.record);
       }

@@ -36,7 +36,7 @@ interface PartitionWords {
   readonly types: Map<number, number>;
 }
 
-export type SessionOptions = Required<Pick<ShareConsumerOptions, 'groupId' | 'maxBytes' | 'maxPollRecords' | 'acquireMode'>> & {
+export type SessionOptions = Required<Pick<ShareConsumerOptions, 'groupId' | 'maxBytes' | 'acquireMode'>> & {
   readonly memberId: string;
   readonly lane: string;
 };
@@ -69,8 +69,8 @@ export class ShareSession {
   }
 
   /** Records for this member alone. Waits up to `maxWaitMs` for the first. */
-  async take(wanted: readonly SharedPartition[], maxWaitMs: number): Promise<TakenRecord[]> {
-    const taken = await this.#inTurn(() => this.#fetch(wanted, maxWaitMs));
+  async take(wanted: readonly SharedPartition[], maxWaitMs: number, maxRecords: number): Promise<TakenRecord[]> {
+    const taken = await this.#inTurn(() => this.#fetch(wanted, maxWaitMs, maxRecords));
     // Without records there is nobody to speak of these offsets.
     if (this.#words.size > 0) void this.#send();
     return taken;
@@ -139,11 +139,11 @@ export class ShareSession {
     return refusals;
   }
 
-  async #fetch(wanted: readonly SharedPartition[], maxWaitMs: number): Promise<TakenRecord[]> {
+  async #fetch(wanted: readonly SharedPartition[], maxWaitMs: number, maxRecords: number): Promise<TakenRecord[]> {
     const next = new Map(wanted.map((place) => [`${place.topicId}/${place.partition}`, place]));
     const added = [...next].flatMap(([key, place]) => (this.#partitions.has(key) ? [] : [place]));
     const forgotten = [...this.#partitions].flatMap(([key, place]) => (next.has(key) ? [] : [place]));
-    const { groupId, memberId, lane, maxBytes, maxPollRecords: maxRecords, acquireMode } = this.#options;
+    const { groupId, memberId, lane, maxBytes, acquireMode } = this.#options;
     const draft = {
       ...{ groupId, memberId, shareSessionEpoch: this.#epoch, maxWaitMs, minBytes: 1, maxBytes, maxRecords },
       ...{ batchSize: maxRecords, shareAcquireMode: acquireMode === 'record_limit' ? 1 : 0 },

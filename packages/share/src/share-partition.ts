@@ -230,26 +230,30 @@ export class SharePartition {
     return ErrorCode.NONE;
   }
 
-  /** The member has gone without having said anything about these: for them it does not count as a delivery. */
-  release(memberId: string): ShareWrite | null {
-    const released = this.#runs.all.filter((run) => run.memberId === memberId && run.pending === null);
-    for (const run of released) {
-      finish(run, recordState.available);
-      run.deliveryCount--;
-    }
-    return this.#toWrite(released, {});
+  /**
+   * Releases the records of a member whose session has ended. The delivery counts, as it does when a lock times out: otherwise a
+   * record that crashes its consumers would be redelivered forever (KAFKA-19972).
+   */
+  release(memberId: string, nowMs: number): ShareWrite | null {
+    const held = this.#runs.all.filter((run) => run.memberId === memberId && run.pending === null);
+    return this.#endLocks(held, nowMs);
   }
 
   /** Ends the locks whose time is over, and the delays of released records. */
   tick(nowMs: number): ShareWrite | null {
-    const settings = this.#settings();
     for (const run of this.#runs.all) if (run.dueMs > 0 && isAvailable(run, nowMs)) run.dueMs = 0;
     const isOver = ({ state, dueMs, pending }: Run): boolean =>
       state === recordState.acquired && dueMs <= nowMs && pending === null;
     const late = this.#runs.all.filter(isOver);
     if (late.length > 0) sometimes('share: lock of a record timed out');
+    return this.#endLocks(late, nowMs);
+  }
+
+  /** Makes unacknowledged records available again, or archives those that have reached the delivery count limit. */
+  #endLocks(runs: readonly Run[], nowMs: number): ShareWrite | null {
+    const settings = this.#settings();
     const write = {};
-    for (const run of late) {
+    for (const run of runs) {
       const state = stateAfter(acknowledgeType.release, run.deliveryCount, settings);
       if (state !== recordState.archiving) {
         finish(run, state);
@@ -261,7 +265,7 @@ export class SharePartition {
       run.dueMs = nowMs + settings.recordLockDurationMs;
       run.isRejected = false;
     }
-    return this.#toWrite(late, write);
+    return this.#toWrite(runs, write);
   }
 
   /** The persister has what `write` says, or has refused it: then the records are where they were. */

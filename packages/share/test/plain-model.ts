@@ -121,7 +121,8 @@ export class PlainModel {
   release(member: string): void {
     for (const record of this.records) {
       if (record.member !== member || record.pending !== null) continue;
-      Object.assign(record, { state: recordState.available, member: null, dueMs: 0, count: record.count - 1 });
+      const { state } = this.#after(record, 2, 0);
+      Object.assign(record, { state, member: null, dueMs: 0 });
     }
   }
 

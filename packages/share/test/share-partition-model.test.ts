@@ -51,7 +51,7 @@ class Run {
     } else if (random.chance(0.5)) {
       const { member } = this;
       model.release(member);
-      partition.release(member);
+      partition.release(member, this.nowMs);
     } else {
       const logStart = partition.startOffset + random.below(4);
       partition.onLogStart(logStart);

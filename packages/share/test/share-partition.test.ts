@@ -120,17 +120,29 @@ describe('records of a share partition', () => {
     assert.equal(partition.nextOffset(7_000), 0);
   });
 
-  it('of a member that has gone are free at once, as if it had never had them', () => {
+  it('are available at once when their session ends, and the delivery counts', () => {
     const partition = sharePartition();
     take(partition, 'a', { maxRecords: 10 });
     take(partition, 'b', { maxRecords: 10 });
     take(partition, 'a', { maxRecords: 10 });
-    assert.deepEqual(partition.release('a')?.batches, [
-      { firstOffset: 0, lastOffset: 9, deliveryState: 0, deliveryCount: 0 },
-      { firstOffset: 20, lastOffset: 29, deliveryState: 0, deliveryCount: 0 },
+    assert.deepEqual(partition.release('a', 0)?.batches, [
+      { firstOffset: 0, lastOffset: 9, deliveryState: 0, deliveryCount: 1 },
+      { firstOffset: 20, lastOffset: 29, deliveryState: 0, deliveryCount: 1 },
     ]);
     assert.equal(partition.nextOffset(0), 0);
-    assert.equal(partition.release('c'), null);
+    assert.equal(partition.release('c', 0), null);
+  });
+
+  it('become dead letters when the session of their last delivery ends', () => {
+    const partition = sharePartition({ deliveryCountLimit: 2, hasDeadLetters: true });
+    for (const deliveryCount of [1, 2]) {
+      assert.deepEqual(take(partition, 'a', { maxRecords: 10 }), [{ firstOffset: 0, lastOffset: 9, deliveryCount }]);
+      const write = partition.release('a', 0);
+      assert.ok(write !== null);
+      assert.deepEqual(partition.takeDeadLetters(), []);
+      partition.onWritten(write, true);
+    }
+    assert.deepEqual(partition.takeDeadLetters(), [{ firstOffset: 0, lastOffset: 9, deliveryCount: 2, isRejected: false }]);
   });
 
   it('are locked up to a limit, beyond which only those that came back are handed out', () => {

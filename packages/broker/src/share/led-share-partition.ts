@@ -169,7 +169,7 @@ export class LedSharePartition {
 
   /** The member has gone: others may have its records at once. */
   async release(memberId: string): Promise<void> {
-    const write = this.state?.release(memberId) ?? null;
+    const write = this.state?.release(memberId, this.#options.clock.monotonicMs()) ?? null;
     if (write === null) return;
     this.#wake();
     await this.#write(write);

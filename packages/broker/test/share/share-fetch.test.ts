@@ -58,7 +58,7 @@ describe('ShareFetch', () => {
     const waiting = other.fetch({ maxWaitMs: 60_000 });
     await new Promise(setImmediate);
     one.connection.close();
-    assert.deepEqual((await waiting)?.acquiredRecords, [{ firstOffset: 0, lastOffset: 9, deliveryCount: 1 }]);
+    assert.deepEqual((await waiting)?.acquiredRecords, [{ firstOffset: 0, lastOffset: 9, deliveryCount: 2 }]);
   });
 
   it('ends with its connection, though another one has opened the session', async () => {

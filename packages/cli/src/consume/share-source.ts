@@ -62,8 +62,9 @@ interface ShareSetup extends ShareChoice {
 const maxHeld = 500;
 
 export function openShare(cluster: Cluster, { groupId, type, topics, maxMessages, warn }: ShareSetup): RecordSource {
-  const maxPollRecords = Math.min(maxHeld, maxMessages);
-  const consumer = new ShareConsumer(cluster, { groupId, topics, maxPollRecords, acquireMode: 'record_limit' });
+  const consumer = new ShareConsumer(cluster, { groupId, topics, acquireMode: 'record_limit' });
+  // Every acquired record counts as delivered, so the command never acquires more than it will print.
+  let remaining = maxMessages;
   let held: readonly SharedRecord[] = [];
   const acknowledge = async (records: readonly SharedRecord[]): Promise<void> => {
     const refusals = await consumer.acknowledge(records, type);
@@ -76,7 +77,8 @@ export function openShare(cluster: Cluster, { groupId, type, topics, maxMessages
     poll: async (timeoutMs) => {
       await acknowledge(held);
       held = [];
-      held = await consumer.poll(timeoutMs);
+      if (remaining > 0) held = await consumer.poll(timeoutMs, Math.min(maxHeld, remaining));
+      remaining -= held.length;
       return [...held];
     },
     position: () => undefined,
