@@ -21,6 +21,7 @@ import {
 import type { ProducerOptions } from './producer-options.ts';
 import { ProducerSender, type ResolvedProducerOptions } from './producer-sender.ts';
 import { partitionKey, type Delivery, type ProducerRecord } from './records.ts';
+import { StickyPartitioner } from './sticky-partitioner.ts';
 import type { TransactionLink } from './transaction-link.ts';
 
 export class Producer {
@@ -29,8 +30,7 @@ export class Producer {
   readonly #options: ResolvedProducerOptions;
   readonly #sender: ProducerSender;
   readonly #queues = new Map<string, PartitionQueue>();
-  /** Topic → partition that keyless records go to until its batch is closed. */
-  readonly #sticky = new Map<string, number>();
+  readonly #partitioner: StickyPartitioner;
   /** Topic → tail of the records that wait for its metadata; while one waits, later ones line up behind it. */
   readonly #waiting = new Map<string, Promise<unknown>>();
   readonly #roomWaiters: (() => void)[] = [];
@@ -42,6 +42,7 @@ export class Producer {
     this.#cluster = cluster;
     this.#platform = cluster.options.platform;
     this.#options = resolveProducerOptions(options);
+    this.#partitioner = new StickyPartitioner(this.#options.batchSizeBytes, this.#platform.random);
     if (this.#options.compression !== 'none' && cluster.options.codecs === undefined) {
       throw new RangeError(`compression ${this.#options.compression} needs the codecs option of the client`);
     }
@@ -92,7 +93,8 @@ export class Producer {
         reject(new KafkaError(ErrorCode.MESSAGE_TOO_LARGE, text));
         return;
       }
-      this.#place(this.#queueFor(record, topic), pending);
+      const partition = record.partition ?? this.#choosePartition(record, topic, pending.sizeBytes);
+      this.#place(this.#queueFor(record.topic, partition), pending);
     });
   }
 
@@ -109,33 +111,22 @@ export class Producer {
 
   #closeBatch(queue: PartitionQueue): void {
     queue.closeOpen();
-    this.#sticky.delete(queue.topic);
     this.#sender.wakeWithin(0);
   }
 
-  #queueFor(record: ProducerRecord, topic: TopicMetadata): PartitionQueue {
-    const partition = record.partition ?? this.#choosePartition(record, topic);
-    const key = partitionKey(record.topic, partition);
+  #queueFor(topic: string, partition: number): PartitionQueue {
+    const key = partitionKey(topic, partition);
     let queue = this.#queues.get(key);
     if (queue === undefined) {
-      queue = new PartitionQueue(record.topic, partition);
+      queue = new PartitionQueue(topic, partition);
       this.#queues.set(key, queue);
     }
     return queue;
   }
 
-  #choosePartition(record: ProducerRecord, topic: TopicMetadata): number {
-    const count = topic.partitions.length;
+  #choosePartition(record: ProducerRecord, topic: TopicMetadata, sizeBytes: number): number {
     const key = toBytes(record.key);
-    if (key !== null) return partitionForKey(key, count);
-    let partition = this.#sticky.get(record.topic);
-    if (partition === undefined || partition >= count) {
-      const withLeader = topic.partitions.filter((candidate) => candidate.leaderId >= 0);
-      const choices = withLeader.length > 0 ? withLeader : topic.partitions;
-      partition = choices[Math.floor(this.#platform.random.float() * choices.length)]?.partition ?? 0;
-      this.#sticky.set(record.topic, partition);
-    }
-    return partition;
+    return key === null ? this.#partitioner.partitionFor(topic, sizeBytes) : partitionForKey(key, topic.partitions.length);
   }
 
   /** Waits for metadata and room, in line with earlier records of the topic, then appends. */

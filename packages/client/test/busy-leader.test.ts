@@ -41,7 +41,8 @@ async function start(context: TestContext, options: ProducerOptions) {
   const producer = new Producer(cluster, { acks: 1, maxInFlight: 1, ...options });
   let answer = (): void => undefined;
   return {
-    send: (partition: number) => producer.send({ topic: 't', partition, value: 'v'.repeat(100) }),
+    send: (partition?: number) =>
+      producer.send({ topic: 't', value: 'v'.repeat(100), ...(partition === undefined ? {} : { partition }) }),
     finish: () => (answer(), producer.close()),
     next: async (): Promise<string> => {
       answer();
@@ -75,4 +76,17 @@ test('a batch takes records until its leader has room for a request', async (con
   }
   assert.equal(await next(), '5 for 1');
   await finish();
+});
+
+test('keyless records sent one at a time switch partition only after each batch size of bytes', async (context) => {
+  const { send, next, finish } = await start(context, { batchSizeBytes: 1_000 });
+  const requests: string[] = [];
+  for (let i = 0; i < 400; i++) {
+    void send();
+    requests.push(await next());
+  }
+  await finish();
+  const switches = requests.filter((request, i) => i > 0 && request !== requests[i - 1]).length;
+  assert.ok(new Set(requests).size > 1, 'all records went to one partition');
+  assert.ok(switches <= 400 / 7, `${switches} switches, although a batch holds at least 7 records`);
 });
