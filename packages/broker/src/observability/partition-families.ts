@@ -4,6 +4,7 @@
  * `kafka_log_log_*` alone is told by every replica, as in Kafka.
  */
 
+import { groupLabel } from './group-label.ts';
 import type { DurationCounts } from './duration-counts.ts';
 import type { GroupOffsetStats, PartitionStats } from './metric-sources.ts';
 import type { ApiMetrics } from './request-metrics.ts';
@@ -83,16 +84,13 @@ export function partitionFamilies(partitions: readonly LabelledPartition[]): Fam
   ];
 }
 
-/** A group's name is a client's text: it is cut after so many characters. */
-const maxGroupLength = 256;
-
 export interface LabelledOffset {
   readonly labels: string;
   readonly item: GroupOffsetStats;
 }
 
 export function groupLabels({ group, topic, partition }: GroupOffsetStats): Labels {
-  return { consumergroup: group.slice(0, maxGroupLength), topic, partition };
+  return { consumergroup: groupLabel(group), topic, partition };
 }
 
 export function groupFamilies(offsets: readonly LabelledOffset[]): Family[] {

@@ -2,6 +2,7 @@
  * Metric families of share groups: what members fetch here, and what they say of it. One series for each partition of a group
  * comes from its leader.
  */
+import { groupLabel } from './group-label.ts';
 import type { CountedSources, SharePartitionStats } from './metric-sources.ts';
 import { gauge, meter } from './scalar-families.ts';
 import type { Family, Labels } from './text-format.ts';
@@ -10,8 +11,6 @@ const sessions = 'kafka_server_sharesessioncache_';
 const partitions = 'kafka_server_sharepartitionmetrics_';
 /** As Kafka's `AcknowledgeType` spells them; a gap is no record. */
 const acknowledgeTypes = ['Accept', 'Release', 'Reject', 'Renew'];
-/** A group's name is a client's text: it is cut after so many characters. */
-const maxGroupLength = 256;
 
 export function shareFamilies({ shares }: CountedSources): Family[] {
   const ofEach = (name: string, help: string, read: (stats: SharePartitionStats) => number): Family => ({
@@ -54,5 +53,5 @@ export function shareFamilies({ shares }: CountedSources): Family[] {
 }
 
 function labelsOf({ group, topic, partition }: SharePartitionStats): Labels {
-  return { group: group.slice(0, maxGroupLength), topic, partition };
+  return { group: groupLabel(group), topic, partition };
 }
