@@ -25,7 +25,6 @@ export const controlChannelOptions: ChannelOptions = {
   'grpc.use_local_subchannel_pool': 1,
   // The default back-off grows to two minutes: a broker that comes back would look dead for as long.
   'grpc.initial_reconnect_backoff_ms': 100,
-  'grpc.min_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
   // Long enough for the system's first retry, which comes after a second.
   [connectTimeoutOption]: 1_500,
