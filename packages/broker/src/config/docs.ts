@@ -54,6 +54,12 @@ commas, and -1 means "no limit" where the text says so.
 Types, ranges and defaults are those of Kafka 4.4.0 where the text does not say otherwise.
 `;
 
+function guardRows(preventsStartup: boolean): string[] {
+  return [...guardKeys.values()]
+    .filter((guard) => guard.preventsStartup === preventsStartup)
+    .map(({ name, lost, instead }) => `\`${name}\` | ${lost} | ${linked(instead)}`);
+}
+
 /** The whole of docs/configuration.md. */
 export function configurationMarkdown(): string {
   const honoured = [...brokerConfigKeys.values()].filter((key) => key.status === 'honoured');
@@ -81,8 +87,12 @@ export function configurationMarkdown(): string {
     'the file closes. So it does not start, unless the value is the class that comes with Kafka, or `jackdaw.ignored.guards`',
     'names the key. `jackdaw server check-config` tells before an upgrade.\n',
     'Key | Without it | Instead\n---|---|---',
-    ...[...guardKeys.values()].map(({ name, lost, instead }) => `\`${name}\` | ${lost} | ${linked(instead)}`),
+    ...guardRows(true),
     '`authorizer.class.name` | everybody may do everything | `StandardAuthorizer`, the only one; this key cannot be ignored',
+    '\n## Keys that cause a warning\n',
+    'Kafka 4.4 ignores these keys, and so does Jackdaw. The broker warns about them at startup and once a day.\n',
+    'Key | Without it | Instead\n---|---|---',
+    ...guardRows(false),
     '\n## Groups and client metrics\n',
     'Settings of single groups (`jackdaw group config`) and of client-metrics subscriptions. Those of share groups, streams',
     'groups and client metrics are stored and described, and have no effect yet.\n',

@@ -2,14 +2,14 @@
  * An operator's own guards, which are Java code and cannot run here. A broker without them would open what the file closes: so
  * it does not start, unless `jackdaw.ignored.guards` says which of them to do without.
  */
-import { guardProblem, missingGuard, type ConfigView, type GuardKey } from '@jackdaw/metadata';
+import { guardProblem, guardRemedy, missingGuard, type ConfigView, type GuardKey } from '@jackdaw/metadata';
 import type { Complaints } from './complaints.ts';
 
 const ignoredKey = 'jackdaw.ignored.guards';
 
 export function checkGuards(view: ConfigView, complaints: Complaints): void {
   const ignored = view.list(ignoredKey);
-  const missing = missingGuards(view);
+  const missing = missingGuards(view).filter(({ guard }) => guard.preventsStartup);
   const all = new Set([...ignored, ...missing.map(({ guard }) => guard.name)]);
   for (const { name, value, guard } of missing) {
     if (ignored.includes(guard.name)) continue;
@@ -19,7 +19,8 @@ export function checkGuards(view: ConfigView, complaints: Complaints): void {
 
 /** What stays open until somebody changes the configuration. */
 export function ignoredGuards(view: ConfigView): string[] {
-  return missingGuards(view).map(({ name, guard }) => {
+  return missingGuards(view).map(({ name, value, guard }) => {
+    if (!guard.preventsStartup) return `${name}=${value} is ignored, as in Kafka 4: ${guard.lost}; ${guardRemedy(guard, value)}`;
     return `${name} is ignored, for ${ignoredKey} names it: ${guard.lost}`;
   });
 }

@@ -15,8 +15,32 @@ function guardingValue(name: string): string {
   return name.startsWith('quota.') ? '1048576' : 'com.example.OurRules';
 }
 
+const warningOnly = [
+  'quota.producer.default',
+  'quota.consumer.default',
+  'enable.fips',
+  'confluent.append.record.interceptor.classes',
+];
+
+test('keys that Kafka 4.4 ignores are accepted with a warning, with or without jackdaw.ignored.guards', () => {
+  for (const name of warningOnly) {
+    for (const ignored of ['', name]) {
+      const loaded = load({ [name]: guardingValue(name), 'jackdaw.ignored.guards': ignored });
+      assert.ok(loaded.ok, name);
+      assert.equal(loaded.warnings.filter((warning) => warning.startsWith(`${name}=`)).length, 1, name);
+    }
+  }
+});
+
+test('the warning for a default quota key names the command that replaces it', () => {
+  const loaded = load({ 'quota.consumer.default': '2048' }, { KAFKA_QUOTA_PRODUCER_DEFAULT: '10485760' });
+  assert.ok(loaded.ok);
+  assert.match(loaded.warnings.join('\n'), /jackdaw quota set produce=10485760 --client-defaults/);
+  assert.match(loaded.warnings.join('\n'), /jackdaw quota set consume=2048 --client-defaults/);
+});
+
 test('a guard that cannot be obeyed stops the start; the message says what to do and how to start all the same', () => {
-  for (const name of guardKeys.keys()) {
+  for (const name of [...guardKeys.keys()].filter((key) => !warningOnly.includes(key))) {
     const refused = load({ [name]: guardingValue(name) });
     assert.ok(!refused.ok, `${name} was taken`);
     assert.match(refused.errors[0] ?? '', /cannot be obeyed here, and without it .+; .+\. To start all the same, set /, name);
@@ -63,7 +87,6 @@ test('variables of Kafka’s images put up guards, too', () => {
   for (const [variable, name] of [
     ['KAFKA_CLIENT_QUOTA_CALLBACK_CLASS', 'client.quota.callback.class'],
     ['KAFKA_BROKER_INTERCEPTOR_CLASS', 'broker.interceptor.class'],
-    ['KAFKA_QUOTA_PRODUCER_DEFAULT', 'quota.producer.default'],
   ] as const) {
     const refused = load({}, { [variable]: guardingValue(name) });
     assert.ok(!refused.ok && refused.errors[0]?.startsWith(`${name}=`), variable);

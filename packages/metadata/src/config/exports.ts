@@ -31,7 +31,7 @@ export {
   openBrokerKeyPrefixes,
   type ForeignKey,
 } from './foreign-keys.ts';
-export { guardKeys, guardProblem, missingGuard, type GuardKey } from './guard-keys.ts';
+export { guardKeys, guardProblem, guardRemedy, missingGuard, type GuardKey } from './guard-keys.ts';
 export { groupNumber } from './group-config.ts';
 export { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
 export { brokerKeyNamed, listenerKeyOf, listenerKeyPrefix, saslMechanismNames, type ListenerKey } from './listener-keys.ts';

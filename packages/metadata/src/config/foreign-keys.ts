@@ -76,6 +76,11 @@ max.request.size message.max.bytes
     'It guards something: a broker does not start with it, unless jackdaw.ignored.guards names it.',
     `
 broker.interceptor.class
+`,
+  ],
+  [
+    'Kafka 4 does not have it; the broker logs a warning that names the replacement.',
+    `
 enable.fips
 quota.consumer.default
 quota.producer.default

@@ -13,6 +13,8 @@ export interface GuardKey {
   /** What is so without it, and what to do instead: two clauses. VALUE is that of the key. */
   readonly lost: string;
   readonly instead: string;
+  /** False if the broker only warns about the key. */
+  readonly preventsStartup: boolean;
 }
 
 const onlyEmpty = /^$/;
@@ -49,13 +51,13 @@ const rows: readonly (readonly [name: string, harmless: RegExp, lost: string, in
     'quota.producer.default',
     noQuota,
     'producers have no quota',
-    'remove it, and say `jackdaw quota set produce=VALUE --client-defaults` once the cluster runs',
+    'remove it, and run `jackdaw quota set produce=VALUE --client-defaults` once the cluster runs',
   ],
   [
     'quota.consumer.default',
     noQuota,
     'consumers have no quota',
-    'remove it, and say `jackdaw quota set consume=VALUE --client-defaults` once the cluster runs',
+    'remove it, and run `jackdaw quota set consume=VALUE --client-defaults` once the cluster runs',
   ],
   [
     'ssl.engine.factory.class',
@@ -103,12 +105,23 @@ const rows: readonly (readonly [name: string, harmless: RegExp, lost: string, in
     'confluent.append.record.interceptor.classes',
     onlyEmpty,
     'nobody refuses the records that it refuses',
-    'have producers check their records: a broker takes any',
+    'validate records in the producers, or turn on schema validation (docs/schema-registry.md)',
   ],
 ];
 
+/** Kafka 4.4 ignores these keys too, and none of them protects access. */
+const warningOnly: ReadonlySet<string> = new Set([
+  'quota.producer.default',
+  'quota.consumer.default',
+  'enable.fips',
+  'confluent.append.record.interceptor.classes',
+]);
+
 export const guardKeys: ReadonlyMap<string, GuardKey> = new Map(
-  rows.map(([name, harmless, lost, instead]) => [name, { name, harmless, lost, instead }]),
+  rows.map(([name, harmless, lost, instead]) => [
+    name,
+    { name, harmless, lost, instead, preventsStartup: !warningOnly.has(name) },
+  ]),
 );
 
 /** The guard that a setting puts up and that cannot be had here, also for a single listener; null for all others. */
@@ -123,8 +136,12 @@ function guardOfListener(name: string): GuardKey | undefined {
   return [...guardKeys.values()].find((guard) => name.endsWith(`.${guard.name}`));
 }
 
-/** What is wrong with it, for whoever has set it. */
-export function guardProblem({ lost, instead }: GuardKey, value: string): string {
-  const number = /^\d+$/.test(value.trim()) ? value.trim() : 'BYTES';
-  return `this cannot be obeyed here, and without it ${lost}; ${instead.replace('VALUE', number)}`;
+/** The error message for a setting that cannot be enforced. */
+export function guardProblem(guard: GuardKey, value: string): string {
+  return `this cannot be obeyed here, and without it ${guard.lost}; ${guardRemedy(guard, value)}`;
+}
+
+/** What to use instead of the setting. */
+export function guardRemedy({ instead }: GuardKey, value: string): string {
+  return instead.replace('VALUE', /^\d+$/.test(value.trim()) ? value.trim() : 'BYTES');
 }
