@@ -23,17 +23,44 @@ use() {
   cd "$work"
   rm -rf data
   for try in 1 2 3 4 5; do
-    port=$((20000 + RANDOM % 1000 * 10))
+    port=$((20000 + RANDOM % 500 * 20))
     "$jackdaw" dev up --detach --brokers 3 --data-dir data --port $port --grpc-port $((port + 3)) --admin-port $((port + 6)) \
-      > up.log 2>&1 && break
+      --registry-port $((port + 9)) > up.log 2>&1 && break
     [ "$try" -lt 5 ] || { cat up.log && return 1; }
   done
   "$jackdaw" topic create orders --partitions 3 --replication-factor 3 -b "127.0.0.1:$port" > /dev/null
   echo 'hello from here' | "$jackdaw" produce orders -b "127.0.0.1:$port" 2> /dev/null
   got=$("$jackdaw" consume orders --from-beginning -n 1 -b "127.0.0.1:$port" 2> /dev/null)
+  use_lazy_parts "$port"
   "$jackdaw" dev down --data-dir data > /dev/null 2>&1
   [ "$got" = 'hello from here' ] || { echo "consumed '$got'" && return 1; }
-  echo "ok    $1, Node $(node -p process.versions.node): three brokers, a topic, a record"
+  echo "ok    $1, Node $(node -p process.versions.node): three brokers, records, and all lazily loaded parts"
+}
+
+# use_lazy_parts PORT: exercises what a broker loads only on first use, and so would not miss at startup.
+use_lazy_parts() {
+  local port=$1 codec
+  local -x JACKDAW_BOOTSTRAP_SERVER=127.0.0.1:$1
+  "$jackdaw" -q topic create compressed --partitions 1 > /dev/null
+  for codec in gzip snappy lz4 zstd; do seq 99 | "$jackdaw" -q produce compressed --compression $codec; done
+  [ "$("$jackdaw" -q consume compressed --from-beginning --exit | wc -l)" = 396 ]
+  "$jackdaw" doctor > doctor.log
+  if grep -r 'Reinstall Jackdaw' doctor.log data --include='*.log'; then return 1; fi
+  node "$root/test/install/lazy-parts.mjs" "http://127.0.0.1:$((port + 6))" "http://127.0.0.1:$((port + 9))"
+}
+
+# A broker and `doctor` must both report a missing dependency.
+expect_missing_dependency_reported() {
+  rm -r "$work/from-git/lib/node_modules/jackdaw/node_modules"
+  rm -rf "$work/data"
+  "$jackdaw" dev up --detach --brokers 1 --data-dir "$work/data" --port $((20000 + RANDOM % 500 * 20)) > /dev/null 2>&1
+  { "$jackdaw" doctor -b 127.0.0.1:1 || true; } > "$work/doctor.log" 2>&1
+  "$jackdaw" dev down --data-dir "$work/data" > /dev/null 2>&1
+  for name in @bokuweb/zstd-wasm @node-rs/crc32; do
+    grep -q "$name is missing" "$work/doctor.log"
+    grep -rq "$name is missing" "$work/data"
+  done
+  echo 'ok    missing dependencies are reported at startup and by doctor'
 }
 
 expect_registry
@@ -62,6 +89,7 @@ began=$SECONDS
 npm install --silent --no-audit --no-fund --global --prefix "$work/from-git" "git+file://$work/repository"
 jackdaw=$work/from-git/bin/jackdaw
 use "npm install -g git+file://…, after $((SECONDS - began)) s"
+expect_missing_dependency_reported
 mkdir "$work/project"
 cd "$work/project"
 echo '{ "private": true }' > package.json

@@ -4,6 +4,7 @@
  * Start: log directories (recovery) → quorum's database → ports → Raft → registration → caught up and unfenced →
  * clients are served. Stop (F12): hand leaderships over → stop serving → checkpoint and mark the logs clean → quorum.
  */
+import { missingDependencies } from '../codecs/missing-dependencies.ts';
 import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { lastingWarnings } from '../config/lasting-warnings.ts';
@@ -33,6 +34,7 @@ export async function startBroker(config: BrokerConfig, options: StartOptions = 
   const environment = new NodeEnvironment(await settledNode(config, options), options);
   const startedMs = environment.platform.clock.monotonicMs();
   environment.log.onConfiguration(options.warnings ?? [], lastingWarnings(environment.config));
+  for (const problem of missingDependencies()) environment.log.warn({}, problem);
   const storage = await openStorage(environment).catch((error: unknown) => {
     environment.close();
     throw error;

@@ -5,6 +5,7 @@
  * resolved and dialled from here.
  */
 import { lookup } from 'node:dns/promises';
+import { missingDependencies } from '@jackdaw/broker/codecs';
 import {
   apis,
   apiNameOf,
@@ -33,7 +34,7 @@ interface Finding {
 export const command = defineCommand({
   build: (yargs) => yargs,
   run: async (_args, context) => {
-    const found: Finding[] = [];
+    const found: Finding[] = missingDependencies().map((text) => ({ verdict: 'warn', step: 'installation', text }));
     const reached = await checkBootstrap(context, found);
     if (reached) await checkBrokers(context, found);
     const findings = found.map((finding) =>
