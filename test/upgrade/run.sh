@@ -2,12 +2,12 @@
 # A rolling upgrade: three brokers of the last release are replaced by those of this tree, one after the other, on their data,
 # while records are written. Every record must be there afterwards, once and in order; groups go on where they were.
 #
-#   run.sh [COMMIT]      the release to begin with; default: 0.1.0
+#   run.sh [COMMIT]      the release to begin with; default: 0.3.0
 #
 # Exit codes: 0 passed, 1 failed, 77 skipped, with a line that says "SKIPPED:" and why (a shallow clone has no old release).
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
-release=${1:-ae3bfb1}
+release=${1:-488844ea}
 work=$(mktemp -d)
 pids=(0 0 0 0)
 producer=
@@ -36,20 +36,28 @@ git -C "$root" cat-file -e "$release^{commit}" 2> /dev/null || skip "this clone 
 mkdir "$work/old"
 git -C "$root" archive "$release" | tar -x -C "$work/old"
 (cd "$work/old" && npm ci --silent --no-audit --no-fund > "$work/install.log" 2>&1) ||
-  skip "$release cannot be installed: $(tail -n 1 "$work/install.log")"
+  { tail -n 5 "$work/install.log" && echo "FAIL  $release cannot be installed" && exit 1; } >&2
 old=$work/old/packages/cli/bin/jackdaw.js
 new=$root/packages/cli/bin/jackdaw.js
-port=$((20000 + RANDOM % 1000 * 10))
+port=$((20000 + RANDOM % 500 * 20))
 bootstrap=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
 export JACKDAW_BOOTSTRAP_SERVER=$bootstrap
 voters=1@127.0.0.1:$((port + 4)),2@127.0.0.1:$((port + 5)),3@127.0.0.1:$((port + 6))
+has_features=false
+[ ! -d "$work/old/packages/registry" ] || has_features=true
+latest_level=$(cd "$root" && node --input-type=module -e "import { supportedFeatures } from '@jackdaw/metadata';
+  console.log(supportedFeatures.find(({ name }) => name === 'jackdaw.version').maxSupportedVersion)")
+# shellcheck source=test/upgrade/features.sh
+source "$root/test/upgrade/features.sh"
 
 # start PROGRAM ID: that broker, on the data that it has.
 start() {
+  local registry=()
+  if $has_features; then registry=(--set schema.registry.port=$((port + 6 + $2))); fi
   node "$1" server start --set node.id="$2" --set log.dirs="$work/data-$2" --set admin.port=-1 \
     --set controller.quorum.voters="$voters" \
     --set "listeners=PLAINTEXT://127.0.0.1:$((port + $2 - 1)),CONTROLLER://127.0.0.1:$((port + 3 + $2))" \
-    --set min.insync.replicas=2 --set offsets.topic.num.partitions=3 >> "$work/broker-$2.log" 2>&1 &
+    --set min.insync.replicas=2 --set offsets.topic.num.partitions=3 "${registry[@]}" >> "$work/broker-$2.log" 2>&1 &
   pids[$2]=$!
 }
 
@@ -78,6 +86,10 @@ seq 1 500 | node "$old" produce many > /dev/null 2>&1
 node "$new" consume many -g readers --from-beginning -n 200 > "$work/read-before" 2> "$work/consume.log" ||
   fail "a group cannot read: $(tail -n 1 "$work/consume.log")"
 echo "ok    $release serves, with two topics and a group"
+if $has_features; then
+  create_feature_data
+  echo "ok    $release has schemas, schedules, a share group and a mirror"
+fi
 
 # Steady writes, from the first stop to the last start.
 (for i in $(seq 1 100000); do [ ! -e "$work/stop" ] || break; echo "$i"; sleep 0.01; done) |
@@ -130,15 +142,19 @@ if [ "$level_before" = 0 ]; then
     fail "a transactional producer is not told what it waits for: $(cat "$work/early")"
   echo 'ok    transactional producers wait before that, and are told for what'
 fi
-if new_member readers many > "$work/early-member" 2>&1; then
-  fail "a consumer of the new protocol joined before the feature level was raised: $(cat "$work/early-member")"
+if ! $has_features; then
+  if new_member readers many > "$work/early-member" 2>&1; then
+    fail "a consumer of the new protocol joined before the feature level was raised: $(cat "$work/early-member")"
+  fi
+  grep -q 'UNSUPPORTED_VERSION' "$work/early-member" || fail "such a consumer is not told why: $(cat "$work/early-member")"
+  echo 'ok    consumers of the new protocol are told that the cluster does not support it yet'
+else
+  check_feature_data
 fi
-grep -q 'UNSUPPORTED_VERSION' "$work/early-member" || fail "such a consumer is not told why: $(cat "$work/early-member")"
-echo 'ok    consumers of the new protocol are told that the cluster does not support it yet'
 node "$new" cluster features upgrade > "$work/features" 2>&1 || fail "the feature level cannot be raised: $(cat "$work/features")"
-[ "$(level jackdaw.version)" -gt "$level_before" ] || fail 'the feature level was not raised'
+[ "$(level jackdaw.version)" = "$latest_level" ] || fail "the feature level was not raised to $latest_level"
 in_sync 'after the feature level was raised'
-echo 'ok    the feature level was refused while there were two releases, and raised afterwards'
+echo "ok    the feature level stayed at $level_before while there were two releases, and is $latest_level afterwards"
 [ "$(level transaction.version)" = 2 ] || fail "the protocol of transactions was not raised: $(level transaction.version)"
 echo within | node "$new" produce many --transactional-id early > "$work/within" 2>&1 ||
   fail "a transaction fails: $(cat "$work/within")"
@@ -155,7 +171,7 @@ node "$new" topic create later --partitions 3 --replication-factor 3 > /dev/null
 echo 'ok    configurations are kept, topics can be created'
 
 # Back to the old release: no more, since it cannot read what is written now. 0.1.0 says so in other words.
-if [ "$level_before" -gt 0 ]; then
+if [ "$level_before" -gt 0 ] && [ "$level_before" -lt "$latest_level" ]; then
   kill "${pids[3]}"
   wait "${pids[3]}" || true
   start "$old" 3
