@@ -82,6 +82,34 @@ class Failover(unittest.TestCase):
         self.assertEqual(failed, [])
         self.expect_all(acknowledged)
 
+    def test_send_offsets_to_transaction_survives_a_restart_of_the_group_coordinator(self):
+        """librdkafka#5511: the call hangs if the cached coordinator has disappeared from Metadata."""
+        group = fresh("group")
+        consumer = RdConsumer({"bootstrap.servers": bootstrap, "group.id": group})
+        self.addCleanup(consumer.close)
+        producer = RdProducer({"bootstrap.servers": bootstrap, "transactional.id": fresh("app")})
+        producer.init_transactions(patience_s)
+
+        def commit(offset):
+            producer.begin_transaction()
+            offsets = [RdPartition(self.topic, 0, offset)]
+            producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata(), patience_s)
+            producer.commit_transaction(patience_s)
+
+        commit(1)
+        coordinator = self.admin.describe_consumer_groups([group])[group].result(patience_s).coordinator.id
+        dev("kill", str(coordinator))
+        try:
+            wait_until("the broker to be fenced", lambda: coordinator not in self.partition().isrs)
+            self.assertIn(coordinator, producer.list_topics(self.topic, timeout=patience_s).brokers)
+        finally:
+            dev("start", str(coordinator))
+        wait_until("a full ISR again", self.is_isr_full)
+        thread = threading.Thread(target=commit, args=(2,), daemon=True)
+        thread.start()
+        thread.join(patience_s)
+        self.assertEqual(consumer.committed([RdPartition(self.topic, 0)], patience_s)[0].offset, 2)
+
     def test_kafka_python_loses_and_repeats_nothing(self):
         acknowledged, failed = [], []
         producer = KafkaProducer(bootstrap_servers=bootstrap, enable_idempotence=True, acks="all")

@@ -81,9 +81,10 @@ async function handleMetadata(
         findOrFail(image, wanted, { describe, access, uncreatable }),
       );
   const aliveIds = [...image.brokers.values()].filter(({ fenced }) => !fenced).map(({ brokerId }) => brokerId);
+  const listedIds = [...aliveIds, ...broker.recentlyFenced.listedFor(context.connection.clientSoftware)];
   return {
     throttleTimeMs: 0,
-    brokers: endpointsOf(image, aliveIds, context.connection.listenerName),
+    brokers: endpointsOf(image, listedIds, context.connection.listenerName),
     clusterId: broker.clusterId(),
     controllerId: controllerFor(broker, aliveIds),
     topics,

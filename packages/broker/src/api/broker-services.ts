@@ -21,6 +21,7 @@ import type { TopicConfigs } from '../replica/topic-configs.ts';
 import type { ScheduleService } from '../schedule/schedule-service.ts';
 import type { ShareService } from '../share/share-service.ts';
 import type { ProducerIds } from './producer-ids.ts';
+import type { RecentlyFencedBrokers } from './recently-fenced-brokers.ts';
 import type { TopicCreation } from './topic-creation.ts';
 import type { AccessControl } from '../security/access-control.ts';
 import type { ClientBudgets } from '../security/client-budgets.ts';
@@ -86,6 +87,7 @@ export interface BrokerServices extends EventLoop {
   readonly fetchSessions: FetchSessions;
   readonly responseMemory: ResponseMemory;
   readonly readAhead: ReadAhead;
+  readonly recentlyFenced: RecentlyFencedBrokers;
   readonly producerIds: ProducerIds;
   readonly topicCreation: TopicCreation;
   readonly codecs: Codecs;

@@ -64,6 +64,7 @@ export class MetadataPublisher {
     this.#options.broker.groups.onMetadata(delta);
     this.#publishConfigs(delta, image);
     this.#publishDeletions(delta);
+    if (this.#isRegistered) this.#options.broker.recentlyFenced.onMetadata(delta);
     this.#noteRegistration(image);
     for (const change of delta.partitions()) this.#publishPartition(change);
     if (delta.changedBrokers.size > 0) this.#brokersChanged.begin();

@@ -11,6 +11,7 @@ import { handlers } from '../api/handlers.ts';
 import { peerServiceOf } from '../api/peer-handlers.ts';
 import { ProducerIds } from '../api/producer-ids.ts';
 import { registerFirstUsers } from '../api/register-first-users.ts';
+import { RecentlyFencedBrokers } from '../api/recently-fenced-brokers.ts';
 import { TopicCreation } from '../api/topic-creation.ts';
 import type { BrokerServices } from '../api/broker-services.ts';
 import { maxShareSessions, shareGroupConfigOf } from '../groups/share-groups.ts';
@@ -247,6 +248,7 @@ export class NodeParts {
       }),
       responseMemory: new ResponseMemory(),
       readAhead: new ReadAhead(timers),
+      recentlyFenced: new RecentlyFencedBrokers(platform.clock, () => config.view.number('jackdaw.fenced.broker.listing.ms')),
       producerIds: new ProducerIds(services),
       topicCreation: new TopicCreation(services, (topic, reason) =>
         this.environment.log.warnSometimes(

@@ -36,6 +36,7 @@ async function partitionFor(version: number) {
     controllerId: () => 1,
     clock: new ManualClock(),
     scheduler: { defer: setImmediate },
+    recentlyFenced: { listedFor: () => [] },
   };
   const broker = parts as unknown as BrokerServices;
   const request = { topics: [{ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }], allowAutoTopicCreation: false };

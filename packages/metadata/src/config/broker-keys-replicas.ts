@@ -19,6 +19,9 @@ const reading = `
 replica.selector.class string null - ro medium
   rack-aware, or Kafka's name for it, org.apache.kafka.common.replica.RackAwareReplicaSelector: a consumer with client.rack reads
   from an in-sync replica whose broker.rack is the same. Unset: from the leader.
+jackdaw.fenced.broker.listing.ms long 60000 >=0 cluster low
+  How long Metadata responses to librdkafka clients still list a broker after it is fenced. This avoids a hang in librdkafka's
+  transactional producer when a broker restarts (docs/clients.md). Other clients see only live brokers. 0 turns it off.
 `;
 
 export const replicaBrokerKeys: readonly ConfigKey[] = [

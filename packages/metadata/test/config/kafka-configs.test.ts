@@ -49,6 +49,7 @@ const own = new Set([
   'jackdaw.console.dev.options',
   'jackdaw.console.url',
   'jackdaw.durability',
+  'jackdaw.fenced.broker.listing.ms',
   'jackdaw.ignored.guards',
   'jackdaw.jaas.file',
   'jackdaw.log.min.free.bytes',
