@@ -30,7 +30,7 @@ async function post(path, contentType, body) {
 assert.match(await fetchText(`${adminUrl}/`, { headers: { accept: 'text/html' } }), /<script/);
 
 // A search runs in the scan thread.
-assert.match(await fetchText(`${adminUrl}/api/v1/topics/compressed/messages?from=start&value=42`), /"42"/);
+assert.match(await fetchText(`${adminUrl}/api/v1/topics/compressed/messages?from=start&contains=42`), /"42"/);
 
 // A large schema is parsed in the schema thread, and a large record is converted in the data thread.
 const fields = [{ name: 'text', type: 'string' }];

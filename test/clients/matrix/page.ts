@@ -126,17 +126,18 @@ as with Apache Kafka, so that they survive a change of leaders.
 
 ## Transactions with librdkafka
 
-librdkafka has a bug that can make \`send_offsets_to_transaction\` hang forever when the group coordinator's broker disappears from
-the cluster metadata ([librdkafka#5511](https://github.com/confluentinc/librdkafka/issues/5511)). It affects Apache Kafka too.
-No data is lost, but the application must be restarted.
+librdkafka has a bug that can make \`send_offsets_to_transaction\` hang forever when the group coordinator's broker
+disappears from the cluster metadata ([librdkafka#5511](https://github.com/confluentinc/librdkafka/issues/5511)). It
+affects Apache Kafka too. No data is lost, but the application must be restarted.
 
-To avoid it, Jackdaw keeps listing a stopped broker to librdkafka clients for 60 seconds (\`jackdaw.fenced.broker.listing.ms\`).
-Leaders and coordinators still move at once. During that time \`kcat -L\` counts the stopped broker, and \`list_consumer_groups\`
-reports an error for it; \`jackdaw broker list\` and other clients show the real state.
+To avoid it, Jackdaw keeps listing a stopped broker to librdkafka clients for 60 seconds
+(\`jackdaw.fenced.broker.listing.ms\`). Leaders and coordinators still move at once. During that time \`kcat -L\` counts the
+stopped broker, and \`list_consumer_groups\` reports an error for it; \`jackdaw broker list\` and other clients show the
+real state.
 
-The hang is still possible if the broker stays down for longer and the producer sends no offsets in the meantime. Raise the setting
-before long maintenance. A client that overrides both \`client.software.name\` and \`client.software.version\` must keep \`rdkafka\` in one
-of them.
+The hang is still possible if the broker stays down for longer and the producer sends no offsets in the meantime. Raise
+the setting before long maintenance. A client that overrides both \`client.software.name\` and \`client.software.version\`
+must keep \`rdkafka\` in one of them.
 `;
 
 const howToRun = `## Run it yourself
