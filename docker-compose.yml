@@ -2,6 +2,8 @@
 # From containers of this project: broker-1:29092, broker-2:29092, broker-3:29092.
 # `docker-compose up -d broker-4` adds a fourth one (docs/scaling.md).
 # A Kafka client dials the address that the broker tells it, so the port of EXTERNAL is the same inside and outside.
+# The brokers have no authentication, so their ports are published on loopback only. To open the Kafka ports to a trusted network:
+#   JACKDAW_BIND_ADDRESS=0.0.0.0 JACKDAW_ADVERTISED_HOST=<name of this machine> docker-compose up -d
 # Valid for Compose 1.29 and 2. No restart policy: a broker that is killed stays down until `docker-compose up -d`.
 
 x-broker: &broker
@@ -42,11 +44,11 @@ services:
       <<: *first-environment
       KAFKA_NODE_ID: 1
       KAFKA_LISTENERS: INTERNAL://:29092,EXTERNAL://:9092,CONTROLLER://:29093
-      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-1:29092,EXTERNAL://localhost:9092
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-1:29092,EXTERNAL://${JACKDAW_ADVERTISED_HOST:-localhost}:9092
       JACKDAW_ADMIN_PORT: 9644
       JACKDAW_CONSOLE_COMMAND: docker-compose exec -T broker-1 jackdaw
     ports:
-      - '9092:9092'
+      - '${JACKDAW_BIND_ADDRESS:-127.0.0.1}:9092:9092'
       - '127.0.0.1:9644:9644'
       - '127.0.0.1:8081:8081'
     volumes:
@@ -59,11 +61,11 @@ services:
       <<: *first-environment
       KAFKA_NODE_ID: 2
       KAFKA_LISTENERS: INTERNAL://:29092,EXTERNAL://:9093,CONTROLLER://:29093
-      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-2:29092,EXTERNAL://localhost:9093
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-2:29092,EXTERNAL://${JACKDAW_ADVERTISED_HOST:-localhost}:9093
       JACKDAW_ADMIN_PORT: 9645
       JACKDAW_CONSOLE_COMMAND: docker-compose exec -T broker-2 jackdaw
     ports:
-      - '9093:9093'
+      - '${JACKDAW_BIND_ADDRESS:-127.0.0.1}:9093:9093'
       - '127.0.0.1:9645:9645'
       - '127.0.0.1:8082:8081'
     volumes:
@@ -76,11 +78,11 @@ services:
       <<: *first-environment
       KAFKA_NODE_ID: 3
       KAFKA_LISTENERS: INTERNAL://:29092,EXTERNAL://:9094,CONTROLLER://:29093
-      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-3:29092,EXTERNAL://localhost:9094
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-3:29092,EXTERNAL://${JACKDAW_ADVERTISED_HOST:-localhost}:9094
       JACKDAW_ADMIN_PORT: 9646
       JACKDAW_CONSOLE_COMMAND: docker-compose exec -T broker-3 jackdaw
     ports:
-      - '9094:9094'
+      - '${JACKDAW_BIND_ADDRESS:-127.0.0.1}:9094:9094'
       - '127.0.0.1:9646:9646'
       - '127.0.0.1:8083:8081'
     volumes:
@@ -96,11 +98,11 @@ services:
       KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: broker-1:29093,broker-2:29093,broker-3:29093
       KAFKA_NODE_ID: 4
       KAFKA_LISTENERS: INTERNAL://:29092,EXTERNAL://:9095,CONTROLLER://:29093
-      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-4:29092,EXTERNAL://localhost:9095
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://broker-4:29092,EXTERNAL://${JACKDAW_ADVERTISED_HOST:-localhost}:9095
       JACKDAW_ADMIN_PORT: 9647
       JACKDAW_CONSOLE_COMMAND: docker-compose exec -T broker-4 jackdaw
     ports:
-      - '9095:9095'
+      - '${JACKDAW_BIND_ADDRESS:-127.0.0.1}:9095:9095'
       - '127.0.0.1:9647:9647'
       - '127.0.0.1:8084:8081'
     volumes:
