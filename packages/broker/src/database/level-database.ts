@@ -12,12 +12,14 @@ import { systemClock } from '../time/system-clock.ts';
 import type { Database, DatabaseOperation } from './database.ts';
 import { DiskReserve } from './disk-reserve.ts';
 import { expectSoundTables } from './level-tables.ts';
+import { makeDirectoryPrivate } from './private-directory.ts';
 
 const lockWaitMs = 3_000;
 const lockRetryMs = 50;
 
 /** Opens or creates the database in a directory that exists. Rejects with StorageError when it is locked or damaged. */
 export async function openLevelDatabase(directory: string): Promise<Database> {
+  makeDirectoryPrivate(directory);
   // Not compressed: the metadata of a cluster is small, and its tables can be checked without an unpacker.
   const db = new Level<string, Buffer>(directory, { valueEncoding: 'buffer', compression: false });
   await openUnlocked(db, directory);

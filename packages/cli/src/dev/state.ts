@@ -112,7 +112,8 @@ export function writeState(directory: string, state: DevState): void {
   }
   const file = stateFile(directory);
   const aside = `${file}.${process.pid}`;
-  writeFileSync(aside, `${JSON.stringify({ ...state, home: thisHome(directory) }, null, 2)}\n`);
+  // The values of --set can be passwords.
+  writeFileSync(aside, `${JSON.stringify({ ...state, home: thisHome(directory) }, null, 2)}\n`, { mode: 0o600 });
   insist(() => renameSync(aside, file));
 }
 

@@ -1,0 +1,19 @@
+/**
+ * Restricts a directory to the broker's own user. The metadata log holds SCRAM credentials, dynamic key passwords and the
+ * logins of mirrors. LevelDB creates its files with the process's umask, so the directory has to protect them.
+ */
+import { chmodSync, statSync } from 'node:fs';
+
+const groupAndOthers = 0o077;
+
+/** Also for a directory that an earlier release has created. Warns if that fails, as it does on volumes of another owner. */
+export function makeDirectoryPrivate(directory: string): void {
+  if (process.platform === 'win32') return;
+  try {
+    const { mode } = statSync(directory);
+    if ((mode & groupAndOthers) !== 0) chmodSync(directory, mode & 0o7700);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    process.emitWarning(`${directory} holds secrets, and other users may be able to read it (${reason}); run chmod 700 on it`);
+  }
+}
