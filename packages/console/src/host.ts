@@ -110,6 +110,8 @@ export interface ConsoleHost {
   /** Brokers whose replicas are being moved away. */
   readonly draining: () => readonly number[];
   mayDo(user: ConsoleUser): MayDo;
+  /** The same for a check that decides a request: a denial is logged and counted. */
+  authorize(user: ConsoleUser): MayDo;
   /** Whether users have to say who they are. */
   readonly hasUsers: boolean;
   /** Null when name or password is wrong, after the same time in every case; it is counted and logged as on a Kafka port. */
@@ -139,8 +141,8 @@ export interface SchemaAccess {
     request: { readonly method: string; readonly url: string; readonly body: unknown },
     user: ConsoleUser,
   ): Promise<{ readonly status: number; readonly text: string }>;
-  /** A key or value as JSON; null: it has no schema that is known, or is no data of it. */
-  decode(bytes: Uint8Array): Promise<{ readonly schemaId: number; readonly json: string } | null>;
+  /** A key or value as JSON; null: it has no schema that the user may read, or is not valid for it. */
+  decode(bytes: Uint8Array, user: ConsoleUser): Promise<{ readonly schemaId: number; readonly json: string } | null>;
 }
 
 export interface StatsSource {

@@ -10,6 +10,8 @@ import type { ConsoleHost, ConsoleUser } from './host.ts';
 export interface Rights {
   onCluster(operation: AclOperationName): boolean;
   on(resource: AclResourceName, name: string, operation: AclOperationName): boolean;
+  /** The same for a check that decides the request: a denial is logged and counted. */
+  authorize(resource: AclResourceName, name: string, operation: AclOperationName): boolean;
   /** Throws what a broker would answer. */
   expectOnCluster(operation: AclOperationName): void;
 }
@@ -25,11 +27,14 @@ export function rightsOf(host: ConsoleHost, user: ConsoleUser): Rights {
   const mayDo = host.mayDo(user);
   const on: Rights['on'] = (resource, name, operation) => mayDo(AclOperation[operation], AclResource[resource], name);
   const onCluster: Rights['onCluster'] = (operation) => on('CLUSTER', clusterName, operation);
+  const authorize: Rights['authorize'] = (resource, name, operation) =>
+    host.authorize(user)(AclOperation[operation], AclResource[resource], name);
   return {
     on,
+    authorize,
     onCluster,
     expectOnCluster: (operation) => {
-      if (onCluster(operation)) return;
+      if (authorize('CLUSTER', clusterName, operation)) return;
       const { type, name } = user.principal;
       throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', `${type}:${name} may not ${operation} the cluster`);
     },

@@ -111,6 +111,7 @@ export class Gateway {
       ...this.#parts,
       ...{ user, parameters, request, response },
       may: this.#host.mayDo(user),
+      schemas: this.#parts.schemas.forUser(user),
       query: new URL(url).searchParams,
       signal: gone.signal,
       ask: (question) => this.#parts.clients.with(user, question),

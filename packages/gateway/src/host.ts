@@ -11,12 +11,14 @@ import type { ConversionTask, Converted } from './records/data-conversion.ts';
 /** Not written to the audit log. What the user then does is checked again, and logged, by the broker that handles it. */
 export type MayDo = (operation: 'CREATE' | 'DESCRIBE' | 'READ' | 'WRITE', topic: string) => boolean;
 
-/** The schema registry of this cluster. */
+/** The schema registry of this cluster. A lookup rejects with an `ApiError` of status 403 if the user may not read the schema. */
 export interface SchemaSource {
   /** Null: nobody has registered it. */
-  schemaOf(id: number): Promise<StoredSchema | null>;
+  schemaOf(id: number, user: HttpUser): Promise<StoredSchema | null>;
   /** Null: the subject has none. */
-  latestOf(subject: string): Promise<StoredSchema | null>;
+  latestOf(subject: string, user: HttpUser): Promise<StoredSchema | null>;
+  /** Rises whenever an ACL changes. */
+  aclVersion(): number;
   /** Registers it when it is new. Throws an `ApiError` with the registry's reason. */
   idFor(subject: string, schema: NewSchema, user: HttpUser): Promise<number>;
 }

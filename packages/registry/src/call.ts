@@ -1,7 +1,6 @@
 /**
  * What a route is, and the request that it answers.
  */
-import { ApiError } from '@jackdaw/http';
 import type { Decision, RegistryState, SchemaVersion, Steps } from '@jackdaw/schemas';
 import type { Caller, Right } from './host.ts';
 import { nameIn, type Parameters } from './paths.ts';
@@ -30,8 +29,12 @@ export interface ReadRoute {
 export interface WriteRoute {
   readonly method: 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
+  /** On the subject or context in the path. Checked before the request is queued, or creates the topic. */
+  readonly needs: Right;
   /** The answer is the body. */
   readonly write: (state: RegistryState, call: Call) => Decision<unknown> | Steps<Decision<unknown>>;
+  /** Whether it makes the registry larger, and is therefore subject to the size limit. */
+  readonly addsData?: true;
   /** Only of the route that registers: the answer if the subject has the schema already, else null. */
   readonly registered?: (state: RegistryState, call: Call) => object | null;
 }
@@ -72,16 +75,4 @@ export function pageOf<Item>({ query }: Call, items: Iterable<Item>, most = Numb
     if (i++ >= offset) page.push(item);
   }
   return page;
-}
-
-export function expectMay({ caller }: Call, right: Right, subject: string | null): void {
-  if (!caller.may(right, subject)) throw forbidden(right, subject);
-}
-
-export function forbidden(right: Right, subject: string | null): ApiError {
-  return new ApiError(
-    403,
-    'FORBIDDEN',
-    `The user may not ${right} ${subject === null ? 'what applies to all' : `subject ${subject}`}`,
-  );
 }

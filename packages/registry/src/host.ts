@@ -29,6 +29,8 @@ export interface RegistryHost extends EventLoop {
   forward(request: RegistryRequest, caller: Caller): Promise<RegistryAnswer>;
   /** The reason, as a sentence, if nothing can be registered here, for example because another registry writes to the topic. */
   whyReadOnly(): string | null;
+  /** The limit of `RegistryState.sizeBytes`. If left out, there is none. */
+  readonly maxSizeBytes?: number;
   /** Does long work in another thread. If left out, the work is done on the event loop. */
   work?(work: SchemaWork): Promise<WorkResult>;
   onError(error: unknown): void;
@@ -42,12 +44,14 @@ export interface ReadRecords {
   readonly isEnd: boolean;
 }
 
-/** `configure`: compatibility levels and modes. */
-export type Right = 'read' | 'write' | 'delete' | 'configure';
+/** `configure`: compatibility levels and modes. `import`: choosing schema ids, which applies to all subjects. */
+export type Right = 'read' | 'write' | 'delete' | 'configure' | 'import';
 
 export interface Caller {
   /** On a subject with its context; a context by its prefix (`:.sales:`); null: what applies to all. */
   may(right: Right, subject: string | null): boolean;
+  /** Called once for a request that fails for lack of this right. Filtering a list is not a denial. */
+  onDenied?(right: Right, subject: string | null): void;
 }
 
 export interface RegistryRequest {

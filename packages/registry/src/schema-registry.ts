@@ -12,6 +12,7 @@ import {
   idsOfGuid,
   RegistryError,
   RegistryState,
+  scopeOf,
   versionWithId,
   type Formats,
   type Md5,
@@ -20,14 +21,16 @@ import {
   type Steps,
   type StoredSchema,
 } from '@jackdaw/schemas';
+import { expectMay, ForbiddenError } from './authorization.ts';
 import { DeferredSchemas, WorkNeededError } from './deferred-schemas.ts';
-import { PlainText, type Call, type ReadRoute, type Route, type WriteRoute } from './call.ts';
+import { PlainText, subjectOf, type Call, type ReadRoute, type Route, type WriteRoute } from './call.ts';
 import type { Caller, RegistryAnswer, RegistryHost, RegistryRequest } from './host.ts';
 import { parsePath } from './paths.ts';
 import { schemaRoutes } from './routes/schemas.ts';
 import { settingRoutes } from './routes/settings.ts';
 import { subjectRoutes } from './routes/subjects.ts';
 import { NotLeaderError, SchemaLog } from './schema-log.ts';
+import { withinSizeLimit } from './size-limit.ts';
 import { storedSchemaOf } from './stored-schema.ts';
 
 /** As the REST API takes it. */
@@ -131,16 +134,18 @@ export class SchemaRegistry {
     return sizes === null ? null : { registrations: this.#registrations, ...sizes };
   }
 
-  /** Null: nobody has registered it. */
-  async schemaOf(id: number): Promise<StoredSchema | null> {
-    const find = (state: RegistryState): StoredSchema | null => storedSchemaOf(state, versionWithId(state, id, ''));
-    const { known } = this.#log;
-    return (known === null ? null : find(known)) ?? this.#log.read(find);
+  /** Null: nobody has registered it. Rejects with status 403 if the caller may not read it. */
+  schemaOf(id: number, caller: Caller): Promise<StoredSchema | null> {
+    const find = (state: RegistryState): StoredSchema | null => storedSchemaOf(state, versionWithId(state, id, ''), caller);
+    return audited(caller, async () => this.#fromKnownState(find) ?? this.#log.read(find));
   }
 
-  /** Null: the subject has no version that is not deleted. */
-  latestOf(subject: string): Promise<StoredSchema | null> {
-    return this.#log.read((state) => storedSchemaOf(state, state.latest(subject)));
+  /** Null: the subject has no version that is not deleted. Rejects with status 403 if the caller may not read it. */
+  latestOf(subject: string, caller: Caller): Promise<StoredSchema | null> {
+    return audited(caller, async () => {
+      expectMay({ caller }, 'read', subject);
+      return this.#log.read((state) => storedSchemaOf(state, state.latest(subject), caller));
+    });
   }
 
   /** Whether a schema, by its id or its guid, is registered under a subject that `isMeant`; also one that is deleted softly. */
@@ -175,13 +180,16 @@ export class SchemaRegistry {
     const { parts, context } = parsePath(pathname);
     const { route, parameters } = findRoute(request.method, parts);
     const call: Call = { parameters, query, context, caller, body: request.body };
-    if ('read' in route) return answerOf(await this.#withWork(() => this.#read(route, call)));
+    if ('read' in route) return answerOf(await audited(caller, () => this.#withWork(() => this.#read(route, call))));
     const forward = async (): Promise<RegistryAnswer> => {
       if (mayForward) await this.#host.prepareWrite();
       if (mayForward && this.#host.leadership() !== null) return this.#host.forward(request, caller);
       throw new RegistryError(errorCodes.unknownLeader, 'Leader not known.');
     };
-    return this.#withWork(() => this.#write(route, call, forward));
+    return audited(caller, () => {
+      expectMay(call, route.needs, scopeOf(subjectOf(call)));
+      return this.#withWork(() => this.#write(route, call, forward));
+    });
   }
 
   /** Tries again after each piece of work that another thread has done for it. */
@@ -202,17 +210,21 @@ export class SchemaRegistry {
 
   async #read(route: ReadRoute, call: Call): Promise<unknown> {
     const ask = (state: RegistryState): unknown => during(workOf(route), () => route.read(state, call));
-    const known = route.isLasting === true ? this.#log.known : null;
-    if (known !== null) {
-      try {
-        return ask(known);
-      } catch (error) {
-        if (!(error instanceof RegistryError)) throw error;
-        // The topic may have changed since.
-      }
-    }
+    const known = route.isLasting === true ? this.#fromKnownState(ask) : null;
+    if (known !== null) return known;
     const body = await this.#log.read(ask);
     return isSteps(body) ? this.#log.finish(body) : body;
+  }
+
+  /** Null if the topic has to be read: the schema may have been registered since, perhaps under a subject of the caller. */
+  #fromKnownState<Answer>(ask: (state: RegistryState) => Answer): Answer | null {
+    const { known } = this.#log;
+    try {
+      return known === null ? null : ask(known);
+    } catch (error) {
+      if (error instanceof RegistryError || error instanceof ForbiddenError) return null;
+      throw error;
+    }
   }
 
   async #write(route: WriteRoute, call: Call, forward: () => Promise<RegistryAnswer>): Promise<RegistryAnswer> {
@@ -224,13 +236,20 @@ export class SchemaRegistry {
       if (this.#host.leadership() === 'elsewhere') return forward();
     }
     try {
-      const { records, answer } = await this.#log.write((state) => during(workOf(route), () => route.write(state, call)));
+      const { records, answer } = await this.#log.write((state) => during(workOf(route), () => this.#decide(state, route, call)));
       if (registered !== undefined && records.length > 0) this.#registrations++;
       return answerOf(answer);
     } catch (error) {
       if (error instanceof NotLeaderError) return forward();
       throw error;
     }
+  }
+
+  #decide(state: RegistryState, route: WriteRoute, call: Call): ReturnType<WriteRoute['write']> {
+    const decision = route.write(state, call);
+    const maxBytes = this.#host.maxSizeBytes;
+    if (route.addsData !== true || maxBytes === undefined) return decision;
+    return withinSizeLimit(state, decision, { caller: call.caller, maxBytes });
   }
 
   #refusal(error: unknown): RegistryAnswer {
@@ -241,6 +260,15 @@ export class SchemaRegistry {
     if (problem !== null) return refusal(problem.status, problem.status, problem.body.error.message);
     this.#host.onError(error);
     return refusal(500, errorCodes.store, 'internal error; see the log of the broker');
+  }
+}
+
+async function audited<Answer>(caller: Caller, work: () => Promise<Answer>): Promise<Answer> {
+  try {
+    return await work();
+  } catch (error) {
+    if (error instanceof ForbiddenError) caller.onDenied?.(error.right, error.subject);
+    throw error;
   }
 }
 

@@ -13,6 +13,7 @@ import type { MetadataState } from '../quorum/metadata-state.ts';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
 import type { QuorumMembers } from '../quorum/quorum-members.ts';
 import type { Platform } from '../platform/platform.ts';
+import { isHttpLoginRequired } from '../security/http-login.ts';
 import type { ClientLinks } from './client-links.ts';
 import type { ConsoleLogins } from './console-logins.ts';
 import { consoleSchemas } from './console-schemas.ts';
@@ -42,7 +43,7 @@ export interface ConsoleHostParts {
 export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHostParts): ConsoleHost {
   const { config, access, topicConfigs } = services;
   const { view, listeners } = config;
-  const hasUsers = areLoginsNeeded(services);
+  const hasUsers = isHttpLoginRequired(view, listeners);
   return {
     nodeId: services.nodeId,
     version: softwareVersion,
@@ -75,6 +76,10 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
       const guard = access.guardFor({ principal, remoteAddress: address }, noApi);
       return (operation, resourceType, name) => guard.wouldAllow({ operation, resourceType }, name);
     },
+    authorize: ({ principal, address }): MayDo => {
+      const guard = access.guardFor({ principal, remoteAddress: address }, 'console');
+      return (operation, resourceType, name) => guard.allows({ operation, resourceType }, name);
+    },
     hasUsers,
     logIn: (login) => parts.logins.logIn(login),
     userOfCertificate: (certificate, address) => parts.logins.userOfCertificate(certificate, address),
@@ -85,11 +90,6 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
     statsOf: (brokerId) => parts.stats.sourceOf(brokerId),
     onError: parts.onError,
   };
-}
-
-/** Whether people have to say who they are: some clients do, or rights differ. */
-export function areLoginsNeeded({ access, config }: BrokerServices): boolean {
-  return access.isEnabled || config.listeners.some(({ protocol }) => protocol.startsWith('SASL'));
 }
 
 /** Nothing is logged by it. */

@@ -1,45 +1,51 @@
 /**
- * The schema registry of this broker for its console: answers to the pages, and records as JSON.
+ * The schema registry of this broker for its console: answers to the pages, and records as JSON. Every lookup runs as the
+ * console's user.
  */
-import type { Clock } from '@jackdaw/base';
-import type { SchemaAccess } from '@jackdaw/console';
-import type { DataCodec } from '@jackdaw/schemas';
+import type { ConsoleUser, SchemaAccess } from '@jackdaw/console';
+import { ApiError } from '@jackdaw/http';
+import type { DataCodec, StoredSchema } from '@jackdaw/schemas';
 import type { BrokerServices } from '../api/broker-services.ts';
-import type { RegistryService } from '../registry/registry-service.ts';
 
-/** So long, a schema that was not there is not looked for again: numbers as keys look like records with one. */
-const missingMs = 5_000;
-/** Schemas that are kept ready. To read one takes milliseconds. */
-const maxCodecs = 200;
+type Broker = Pick<BrokerServices, 'registry' | 'clock' | 'access'>;
 
-export function consoleSchemas({ registry, clock }: Pick<BrokerServices, 'registry' | 'clock'>): SchemaAccess {
-  const codecs = new Codecs(registry, clock);
+/** Lookups are repeated after this time, or when an ACL changes. Misses are cached too: numeric keys look like schema ids. */
+const recheckMs = 5_000;
+/** Building a codec takes milliseconds. */
+const maxCacheEntries = 200;
+
+export function consoleSchemas(broker: Broker): SchemaAccess {
+  const { registry } = broker;
+  const codecs = new Codecs(broker);
   return {
     ask: async (request, user) => (await registry.get()).answer(request, registry.callerOf(user)),
-    decode: (bytes) => codecs.decode(bytes),
+    decode: (bytes, user) => codecs.decode(bytes, user),
   };
 }
 
-class Codecs {
-  readonly #registry: RegistryService;
-  /** By id, the last used last. Schemas never change; one that is missing may come. */
-  readonly #codecs = new Map<number, DataCodec>();
-  /** By id: when it may be looked for again. */
-  readonly #missing = new Map<number, number>();
-  readonly #clock: Clock;
+interface CacheEntry {
+  /** Null: the schema does not exist, or the user may not read it. */
+  readonly codec: DataCodec | null;
+  readonly expiresMs: number;
+  readonly aclVersion: number;
+}
 
-  constructor(registry: RegistryService, clock: Clock) {
-    this.#registry = registry;
-    this.#clock = clock;
+class Codecs {
+  readonly #broker: Broker;
+  /** By user and schema id, oldest first. */
+  readonly #cache = new Map<string, CacheEntry>();
+
+  constructor(broker: Broker) {
+    this.#broker = broker;
   }
 
-  async decode(bytes: Uint8Array): Promise<{ schemaId: number; json: string } | null> {
+  async decode(bytes: Uint8Array, user: ConsoleUser): Promise<{ schemaId: number; json: string } | null> {
     // Loaded with the first record that may have a schema.
     const { exactJsonText, schemaIdOf } = await import('@jackdaw/schemas');
     const schemaId = schemaIdOf(bytes);
     if (schemaId === null) return null;
     try {
-      const codec = await this.#codecOf(schemaId);
+      const codec = await this.#codecOf(schemaId, user);
       return codec === null ? null : { schemaId, json: exactJsonText(codec.decode(bytes)) };
     } catch {
       // Bytes may look like a record with a schema, and the registry may be out of reach: the page shows them as they are.
@@ -47,26 +53,31 @@ class Codecs {
     }
   }
 
-  async #codecOf(id: number): Promise<DataCodec | null> {
-    let codec = this.#codecs.get(id);
-    if (codec === undefined) {
-      const nowMs = this.#clock.monotonicMs();
-      if ((this.#missing.get(id) ?? 0) > nowMs) return null;
-      const schema = await (await this.#registry.get()).schemaOf(id);
-      if (schema === null) {
-        if (this.#missing.size >= maxCodecs) this.#missing.clear();
-        this.#missing.set(id, nowMs + missingMs);
-        return null;
-      }
-      const { dataCodecOf } = await import('@jackdaw/schemas');
-      codec = dataCodecOf(schema);
-    }
-    this.#codecs.delete(id);
-    this.#codecs.set(id, codec);
-    for (const [oldest] of this.#codecs) {
-      if (this.#codecs.size <= maxCodecs) break;
-      this.#codecs.delete(oldest);
-    }
+  async #codecOf(id: number, user: ConsoleUser): Promise<DataCodec | null> {
+    const key = JSON.stringify([user.principal.type, user.principal.name, user.address, id]);
+    const nowMs = this.#broker.clock.monotonicMs();
+    const { aclVersion } = this.#broker.access;
+    const known = this.#cache.get(key);
+    if (known !== undefined && known.expiresMs > nowMs && known.aclVersion === aclVersion) return known.codec;
+    const schema = await this.#readableSchema(id, user);
+    const { dataCodecOf } = await import('@jackdaw/schemas');
+    const codec = schema === null ? null : dataCodecOf(schema);
+    this.#cache.delete(key);
+    this.#cache.set(key, { codec, expiresMs: nowMs + recheckMs, aclVersion });
+    const oldest = this.#cache.keys().next().value;
+    if (this.#cache.size > maxCacheEntries && oldest !== undefined) this.#cache.delete(oldest);
     return codec;
+  }
+
+  /** A denial is not audited: the user has not asked for the schema, and the bytes may only look like a schema id. */
+  async #readableSchema(id: number, user: ConsoleUser): Promise<StoredSchema | null> {
+    const { registry } = this.#broker;
+    const caller = registry.callerOf(user);
+    try {
+      return await (await registry.get()).schemaOf(id, { may: (right, subject) => caller.may(right, subject) });
+    } catch (error) {
+      if (error instanceof ApiError && error.status === 403) return null;
+      throw error;
+    }
   }
 }

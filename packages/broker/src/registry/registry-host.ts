@@ -35,6 +35,7 @@ export interface BrokerRegistryOptions extends EventLoop {
   readonly peers: PeerClient;
   readonly topic: SchemaTopic;
   readonly others: OtherRegistry;
+  readonly maxSizeBytes: number;
   /** Ends the thread that works for the registry. */
   readonly onClose: (close: () => void) => void;
   /** The user of a request that is forwarded. */
@@ -58,6 +59,7 @@ export function newRegistry(options: BrokerRegistryOptions): SchemaRegistry {
 class BrokerRegistryHost implements RegistryHost {
   readonly clock: EventLoop['clock'];
   readonly scheduler: EventLoop['scheduler'];
+  readonly maxSizeBytes: number;
   readonly #options: BrokerRegistryOptions;
   readonly #thread: TaskThread<SchemaWork, WorkResult>;
   /** The topic that the registry has read; null: none. */
@@ -65,6 +67,7 @@ class BrokerRegistryHost implements RegistryHost {
 
   constructor(options: BrokerRegistryOptions) {
     this.#options = options;
+    this.maxSizeBytes = options.maxSizeBytes;
     this.clock = options.clock;
     this.scheduler = options.scheduler;
     this.#thread = new TaskThread({

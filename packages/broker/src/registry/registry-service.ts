@@ -91,6 +91,7 @@ export class RegistryService {
     this.#loaded = newRegistry({
       ...this.#options,
       topic: this.#topic,
+      maxSizeBytes: config.view.number('schema.registry.max.bytes'),
       others: new OtherRegistry({ ...this.#options, groupId: config.view.string('schema.registry.group.id') ?? '' }),
       onClose: (close) => {
         this.#close = close;

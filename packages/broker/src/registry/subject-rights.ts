@@ -11,14 +11,13 @@ import type { Principal } from '../security/principal.ts';
 import { schemasTopic } from './schema-topic.ts';
 
 /** Any of them is enough. Producers also read schemas, to find the id of what they write. */
-const operations: Readonly<Record<Right, readonly AclOperationName[]>> = {
+const operations: Readonly<Record<Right, readonly [AclOperationName, ...AclOperationName[]]>> = {
   read: ['READ', 'WRITE'],
   write: ['WRITE'],
   delete: ['DELETE'],
   configure: ['ALTER_CONFIGS'],
+  import: ['ALTER_CONFIGS'],
 };
-/** Checks without an API are not written to the audit log. */
-const noApi = -1;
 
 export interface RegistryUser {
   readonly principal: Principal;
@@ -26,8 +25,16 @@ export interface RegistryUser {
 }
 
 export function callerOf({ principal, address }: RegistryUser, access: AccessControl): Caller {
-  const guard = access.guardFor({ principal, remoteAddress: address }, noApi);
-  return { may: (right, subject) => guard.isOpen || may(guard, right, subject) };
+  const guard = access.guardFor({ principal, remoteAddress: address }, 'schema registry');
+  return {
+    may: (right, subject) => guard.isOpen || may(guard, right, subject),
+    onDenied: (right, subject) => {
+      // Repeats the check with `allows`, which logs and counts the denial.
+      const topic = topicOf(subject ?? '');
+      if (topic === '') guard.allows(to('ALTER_CONFIGS', 'CLUSTER'), clusterResourceName);
+      else guard.allows(to(operations[right][0], 'TOPIC'), topic);
+    },
+  };
 }
 
 function may(guard: AccessGuard, right: Right, subject: string | null): boolean {

@@ -30,6 +30,8 @@ export class AccessControl {
   readonly #subjects = new WeakMap<Speaker, { readonly principal: Principal; readonly subject: Subject }>();
   /** Refusals of what clients have asked for, since the start. */
   denials = 0;
+  /** Rises whenever an ACL changes. Anything that caches a decision compares it. */
+  aclVersion = 0;
 
   /** `settings` is null where no authorizer is configured: everybody may do everything. */
   constructor(settings: AuthorizerSettings | null, audit: AuditLog) {
@@ -46,13 +48,18 @@ export class AccessControl {
   }
 
   publish({ acls }: AccessDelta): void {
+    if (acls.size > 0) this.aclVersion++;
     for (const [id, acl] of acls) this.#authorizer?.update(id, acl);
   }
 
-  guardFor(connection: Speaker, apiKey: number): AccessGuard {
+  guardFor(connection: Speaker, apiKey: number | string): AccessGuard {
+    return this.#authorizer === null ? openGuard : this.guardOf(this.#subjectOf(connection), apiKey);
+  }
+
+  /** For a principal on whose behalf the broker acts without a connection. */
+  guardOf(subject: Subject, apiKey: number | string): AccessGuard {
     const authorizer = this.#authorizer;
     if (authorizer === null) return openGuard;
-    const subject = this.#subjectOf(connection);
     return {
       isOpen: false,
       allows: (need, resourceName) => {

@@ -16,7 +16,8 @@ export interface AuditedDecision {
   readonly subject: Subject;
   readonly need: Need;
   readonly resourceName: string;
-  readonly apiKey: number;
+  /** A Kafka API, or the name of an HTTP application. */
+  readonly apiKey: number | string;
   readonly decision: Decision;
 }
 
@@ -72,7 +73,7 @@ function fieldsOf({ subject, need, resourceName, apiKey, decision }: AuditedDeci
     operation: nameIn(AclOperation, need.operation),
     resourceType: nameIn(AclResource, need.resourceType),
     resource: clientText(resourceName),
-    api: apiDefinitions.get(apiKey)?.name ?? apiKey,
+    api: typeof apiKey === 'string' ? apiKey : (apiDefinitions.get(apiKey)?.name ?? apiKey),
     rule: ruleText(decision),
   };
 }

@@ -4,6 +4,7 @@
  */
 import type { ConfigView } from '@jackdaw/metadata';
 import { certificateWarnings, isTrustedHere } from './certificate-rules.ts';
+import { isHttpLoginRequired, requiresCertificate } from './http-login.ts';
 import { expectOwnLogin, expectUsable, notTrustedHere } from './link-settings.ts';
 import { ListenerSettings } from './listener-settings.ts';
 import { principalMapping } from './principal-mapping.ts';
@@ -42,6 +43,7 @@ export function checkSecurity(view: ConfigView, network: NetworkConfig, complain
   certificates.tell();
   checkConsole(view, network, complaints);
   checkRegistry(view, network, complaints);
+  checkCertificateLogins(view, network, complaints);
   checkHalfSecured(view, network, complaints);
 }
 
@@ -105,7 +107,12 @@ function checkMapping(settings: ListenerSettings, complaints: Complaints): void 
 function checkConsole(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
   const isServed = view.number('admin.port') >= 0 && view.string('jackdaw.console') !== 'off';
   const host = view.string('admin.host') ?? '';
-  if (!haveUsers(view, listeners) || !isServed || isLoopbackHost(host) || view.string('admin.security.protocol') === 'SSL')
+  if (
+    !isHttpLoginRequired(view, listeners) ||
+    !isServed ||
+    isLoopbackHost(host) ||
+    view.string('admin.security.protocol') === 'SSL'
+  )
     return;
   complaints.warn(
     `admin.host=${host} serves the console to other machines without TLS: whoever can listen on the network reads ` +
@@ -117,16 +124,23 @@ function checkConsole(view: ConfigView, { listeners }: NetworkConfig, complaints
 function checkRegistry(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
   const host = apiHostOf(view, listeners);
   const isOpen = view.number('schema.registry.port') >= 0 && view.string('schema.registry.security.protocol') !== 'SSL';
-  if (!isOpen || !haveUsers(view, listeners) || isLoopbackHost(host)) return;
+  if (!isOpen || !isHttpLoginRequired(view, listeners) || isLoopbackHost(host)) return;
   complaints.warn(
     'schema.registry.port is served to other machines without TLS: whoever can listen on the network reads the passwords of ' +
       'its users; set schema.registry.security.protocol=SSL or schema.registry.host=127.0.0.1',
   );
 }
 
-function haveUsers(view: ConfigView, listeners: NetworkConfig['listeners']): boolean {
-  const isClosed = (view.string('authorizer.class.name') ?? '') !== '';
-  return isClosed || listeners.some(({ protocol }) => protocol.startsWith('SASL'));
+/** Clients that log in with a certificate only would get 401 from an HTTP port that does not ask for one. */
+function checkCertificateLogins(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
+  if (view.number('schema.registry.port') < 0 || listeners.some(({ protocol }) => protocol.startsWith('SASL'))) return;
+  const listener = listeners.find(({ name, protocol }) => protocol === 'SSL' && requiresCertificate(view, name));
+  const isAsked = view.string('schema.registry.security.protocol') === 'SSL' && requiresCertificate(view, 'schema.registry');
+  if (listener === undefined || isAsked) return;
+  complaints.warn(
+    `listener ${listener.name} requires client certificates, so schema.registry.port requires a login, but it does not ask for ` +
+      'certificates; set schema.registry.security.protocol=SSL and listener.name.schema.registry.ssl.client.auth=required',
+  );
 }
 
 /** Clients must log in, and next door anybody may pose as a broker. */

@@ -73,8 +73,9 @@ function gatewayHostOf({ services, platform, clients, scans, callers, onError }:
     decodeLarge: (batch) => decodeLarge(scans, batch),
     convertLarge: (task) => conversions.run(task),
     schemas: {
-      schemaOf: async (id) => (await registry.get()).schemaOf(id),
-      latestOf: async (subject) => (await registry.get()).latestOf(subject),
+      schemaOf: async (id, user) => (await registry.get()).schemaOf(id, registry.callerOf(user)),
+      latestOf: async (subject, user) => (await registry.get()).latestOf(subject, registry.callerOf(user)),
+      aclVersion: () => access.aclVersion,
       idFor: async (subject, schema, user) => (await registry.get()).idFor(subject, schema, registry.callerOf(user)),
     },
     onError,

@@ -5,7 +5,7 @@ import type { Gateway } from '@jackdaw/gateway';
 import type { BrokerServices } from '../api/broker-services.ts';
 import type { ConsoleCore } from '../console/console-core.ts';
 import { saslGuards } from '../console/console-core.ts';
-import { areLoginsNeeded, hostNamesOf } from '../console/console-host.ts';
+import { hostNamesOf } from '../console/console-host.ts';
 import { ConsoleLogins } from '../console/console-logins.ts';
 import type { ClientListeners } from '../net/client-listeners.ts';
 import type { BrokerLog } from '../observability/broker-log.ts';
@@ -13,6 +13,7 @@ import type { WebStats } from '../observability/metric-sources.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { MetadataState } from '../quorum/metadata-state.ts';
 import { apiName, type HttpTls } from '../security/broker-security.ts';
+import { isHttpLoginRequired } from '../security/http-login.ts';
 import { ListenerSettings } from '../security/listener-settings.ts';
 import { principalMapping } from '../security/principal-mapping.ts';
 import { Cors } from './cors.ts';
@@ -119,7 +120,7 @@ export class WebCore {
     const { view } = services.config;
     const rules = new ListenerSettings(view, apiName).string('ssl.principal.mapping.rules') ?? 'DEFAULT';
     return new WebCallers({
-      hasUsers: areLoginsNeeded(services),
+      hasUsers: isHttpLoginRequired(view, services.config.listeners),
       logins: new ConsoleLogins({
         place: { listener: apiName, mechanism: 'BASIC' },
         guards: () => saslGuards(listeners),

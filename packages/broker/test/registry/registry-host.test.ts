@@ -56,7 +56,7 @@ const schema = { type: 'AVRO', text: '"long"', references: [] } as const;
 
 test('below the level, schemas are read from the own copy, and nobody is asked what he does not know', async () => {
   const { registry, asked } = registryAt(1);
-  assert.equal((await registry.schemaOf(7))?.text, '"string"');
+  assert.equal((await registry.schemaOf(7, caller))?.text, '"string"');
   await assert.rejects(registry.idFor('notes-value', schema, caller), {
     message: /registering schemas needs the feature level jackdaw\.version 2; .*jackdaw cluster features upgrade/,
   });
@@ -66,13 +66,13 @@ test('below the level, schemas are read from the own copy, and nobody is asked w
 
 test('from the level on, the leader is asked for schemas, and registers', async () => {
   const { registry, asked } = registryAt(2);
-  assert.equal((await registry.latestOf('orders-value'))?.id, 7);
+  assert.equal((await registry.latestOf('orders-value', caller))?.id, 7);
   assert.equal(await registry.idFor('notes-value', schema, caller), 8);
   assert.deepEqual(new Set(asked), new Set(['20002 of 2', '20003 of 2']));
 });
 
 test('a backlog comes from the own copy, and the leader is still asked for the rest', async () => {
   const { registry, offsets } = registryAt(2, { hasBacklog: true });
-  assert.equal((await registry.latestOf('orders-value'))?.id, 7);
+  assert.equal((await registry.latestOf('orders-value', caller))?.id, 7);
   assert.deepEqual(offsets, [1]);
 });

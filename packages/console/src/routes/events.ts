@@ -1,5 +1,6 @@
 /**
  * What a page is told without asking: the overview, the timeline, the graphs' next step, and partitions that are on the screen.
+ * The user's ACLs are checked again for each event.
  */
 import type { Timer } from '@jackdaw/base';
 import { badRequest, type EventStream } from '@jackdaw/http';
@@ -48,9 +49,11 @@ class PageFeed {
       ...(rights.onCluster('DESCRIBE')
         ? [
             changes.onEvent((event) => {
-              if (mayKnow(rights, event)) this.#send({ type: 'timeline', data: event });
+              if (rights.onCluster('DESCRIBE') && mayKnow(rights, event)) this.#send({ type: 'timeline', data: event });
             }),
-            overviews.follow((type, json) => void stream.sendText(type, json)),
+            overviews.follow((type, json) => {
+              if (rights.onCluster('DESCRIBE')) stream.sendText(type, json);
+            }),
           ]
         : []),
     ];
@@ -80,6 +83,7 @@ class PageFeed {
   #tellChanges(): void {
     this.#timer = null;
     for (const name of this.#changed) {
+      if (!this.#call.rights.on('TOPIC', name, 'DESCRIBE')) continue;
       const topic = this.#call.host.cluster().topicByName(name);
       this.#send({ type: 'partitions', data: { topic: name, partitions: topic === null ? [] : cellsOf(topic) } });
     }

@@ -39,7 +39,11 @@ export const groupRoutes: readonly Route[] = [
     path: '/groups',
     answer: async ({ host, stats, rights, query }) => {
       await stats.whenListed();
-      const visible = [...stats.groups].filter(([id]) => rights.on('GROUP', id, 'DESCRIBE'));
+      const visible = [...stats.groups]
+        .filter(([id]) => rights.on('GROUP', id, 'DESCRIBE'))
+        .map(([id, group]): [string, KnownGroup] => {
+          return [id, { ...group, topics: group.topics.filter((topic) => rights.on('TOPIC', topic, 'DESCRIBE')) }];
+        });
       return pageOf({ query, host }, visible, {
         nameOf: ([id]) => id,
         sorts: {
@@ -96,7 +100,7 @@ function rowOf(stats: ClusterStats, id: string, group: KnownGroup): GroupRow {
 
 async function detailOf(call: Call): Promise<GroupDetail> {
   const { ask, host, stats, rights, name: id } = call;
-  if (!rights.on('GROUP', id, 'DESCRIBE'))
+  if (!rights.authorize('GROUP', id, 'DESCRIBE'))
     throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `you may not describe group ${id}`);
   await stats.whenListed();
   const shared = stats.groups.get(id)?.isShare === true ? await ask((cluster) => shareGroupOf(cluster, id)) : null;
@@ -107,7 +111,10 @@ async function detailOf(call: Call): Promise<GroupDetail> {
     return { group: described.group, committed: offsets };
   });
   if (group === undefined || (group.state === 'Dead' && committed.length === 0)) throw notFound(`there is no group ${id}`);
-  const offsets = offsetsOf(stats, { group, committed, cluster: host.cluster() });
+  // As in OffsetFetch, the offsets of a topic need DESCRIBE on that topic.
+  const offsets = offsetsOf(stats, { group, committed, cluster: host.cluster() }).filter(({ topic }) =>
+    rights.on('TOPIC', topic, 'DESCRIBE'),
+  );
   return {
     id,
     state: group.state,
@@ -130,9 +137,10 @@ async function detailOf(call: Call): Promise<GroupDetail> {
 async function shareDetailOf({ host, stats, rights, name: id }: Call): Promise<ShareDetail> {
   const topic = host.deadLetterTopicOf(id);
   const isShown = topic !== null && rights.on('TOPIC', topic, 'DESCRIBE');
+  const partitions = (await stats.sharePartitionsOf(id)).filter((one) => rights.on('TOPIC', one.topic, 'DESCRIBE'));
   return {
     deadLetters: isShown ? { topic, records: stats.topics.totalsOf(topic).records } : null,
-    ...locksOf(await stats.sharePartitionsOf(id), host.clock.wallMs()),
+    ...locksOf(partitions, host.clock.wallMs()),
   };
 }
 

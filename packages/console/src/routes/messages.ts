@@ -53,7 +53,7 @@ async function pageOfMessages(call: Call): Promise<typeof isAnswered> {
   const slices = new Slices('messages with schemas', { clock: host.clock, scheduler: host.scheduler });
   for (const message of messages) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    shown.push(await withSchemas(host.schemas, message));
+    shown.push(await withSchemas(host.schemas, message, call.user));
   }
   writeJsonText(request, response, {
     status: 200,
@@ -79,7 +79,7 @@ function follow(call: Call): typeof isAnswered {
   const following = ask((cluster) =>
     tail(cluster, logs, {
       ...{ topic, query: wanted, stream, clock, timers, signal: gone.signal },
-      shown: (json) => withSchemas(host.schemas, json),
+      shown: (json) => withSchemas(host.schemas, json, user),
     }),
   );
   // The page connects again by itself, and is then told what is wrong.

@@ -43,7 +43,7 @@ export const overviewRoutes: readonly Route[] = [
     answer: async ({ host, stats, rights, query }): Promise<History> => {
       const topic = query.get('topic');
       if (topic === null) rights.expectOnCluster('DESCRIBE');
-      else if (!rights.on('TOPIC', topic, 'DESCRIBE')) {
+      else if (!rights.authorize('TOPIC', topic, 'DESCRIBE')) {
         throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `you may not describe topic ${topic}`);
       }
       await stats.whenKnown();

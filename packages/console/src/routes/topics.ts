@@ -107,7 +107,7 @@ export function done<T extends Outcome>(outcomes: readonly T[]): T {
 
 /** The topic, as far as the user may know of it. Throws what a broker would answer. */
 export function topicOf({ host, rights }: Pick<Call, 'host' | 'rights'>, name: string): TopicState {
-  const topic = rights.on('TOPIC', name, 'DESCRIBE') ? host.cluster().topicByName(name) : null;
+  const topic = rights.authorize('TOPIC', name, 'DESCRIBE') ? host.cluster().topicByName(name) : null;
   if (topic !== null) return topic;
   throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}, or you may not describe it`);
 }

@@ -2,22 +2,22 @@
  * Adds the data as JSON to messages with a schema.
  */
 import type { Bytes, Message } from '../contract.ts';
-import type { SchemaAccess } from '../host.ts';
+import type { ConsoleUser, SchemaAccess } from '../host.ts';
 
 /** Finds a key or value that begins with a zero byte, as text or in base64. Those with a schema do. */
 const mayHaveSchema = /"(?:key|value)":\{(?:"text":"\\u0000|"base64":"AA)/;
 
 /** Takes and returns a {@link Message} as JSON. */
-export async function withSchemas(schemas: SchemaAccess | null, json: string): Promise<string> {
+export async function withSchemas(schemas: SchemaAccess | null, json: string, user: ConsoleUser): Promise<string> {
   if (schemas === null || !mayHaveSchema.test(json)) return json;
   const message = JSON.parse(json) as Message;
-  const [key, value] = [await withData(schemas, message.key), await withData(schemas, message.value)];
+  const [key, value] = [await withData(schemas, message.key, user), await withData(schemas, message.value, user)];
   return JSON.stringify({ ...message, key, value });
 }
 
-async function withData(schemas: SchemaAccess, bytes: Bytes | null): Promise<Bytes | null> {
+async function withData(schemas: SchemaAccess, bytes: Bytes | null, user: ConsoleUser): Promise<Bytes | null> {
   if (bytes === null || bytes.isCut === true) return bytes;
   const raw = bytes.text === undefined ? Buffer.from(bytes.base64 ?? '', 'base64') : Buffer.from(bytes.text);
-  const data = await schemas.decode(raw);
+  const data = await schemas.decode(raw, user);
   return data === null ? bytes : { ...bytes, data };
 }

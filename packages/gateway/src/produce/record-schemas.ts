@@ -19,7 +19,7 @@ export async function writersFor(call: Call, format: DataFormat, request: Record
 }
 
 async function writerFor(
-  { schemas, parameters, user }: Call,
+  { schemas, parameters }: Call,
   part: 'key' | 'value',
   { format, request }: { readonly format: DataFormat; readonly request: RecordRequest },
 ): Promise<DataWriter> {
@@ -37,7 +37,7 @@ async function writerFor(
   }
   if (text !== undefined) {
     const subject = `${parameters['topic']}-${part}`;
-    return schemaWriter(await schemas.withText({ subject, type, text: textIn(text), user }), schemas);
+    return schemaWriter(await schemas.withText({ subject, type, text: textIn(text) }), schemas);
   }
   // Null needs no schema.
   if (request.records.every((record) => record[part] === null)) return plainWriter('binary');

@@ -43,7 +43,7 @@ const withSchema: ReadonlyMap<string, SchemaType> = new Map<string, SchemaType>(
 export async function streamWriter(
   named: ReadonlyMap<string, Buffer>,
   part: 'key' | 'value',
-  { topic, user, schemas }: StreamContext,
+  { topic, schemas }: StreamContext,
 ): Promise<StreamWriter> {
   const [type, id, text] = ['type', 'schema_id', 'schema'].map((name) => named.get(name));
   const wanted = type === undefined ? null : textIn(type);
@@ -61,7 +61,7 @@ export async function streamWriter(
   const givenSubject = named.get('subject');
   const subject = givenSubject === undefined ? `${topic}-${part}` : textIn(givenSubject);
   if (text !== undefined)
-    return written(await schemas.withText({ subject, type: schemaType, text: textIn(text), user }), subject, schemas);
+    return written(await schemas.withText({ subject, type: schemaType, text: textIn(text) }), subject, schemas);
   const latest = await schemas.latestOf(subject);
   if (latest !== null) return written(latest, subject, schemas);
   const remedy = `write "type": "JSON" for data without one`;

@@ -1,8 +1,10 @@
 /**
- * Finds the schemas that requests name, and converts data with them. The last schemas are cached.
+ * Finds the schemas that requests name, and converts data with them. Every lookup runs as the user of the request. Results are
+ * cached for each user, until an ACL changes or `recheckMs` has passed.
  */
 import { createHash } from 'node:crypto';
-import type { HttpUser } from '@jackdaw/http';
+import { expectDefined } from '@jackdaw/base';
+import { ApiError, type HttpUser } from '@jackdaw/http';
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
@@ -13,79 +15,103 @@ export interface SchemaText {
   readonly subject: string;
   readonly type: SchemaType;
   readonly text: string;
-  readonly user: HttpUser;
 }
 
-interface Kept<Value> {
-  readonly found: Promise<Value>;
-  readonly untilMs: number;
+type Host = Pick<GatewayHost, 'schemas' | 'clock' | 'convertLarge'>;
+
+interface CacheEntry {
+  readonly schema: Promise<StoredSchema | null>;
+  readonly expiresMs: number;
+  readonly aclVersion: number;
 }
 
-const maxKept = 500;
-/** After this time, unknown ids and the latest versions of subjects are looked up again. */
+/** The state that all requests share. */
+interface Shared {
+  readonly converter: DataConverter;
+  /** By user and lookup, oldest first. */
+  readonly cache: Map<string, CacheEntry>;
+}
+
+const maxCacheEntries = 500;
 const recheckMs = 10_000;
 
 export class SchemaCodecs {
-  readonly #host: Pick<GatewayHost, 'schemas' | 'clock' | 'convertLarge'>;
-  readonly #converter = new DataConverter();
-  /** In the order of their use. */
-  readonly #schemas = new Map<number, Kept<StoredSchema | null>>();
-  /** Ids of schemas that were found by their text or subject. */
-  readonly #ids = new Map<string, Kept<number | null>>();
+  readonly #host: Host;
+  readonly #user: HttpUser | null;
+  readonly #userKey: string;
+  readonly #shared: Shared;
+  /** Lookups of this request that were denied, so that a stream of such records does not query the registry for each. */
+  readonly #denied = new Map<string, CacheEntry>();
 
-  constructor(host: Pick<GatewayHost, 'schemas' | 'clock' | 'convertLarge'>) {
+  constructor(host: Host, user: HttpUser | null = null, shared: Shared = { converter: new DataConverter(), cache: new Map() }) {
     this.#host = host;
+    this.#user = user;
+    this.#userKey = JSON.stringify([user?.principal.type, user?.principal.name, user?.address]);
+    this.#shared = shared;
   }
 
-  /** Null: nobody has registered it. */
-  async withId(id: number): Promise<StoredSchema | null> {
-    const known = this.#schemas.get(id);
-    const isFresh = known !== undefined && ((await known.found) !== null || known.untilMs > this.#host.clock.monotonicMs());
-    return isFresh ? known.found : this.#keep(this.#schemas, id, () => this.#host.schemas.schemaOf(id));
+  /** The instance for one request. */
+  forUser(user: HttpUser): SchemaCodecs {
+    return new SchemaCodecs(this.#host, user, this.#shared);
   }
 
-  async withText(schema: SchemaText): Promise<StoredSchema> {
-    const { subject, type, text, user } = schema;
-    const content = createHash('sha256').update(text).digest('base64');
-    const id = await this.#idBy(JSON.stringify([subject, type, content, user.principal.name]), async () => {
-      return this.#host.schemas.idFor(subject, { type, text, references: [] }, user);
+  /** Null: nobody has registered it. Rejects with 40301 if the user may not read it. */
+  withId(id: number): Promise<StoredSchema | null> {
+    return this.#cached(`id ${id}`, (user) => this.#host.schemas.schemaOf(id, user));
+  }
+
+  async withText({ subject, type, text }: SchemaText): Promise<StoredSchema> {
+    const { schemas } = this.#host;
+    const digest = createHash('sha256').update(text).digest('base64');
+    const schema = await this.#cached(`text ${type} ${digest} ${subject}`, async (user) => {
+      const id = await schemas.idFor(subject, { type, text, references: [] }, user);
+      return (await schemas.schemaOf(id, user)) ?? unknownSchema(id);
     });
-    return (id === null ? null : await this.withId(id)) ?? unknownSchema(id);
+    return schema ?? unknownSchema(null);
   }
 
   /** Null: the subject has none. */
   async latestOf(subject: string): Promise<StoredSchema | null> {
-    const id = await this.#idBy(subject, async () => (await this.#host.schemas.latestOf(subject))?.id ?? null);
-    if (id !== null) return this.withId(id);
+    const lookup = `latest ${subject}`;
+    const schema = await this.#cached(lookup, (user) => this.#host.schemas.latestOf(subject, user));
     // Not cached: the client may register a schema now, and try again.
-    this.#ids.delete(subject);
-    return null;
-  }
-
-  #idBy(key: string, find: () => Promise<number | null>): Promise<number | null> {
-    const known = this.#ids.get(key);
-    return known !== undefined && known.untilMs > this.#host.clock.monotonicMs() ? known.found : this.#keep(this.#ids, key, find);
-  }
-
-  /** Errors are not cached. */
-  #keep<Key, Value>(all: Map<Key, Kept<Value>>, key: Key, find: () => Promise<Value>): Promise<Value> {
-    const kept = { found: find(), untilMs: this.#host.clock.monotonicMs() + recheckMs };
-    all.delete(key);
-    all.set(key, kept);
-    const oldest = all.keys().next().value;
-    if (all.size > maxKept && oldest !== undefined) all.delete(oldest);
-    kept.found.catch(() => {
-      if (all.get(key) === kept) all.delete(key);
-    });
-    return kept.found;
+    if (schema === null) this.#shared.cache.delete(this.#userKey + lookup);
+    return schema;
   }
 
   /** From JSON to a whole record, or back. Throws an error of `refuse` when the data does not fit. */
   async convert(task: ConversionTask, refuse: (problem: string) => RestError): Promise<Uint8Array> {
-    const { bytes, problem, isOfSchema } = isSmall(task) ? this.#converter.convert(task) : await this.#host.convertLarge(task);
+    const { converter } = this.#shared;
+    const { bytes, problem, isOfSchema } = isSmall(task) ? converter.convert(task) : await this.#host.convertLarge(task);
     if (bytes !== null) return bytes;
     throw isOfSchema ? new RestError(restCodes.invalidSchema, `Invalid schema: ${task.schema.id}: ${problem}`) : refuse(problem);
   }
+
+  /** Errors do not stay in the shared cache. */
+  #cached(lookup: string, find: (user: HttpUser) => Promise<StoredSchema | null>): Promise<StoredSchema | null> {
+    const { cache } = this.#shared;
+    const key = this.#userKey + lookup;
+    const nowMs = this.#host.clock.monotonicMs();
+    const aclVersion = this.#host.schemas.aclVersion();
+    const known = cache.get(key) ?? this.#denied.get(key);
+    if (known !== undefined && known.expiresMs > nowMs && known.aclVersion === aclVersion) return known.schema;
+    const schema = find(expectDefined(this.#user, 'schemas are looked up through forUser')).catch((error: unknown) => {
+      if (cache.get(key) === entry) cache.delete(key);
+      if (!(error instanceof ApiError) || error.status !== 403) throw error;
+      put(this.#denied, key, entry);
+      throw new RestError(restCodes.forbidden, error.message);
+    });
+    const entry: CacheEntry = { schema, expiresMs: nowMs + recheckMs, aclVersion };
+    put(cache, key, entry);
+    return schema;
+  }
+}
+
+function put(cache: Map<string, CacheEntry>, key: string, entry: CacheEntry): void {
+  cache.delete(key);
+  cache.set(key, entry);
+  const oldest = cache.keys().next().value;
+  if (cache.size > maxCacheEntries && oldest !== undefined) cache.delete(oldest);
 }
 
 export function unknownSchema(id: number | null): never {

@@ -35,6 +35,15 @@ jackdaw.ignored.guards list '' [${[...guardKeys.keys()].join(',')}] ro medium
   broker starts, and what they guard is open: the log says so every day.
 `;
 
+/** Described only where they are set. */
+const ofFeatures = `
+jackdaw.mirror.allowed.urls list '' - ro medium
+  The values that sasl.oauthbearer.token.endpoint.url of a mirror may have. The broker opens no other URL or file for a mirror.
+  KAFKA_OPTS sets it, too, with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=URLS.
+schema.registry.max.bytes long 335544320 >=1 ro low
+  Limit of the estimated memory of all subjects and schemas. The last quarter is reserved for users who have less than 1/32 of it.
+`;
+
 const quotas = `
 controller.quota.window.num int 11 >=1 ro low
   Windows that the quota of metadata changes (controller_mutation_rate) remembers.
@@ -48,4 +57,4 @@ quota.window.size.seconds int 1 >=1 ro low
 
 export const accessBrokerKeys: readonly ConfigKey[] = [access, own, quotas]
   .flatMap((text) => readKeyTable(text, { status: 'honoured' }))
-  .concat(readKeyTable(authorizer, { status: 'honoured', isDynamicOnly: true }));
+  .concat(readKeyTable(authorizer + ofFeatures, { status: 'honoured', isDynamicOnly: true }));

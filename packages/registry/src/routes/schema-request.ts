@@ -7,16 +7,22 @@ import {
   objectOrNull,
   referredSubject,
   registryErrors,
+  type RegistryState,
   type SchemaReference,
   type SchemaRequest,
 } from '@jackdaw/schemas';
-import { expectMay, isTrue, subjectOf, type Call } from '../call.ts';
+import { expectMay, expectReadableReferences } from '../authorization.ts';
+import { isTrue, subjectOf, type Call } from '../call.ts';
 
 const maxVersion = 2 ** 31 - 1;
+const maxReferences = 1_000;
 
-export function schemaRequestOf(call: Call): SchemaRequest {
+export function schemaRequestOf(state: RegistryState, call: Call): SchemaRequest {
   const { schema, schemaType, references, metadata, ruleSet, version, id } = fieldsOf(call.body);
   const subject = subjectOf(call);
+  if (Array.isArray(references) && references.length > maxReferences) {
+    throw registryErrors.invalidSchema(`The schema has ${references.length} references; the limit is ${maxReferences}`);
+  }
   const request = {
     subject,
     type: typeof schemaType === 'string' && schemaType !== '' ? schemaType : 'AVRO',
@@ -24,12 +30,13 @@ export function schemaRequestOf(call: Call): SchemaRequest {
     references: Array.isArray(references) ? (references as unknown[]).map(referenceOf) : [],
     metadata: objectOrNull(metadata),
     ruleSet: objectOrNull(ruleSet),
-    version: positive(version),
-    id: positive(id),
+    version: requested('version', version),
+    id: requested('id', id),
     isNormalized: isTrue(call, 'normalize'),
   };
   // Answers about the schema show the schemas that it refers to.
   for (const reference of request.references) expectMay(call, 'read', referredSubject(subject, reference.subject));
+  expectReadableReferences(state, request, call.caller);
   return request;
 }
 
@@ -40,6 +47,14 @@ export function versionIn(text: string): number {
   const version = Number(trimmed);
   if (/^\d+$/.test(trimmed) && version >= 1 && version <= maxVersion) return version;
   throw registryErrors.invalidVersion(text.slice(0, 100));
+}
+
+/** An id or a version that does not fit 32 bits is rejected, not ignored. */
+function requested(field: 'id' | 'version', value: unknown): number | null {
+  if (typeof value === 'number' && value > maxVersion) {
+    throw registryErrors.invalidSchema(`The ${field} is ${value}; it must be between 1 and ${maxVersion}`);
+  }
+  return positive(value);
 }
 
 /** 0 and −1 say that nothing is asked for. */

@@ -3,6 +3,7 @@
  */
 import {
   defaultContext,
+  parseSubject,
   idsOfGuid,
   registryErrors,
   subjectsWith,
@@ -12,7 +13,8 @@ import {
   type RegistryState,
   type SchemaVersion,
 } from '@jackdaw/schemas';
-import { forbidden, isTrue, pageOf, PlainText, textOf, type Call, type Route } from '../call.ts';
+import { ForbiddenError, readableVersion } from '../authorization.ts';
+import { isTrue, pageOf, PlainText, textOf, type Call, type Route } from '../call.ts';
 import { describeContent, describeVersion } from '../described.ts';
 import { nameIn } from '../paths.ts';
 
@@ -40,8 +42,8 @@ export const schemaRoutes: readonly Route[] = [
     read: (...asked) => listUses(...asked).map(({ subject, version }) => ({ subject, version })),
   },
   { method: 'GET', path: '/schemas/guids/:guid', read: readByGuid, isLasting: true },
-  { method: 'GET', path: '/schemas/guids/:guid/ids', read: (state, call) => idsOfGuid(state, call.parameters['guid'] ?? '').ids },
-  { method: 'GET', path: '/contexts', read: (state, call) => pageOf(call, [defaultContext, ...[...state.contexts].sort()]) },
+  { method: 'GET', path: '/schemas/guids/:guid/ids', read: listIdsOfGuid },
+  { method: 'GET', path: '/contexts', read: listContexts },
 ];
 
 function listSchemas(state: RegistryState, call: Call): readonly object[] {
@@ -75,10 +77,7 @@ function withId(state: RegistryState, call: Call): SchemaVersion {
   const id = /^\d+$/.test(text) ? Number(text) : -1;
   const found = versionWithId(state, id, nameIn(call.context, call.query.get('subject') ?? ''));
   if (found === null) throw registryErrors.schemaNotFound(text.slice(0, 100));
-  if (call.caller.may('read', found.subject)) return found;
-  const readable = usesOf(state, found, 'with').find(({ subject }) => call.caller.may('read', subject));
-  if (readable === undefined) throw forbidden('read', found.subject);
-  return readable;
+  return readableVersion(state, found, call.caller);
 }
 
 function listUses(state: RegistryState, call: Call): readonly SchemaVersion[] {
@@ -95,6 +94,24 @@ function readByGuid(state: RegistryState, call: Call): object {
   if (content === null) throw registryErrors.schemaNotFound(guid.slice(0, 100));
   const versions = ids.flatMap(({ context, id }) => state.withId(context, id));
   const readable = versions.find(({ subject }) => call.caller.may('read', subject));
-  if (readable === undefined) throw forbidden('read', versions[0]?.subject ?? null);
+  if (readable === undefined)
+    throw new ForbiddenError('read', versions[0]?.subject ?? null, `The user may not read schema ${guid}`);
   return { ...describeContent(content), schema: textOf(state, call, readable) };
+}
+
+function listIdsOfGuid(state: RegistryState, { parameters, caller }: Call): readonly object[] {
+  const { ids } = idsOfGuid(state, parameters['guid'] ?? '');
+  return ids.filter(({ context, id }) => state.withId(context, id).some(({ subject }) => caller.may('read', subject)));
+}
+
+/** The default context, and those in which the caller may read a subject. Administrators see all, including empty ones. */
+function listContexts(state: RegistryState, call: Call): readonly string[] {
+  const { caller } = call;
+  const visible = new Set(caller.may('configure', null) ? state.contexts : []);
+  for (const subject of state.subjects) {
+    if (visible.size === state.contexts.size) break;
+    const { context } = parseSubject(subject);
+    if (state.contexts.has(context) && !visible.has(context) && caller.may('read', subject)) visible.add(context);
+  }
+  return pageOf(call, [defaultContext, ...[...visible].sort()]);
 }

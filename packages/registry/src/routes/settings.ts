@@ -19,16 +19,22 @@ import {
   type RegistryState,
   type Scope,
 } from '@jackdaw/schemas';
-import { expectMay, isTrue, subjectOf, type Call, type Route } from '../call.ts';
+import { expectMay, expectMayImport } from '../authorization.ts';
+import { isTrue, subjectOf, type Call, type Route } from '../call.ts';
 import type { Right } from '../host.ts';
 
 export const settingRoutes: readonly Route[] = ['', '/:subject'].flatMap((scope): readonly Route[] => [
   { method: 'GET', path: `/config${scope}`, read: readConfig },
-  { method: 'PUT', path: `/config${scope}`, write: changeConfig },
-  { method: 'DELETE', path: `/config${scope}`, write: (state, call) => deleteConfig(state, scopeIn(call, 'configure')) },
+  { method: 'PUT', path: `/config${scope}`, needs: 'configure', write: changeConfig, addsData: true },
+  {
+    method: 'DELETE',
+    path: `/config${scope}`,
+    needs: 'configure',
+    write: (state, call) => deleteConfig(state, scopeIn(call, 'configure')),
+  },
   { method: 'GET', path: `/mode${scope}`, read: readMode },
-  { method: 'PUT', path: `/mode${scope}`, write: changeMode },
-  { method: 'DELETE', path: `/mode${scope}`, write: removeMode },
+  { method: 'PUT', path: `/mode${scope}`, needs: 'configure', write: changeMode, addsData: true },
+  { method: 'DELETE', path: `/mode${scope}`, needs: 'configure', write: removeMode },
 ]);
 
 /** Null: all of the default context. */
@@ -69,7 +75,9 @@ function readMode(state: RegistryState, call: Call): object {
 function changeMode(state: RegistryState, call: Call): Decision<object> {
   const { mode } = fieldsOf(call.body);
   const change = { mode: typeof mode === 'string' ? mode : '', isForced: isTrue(call, 'force') };
-  const { records, answer } = setMode(state, scopeIn(call, 'configure'), change);
+  const scope = scopeIn(call, 'configure');
+  if (change.mode.toUpperCase() === 'IMPORT') expectMayImport(call);
+  const { records, answer } = setMode(state, scope, change);
   return { records, answer: { mode: answer } };
 }
 

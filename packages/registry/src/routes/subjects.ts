@@ -5,6 +5,7 @@
 import {
   deleteSubject,
   deleteVersion,
+  errorCodes,
   inAnyContext,
   latestVersion,
   latestWith,
@@ -23,20 +24,31 @@ import {
   type SchemaVersion,
   type Steps,
 } from '@jackdaw/schemas';
-import { expectMay, isTrue, pageOf, PlainText, subjectOf, textOf, type Call, type Route } from '../call.ts';
+import { expectMay, expectMayImport, unreadableReference } from '../authorization.ts';
+import { isTrue, pageOf, PlainText, subjectOf, textOf, type Call, type Route } from '../call.ts';
 import { describeVersion } from '../described.ts';
 import { nameIn } from '../paths.ts';
 import { schemaRequestOf, versionIn } from './schema-request.ts';
 
+const hiddenDetails =
+  'The schema is incompatible with an earlier schema. The details involve a reference that the user may not read';
+
 export const subjectRoutes: readonly Route[] = [
   { method: 'GET', path: '/subjects', read: listSubjects },
   { method: 'POST', path: '/subjects/:subject', read: findSchema },
-  { method: 'DELETE', path: '/subjects/:subject', write: removeSubject },
+  { method: 'DELETE', path: '/subjects/:subject', needs: 'delete', write: removeSubject },
   { method: 'GET', path: '/subjects/:subject/metadata', read: findWithMetadata },
   { method: 'GET', path: '/subjects/:subject/versions', read: listVersions },
-  { method: 'POST', path: '/subjects/:subject/versions', write: registerSchema, registered: findRegistered },
+  {
+    method: 'POST',
+    path: '/subjects/:subject/versions',
+    needs: 'write',
+    write: registerSchema,
+    registered: findRegistered,
+    addsData: true,
+  },
   { method: 'GET', path: '/subjects/:subject/versions/:version', read: describeOne },
-  { method: 'DELETE', path: '/subjects/:subject/versions/:version', write: removeVersion },
+  { method: 'DELETE', path: '/subjects/:subject/versions/:version', needs: 'delete', write: removeVersion },
   {
     method: 'GET',
     path: '/subjects/:subject/versions/:version/schema',
@@ -65,7 +77,7 @@ function listSubjects(state: RegistryState, call: Call): readonly string[] {
 function findSchema(state: RegistryState, call: Call): object {
   const subject = subjectOf(call);
   expectMay(call, 'read', subject);
-  const request = schemaRequestOf(call);
+  const request = schemaRequestOf(state, call);
   const withDeleted = isTrue(call, 'deleted');
   const found = inAnyContext(state, subject, (name) => lookUp(state, { ...request, subject: name }, { withDeleted }));
   if (found !== null) {
@@ -99,13 +111,21 @@ function listVersions(state: RegistryState, call: Call): readonly number[] {
 
 function* registerSchema(state: RegistryState, call: Call): Steps<Decision<object>> {
   expectMay(call, 'write', subjectOf(call));
-  const { records, answer } = yield* register(state, schemaRequestOf(call));
-  return { records, answer: describeVersion(answer) };
+  const request = schemaRequestOf(state, call);
+  if (request.id !== null && registeredAs(state, request) === null) expectMayImport(call);
+  try {
+    const { records, answer } = yield* register(state, request);
+    return { records, answer: describeVersion(answer) };
+  } catch (error) {
+    const isIncompatible = error instanceof RegistryError && error.code === errorCodes.incompatible;
+    if (!isIncompatible || mayCompare(state, call, versionsOf(state, request.subject, 'without'))) throw error;
+    throw new RegistryError(errorCodes.incompatible, hiddenDetails);
+  }
 }
 
 function findRegistered(state: RegistryState, call: Call): object | null {
   expectMay(call, 'write', subjectOf(call));
-  const found = registeredAs(state, schemaRequestOf(call));
+  const found = registeredAs(state, schemaRequestOf(state, call));
   return found === null ? null : describeVersion(found);
 }
 
@@ -142,7 +162,9 @@ function listReferrers(state: RegistryState, call: Call): readonly number[] {
   const place = { subject: subjectOf(call), version: versionIn(call.parameters['version'] ?? '') };
   expectMay(call, 'read', place.subject);
   const { subject, version } = versionOf(state, place, { withDeleted: true });
-  const referrers = state.referrersOf(subject, version).filter(({ isDeleted }) => withDeleted || !isDeleted);
+  const referrers = state
+    .referrersOf(subject, version)
+    .filter((referrer) => (withDeleted || !referrer.isDeleted) && call.caller.may('read', referrer.subject));
   return pageOf(
     call,
     [...new Set(referrers.map(({ id }) => id))].sort((a, b) => a - b),
@@ -171,10 +193,17 @@ function* checked(state: RegistryState, call: Call, versions: readonly SchemaVer
   const isVerbose = isTrue(call, 'verbose');
   let messages: readonly string[];
   try {
-    messages = yield* problemsOf(state, schemaRequestOf(call), versions);
+    messages = yield* problemsOf(state, schemaRequestOf(state, call), versions);
+    if (messages.length > 0 && !mayCompare(state, call, versions)) messages = [hiddenDetails];
   } catch (error) {
     if (!isVerbose || !(error instanceof RegistryError)) throw error;
     messages = [error.message];
   }
   return { is_compatible: messages.length === 0, ...(isVerbose && { messages }) };
+}
+
+/** The reasons for an incompatibility name fields of the earlier versions, including those of their references. */
+function mayCompare(state: RegistryState, { caller }: Call, versions: readonly SchemaVersion[]): boolean {
+  const referrers = versions.map(({ subject, content }) => ({ subject, references: content.references }));
+  return unreadableReference(state, referrers, caller) === null;
 }

@@ -26,13 +26,22 @@ export interface ContentFields {
 export interface SchemaContent extends ContentFields {
   /** The same in every registry: a hash. */
   readonly guid: string;
+  /** An estimate of its memory. */
+  readonly sizeBytes: number;
 }
 
 interface Counted extends SchemaContent {
   uses: number;
 }
 
+const contentOverheadBytes = 300;
+const referenceOverheadBytes = 200;
+/** Parsed JSON can take many times the memory of its text. */
+const bytesPerJsonCharacter = 16;
+
 export class Contents {
+  /** The sum over all schemas. */
+  sizeBytes = 0;
   readonly #md5: Md5;
   /** Several where one text has different references or rules. */
   readonly #byText = new Map<string, Counted[]>();
@@ -58,7 +67,7 @@ export class Contents {
   /** What it will be when it is registered. */
   describe(fields: ContentFields): SchemaContent {
     const { type, text, references, metadata, ruleSet } = fields;
-    return { type, text, references, metadata, ruleSet, guid: guidOf(fields, this.#md5) };
+    return { type, text, references, metadata, ruleSet, guid: guidOf(fields, this.#md5), sizeBytes: sizeOf(fields) };
   }
 
   /** To be given back with `release`. `probable` has the same text: to look for a long one takes time. */
@@ -72,7 +81,17 @@ export class Contents {
     let content = same?.find((one) => isSame(one, fields));
     if (content === undefined) {
       // No spread copy, and no push to an empty list: both would take more memory for each schema.
-      content = { type, text, references, metadata, ruleSet, guid: guidOf(fields, this.#md5), uses: 0 };
+      content = {
+        type,
+        text,
+        references,
+        metadata,
+        ruleSet,
+        guid: guidOf(fields, this.#md5),
+        sizeBytes: sizeOf(fields),
+        uses: 0,
+      };
+      this.sizeBytes += content.sizeBytes;
       if (same === undefined) this.#byText.set(text, [content]);
       else same.push(content);
       this.#byGuid.set(content.guid, content);
@@ -86,9 +105,17 @@ export class Contents {
     const counted = same.find((one) => one === content);
     if (counted === undefined || --counted.uses > 0) return;
     same.splice(same.indexOf(counted), 1);
+    this.sizeBytes -= counted.sizeBytes;
     if (same.length === 0) this.#byText.delete(content.text);
     if (this.#byGuid.get(content.guid) === counted) this.#byGuid.delete(content.guid);
   }
+}
+
+function sizeOf({ text, references, metadata, ruleSet }: ContentFields): number {
+  let bytes = contentOverheadBytes + 2 * text.length;
+  for (const { name, subject } of references) bytes += referenceOverheadBytes + 2 * (name.length + subject.length);
+  if (metadata !== null || ruleSet !== null) bytes += bytesPerJsonCharacter * JSON.stringify([metadata, ruleSet]).length;
+  return bytes;
 }
 
 function isSame(a: ContentFields, b: ContentFields): boolean {

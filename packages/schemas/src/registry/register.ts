@@ -3,16 +3,17 @@
  */
 import type { ParsedSchema } from '../format.ts';
 import { incompatibilities } from './compatibility.ts';
-import type { ContentFields, SchemaReference } from './contents.ts';
+import type { ContentFields, SchemaContent, SchemaReference } from './contents.ts';
 import type { Decision, Steps } from './decision.ts';
 import { contextRecord, schemaKey, schemaRecord, type RegistryRecord } from './records.ts';
 import { errorCodes, RegistryError, registryErrors } from './registry-error.ts';
-import type { RegistryState, SchemaVersion } from './registry-state.ts';
+import { maxSchemaId, type RegistryState, type SchemaVersion } from './registry-state.ts';
 import { configFor, expectNotReadOnly, inContext, modeFor, tombstoneOf } from './settings.ts';
 import { contextPrefix, expectSubject, parseSubject } from './subject-name.ts';
 
 /** The latest versions with references that a schema without any is compared with. */
 const maxWrittenOut = 20;
+const maxVersion = 2 ** 31 - 1;
 
 /** A schema as somebody sends it. */
 export interface SchemaRequest extends ContentFields {
@@ -43,6 +44,9 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
   const prepared = prepare(state, request, { isNew: !isImport });
   const next = (versions.at(-1)?.version ?? 0) + 1;
   const version = request.version ?? next;
+  if (version > maxVersion) {
+    throw registryErrors.notPermitted(`${inContext(subject)} has reached version ${maxVersion}; delete that version permanently`);
+  }
   if (!isImport) {
     if (version !== next) throw registryErrors.invalidSchema('Version is not one more than previous version');
     const level = configFor(state, subject).compatibilityLevel;
@@ -52,7 +56,7 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
   const fields = withRulesOf(isImport ? undefined : live.at(-1), prepared);
   const { context } = parseSubject(subject);
   const known = state.contents.find(fields);
-  const id = request.id ?? (known === null ? null : state.idOf(context, known)) ?? state.maxId(context) + 1;
+  const id = request.id ?? idFor(state, context, known);
   if (request.id !== null) expectFreeId(state, subject, { id, fields });
   const { type: schemaType, text: schema, references, metadata, ruleSet } = fields;
   const records = [
@@ -92,6 +96,15 @@ export function* problemsOf(
   const prepared = prepare(state, request, { isNew: true });
   const level = configFor(state, request.subject).compatibilityLevel;
   return yield* incompatibilities(state, prepared, { versions, level });
+}
+
+/** The id that the schema already has in the context, or a new one. A stored id that does not fit a record is not reused. */
+function idFor(state: RegistryState, context: string, known: SchemaContent | null): number {
+  const existing = known === null ? null : state.idOf(context, known);
+  const id = existing !== null && existing <= maxSchemaId ? existing : state.nextId(context);
+  if (id === null)
+    throw registryErrors.notPermitted(`All schema ids up to ${maxSchemaId} are in use; register in another context`);
+  return id;
 }
 
 function prepare(state: RegistryState, request: SchemaRequest, how: { readonly isNew: boolean }): Prepared {

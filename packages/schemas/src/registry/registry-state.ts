@@ -9,6 +9,7 @@ import type { Md5 } from './guid.ts';
 import { parseRecord, type ParsedRecord } from './parsed-record.ts';
 import type { RegistryRecord, SchemaFields, Scope } from './records.ts';
 import { SchemaParser, type Formats } from './schema-parser.ts';
+import { RegistrySize } from './registry-size.ts';
 import { SortedNames } from './sorted-names.ts';
 import { contextPrefix, isInScope, parseSubject, referredSubject } from './subject-name.ts';
 
@@ -34,7 +35,13 @@ interface ContextState {
   readonly ids: Map<SchemaContent, number>;
   /** The highest that was ever seen: ids are not given twice. */
   maxId: number;
+  /** The highest that was ever seen in the lower half of the range. */
+  maxLowId: number;
 }
+
+/** Records carry the id as a signed 32-bit integer. */
+export const maxSchemaId = 2 ** 31 - 1;
+const firstHighId = 2 ** 30;
 
 const nothing: readonly never[] = [];
 
@@ -53,6 +60,7 @@ export class RegistryState {
   /** By the key that we would write: keys in the topic that mean the same in other bytes, as other registries write them. */
   readonly #strayKeys = new Map<string, string[]>();
   readonly #subjectNames = new SortedNames(this.#subjects);
+  readonly #size = new RegistrySize();
 
   constructor({ md5, ...formats }: Formats & { readonly md5: Md5 }) {
     this.schemas = new SchemaParser(formats, this);
@@ -67,6 +75,16 @@ export class RegistryState {
   /** The length of `subjects`, without sorting them. */
   get subjectCount(): number {
     return this.#subjects.size;
+  }
+
+  /** An estimate of the memory that the state takes. */
+  get sizeBytes(): number {
+    return this.#size.entryBytes + this.contents.sizeBytes;
+  }
+
+  /** The same for each subject that has versions or settings. A text that subjects share counts for each of them. */
+  get subjectSizes(): ReadonlyMap<string, number> {
+    return this.#size.bySubject;
   }
 
   /** Ascending, with those that are deleted softly. */
@@ -103,6 +121,19 @@ export class RegistryState {
     return this.#byContext.get(context)?.maxId ?? 0;
   }
 
+  /**
+   * The id for a new schema; null: none is left. After an import has taken the highest id, this continues behind the ids in the
+   * lower half of the range.
+   */
+  nextId(context: string): number | null {
+    const state = this.#byContext.get(context);
+    if (state === undefined) return 1;
+    if (state.maxId < maxSchemaId) return state.maxId + 1;
+    let id = state.maxLowId + 1;
+    while (state.versionsById.has(id)) id++;
+    return id <= maxSchemaId ? id : null;
+  }
+
   referrersOf(subject: string, version: number): readonly SchemaVersion[] {
     return [...(this.#referrers.get(placeOf(subject, version)) ?? nothing)];
   }
@@ -133,9 +164,9 @@ export class RegistryState {
         this.#remove(record.subject, ({ version }) => version === record.version);
         return true;
       case 'CONFIG':
-        return setOrDelete(this.configs, record.scope, record.config);
+        return this.#setOrDelete(this.configs, record.scope, record.config);
       case 'MODE':
-        return setOrDelete(this.modes, record.scope, record.mode);
+        return this.#setOrDelete(this.modes, record.scope, record.mode);
       case 'CONTEXT':
         if (record.isThere) this.contexts.add(record.context);
         else this.contexts.delete(record.context);
@@ -155,6 +186,13 @@ export class RegistryState {
     }
   }
 
+  #setOrDelete<Value>(settings: Map<Scope, Value>, scope: Scope, value: Value | null): boolean {
+    if (settings.has(scope) !== (value !== null)) this.#size.onSetting(scope ?? '', value === null ? -1 : 1);
+    if (value === null) settings.delete(scope);
+    else settings.set(scope, value);
+    return true;
+  }
+
   #put({ subject, version, id, schemaType, schema, references, metadata, ruleSet, deleted }: SchemaFields): boolean {
     const context = this.#contextOf(subject);
     let sameId = context.versionsById.get(id);
@@ -162,6 +200,7 @@ export class RegistryState {
     const probable = sameId?.[0]?.content ?? null;
     if (probable !== null && probable.text !== schema) return false;
     const content = this.contents.take({ type: schemaType, text: schema, references, metadata, ruleSet }, probable);
+    this.#size.onVersion(subject, content, 1);
     let versions = this.#subjects.get(subject);
     const isReplaced = (versions?.at(-1)?.version ?? 0) >= version;
     if (isReplaced) {
@@ -179,6 +218,7 @@ export class RegistryState {
     else sameId.push(stored);
     context.ids.set(content, id);
     context.maxId = Math.max(context.maxId, id);
+    if (id < firstHighId) context.maxLowId = Math.max(context.maxLowId, id);
     for (const reference of content.references) this.#referrersOf(stored, reference).add(stored);
     return true;
   }
@@ -196,6 +236,7 @@ export class RegistryState {
         referrers.delete(version);
         if (referrers.size === 0) this.#referrers.delete(placeOf(referredSubject(subject, reference.subject), reference.version));
       }
+      this.#size.onVersion(subject, version.content, -1);
       this.contents.release(version.content);
       this.schemas.forget(version);
     }
@@ -218,7 +259,7 @@ export class RegistryState {
     const { context } = parseSubject(subject);
     let state = this.#byContext.get(context);
     if (state === undefined) {
-      this.#byContext.set(context, (state = { versionsById: new Map(), ids: new Map(), maxId: 0 }));
+      this.#byContext.set(context, (state = { versionsById: new Map(), ids: new Map(), maxId: 0, maxLowId: 0 }));
       // Topics of old registries have subjects in contexts that were never declared.
       if (contextPrefix(context) !== '') this.contexts.add(context);
     }
@@ -239,12 +280,6 @@ export class RegistryState {
     if (keys.length === 0) this.#strayKeys.delete(ours);
     else this.#strayKeys.set(ours, keys);
   }
-}
-
-function setOrDelete<Value>(settings: Map<Scope, Value>, scope: Scope, value: Value | null): boolean {
-  if (value === null) settings.delete(scope);
-  else settings.set(scope, value);
-  return true;
 }
 
 function placeOf(subject: string, version: number): string {

@@ -1,0 +1,59 @@
+/**
+ * Limits the memory of the registry, which every broker holds in full.
+ *
+ * Stored schemas cannot be taken back from a user, so the last quarter of the limit is reserved for users who have little. The
+ * topic does not record who registered a schema: a user's share is the subjects that the user may change.
+ */
+import { registryErrors, type Decision, type RegistryState, type Steps } from '@jackdaw/schemas';
+import type { Caller } from './host.ts';
+
+interface SizeLimit {
+  readonly caller: Caller;
+  readonly maxBytes: number;
+}
+
+const reservedFraction = 1 / 4;
+/** A user with less than this fraction of the limit may use the reserve. */
+const userFraction = 1 / 32;
+/** Contexts remain when their subjects are deleted, so they are in no user's share. */
+const maxContexts = 1_000;
+const maxContextLength = 255;
+const subjectsPerStep = 500;
+const remedy = 'delete unused subjects permanently, or raise schema.registry.max.bytes';
+
+/** Passes the decision on, or throws if it writes to a registry that is full. Reaching the limit exceeds it by one write. */
+export function* withinSizeLimit<Answer>(
+  state: RegistryState,
+  deciding: Decision<Answer> | Steps<Decision<Answer>>,
+  { caller, maxBytes }: SizeLimit,
+): Steps<Decision<Answer>> {
+  const decision = 'records' in deciding ? deciding : yield* deciding;
+  if (decision.records.length === 0) return decision;
+  const { sizeBytes } = state;
+  if (sizeBytes >= maxBytes) {
+    throw registryErrors.notPermitted(`The registry holds ${sizeBytes} bytes, and its limit is ${maxBytes}; ${remedy}`);
+  }
+  if (caller.may('configure', null)) return decision;
+  expectRoomForContexts(state, decision);
+  if (sizeBytes < maxBytes * (1 - reservedFraction)) return decision;
+  const shareBytes = Math.floor(maxBytes * userFraction);
+  let usedBytes = 0;
+  let count = 0;
+  for (const [subject, bytes] of state.subjectSizes) {
+    if (++count % subjectsPerStep === 0) yield;
+    if (caller.may('write', subject) || caller.may('configure', subject)) usedBytes += bytes;
+    if (usedBytes < shareBytes) continue;
+    const reason = `The registry holds ${sizeBytes} of ${maxBytes} bytes, and the rest is for users with less than ${shareBytes}`;
+    throw registryErrors.notPermitted(`${reason}; ${remedy}`);
+  }
+  return decision;
+}
+
+function expectRoomForContexts(state: RegistryState, { records }: Decision<unknown>): void {
+  for (const { key } of records) {
+    const { keytype, context = '' } = JSON.parse(key) as { readonly keytype?: string; readonly context?: string };
+    if (keytype !== 'CONTEXT' || (state.contexts.size < maxContexts && context.length <= maxContextLength)) continue;
+    const limit = `Users can create up to ${maxContexts} contexts with names of up to ${maxContextLength} characters`;
+    throw registryErrors.notPermitted(`${limit}; use an existing context, or ask an administrator to create this one`);
+  }
+}

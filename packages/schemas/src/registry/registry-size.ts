@@ -1,0 +1,40 @@
+/**
+ * Estimates the memory of the registry's state, in total and by subject, for the limit `schema.registry.max.bytes`.
+ */
+import type { SchemaContent } from './contents.ts';
+
+/** A version or a setting, with its places in the indexes. */
+const entryOverheadBytes = 160;
+/** A version is in the index of referrers once for each of its references. */
+const referrerBytes = 40;
+const subjectOverheadBytes = 200;
+
+export class RegistrySize {
+  /** Subjects, versions and settings, without the schemas themselves, which subjects share. */
+  entryBytes = 0;
+  readonly bySubject = new Map<string, number>();
+
+  /** `change` is 1 for a version that was added, and −1 for one that was removed. */
+  onVersion(subject: string, content: SchemaContent, change: 1 | -1): void {
+    const bytes = entryOverheadBytes + referrerBytes * content.references.length;
+    this.entryBytes += change * bytes;
+    this.#addToSubject(subject, change * (bytes + content.sizeBytes));
+  }
+
+  onSetting(subject: string, change: 1 | -1): void {
+    this.entryBytes += change * entryOverheadBytes;
+    this.#addToSubject(subject, change * entryOverheadBytes);
+  }
+
+  #addToSubject(subject: string, bytes: number): void {
+    const nameBytes = subjectOverheadBytes + 2 * subject.length;
+    const before = this.bySubject.get(subject);
+    if (before === undefined) this.entryBytes += nameBytes;
+    const after = (before ?? nameBytes) + bytes;
+    if (after > nameBytes) this.bySubject.set(subject, after);
+    else {
+      this.bySubject.delete(subject);
+      this.entryBytes -= nameBytes;
+    }
+  }
+}
