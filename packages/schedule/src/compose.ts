@@ -55,8 +55,10 @@ function recordFor(
   const { key = null, value = null, headers = [] } = from.records.get(offset) ?? {};
   if (reason === undefined) return { key, value, timestamp, headers: headersOf(headers, from.origin) };
   const why = deadLetterHeaders({ offset, message: reason, attempts: attemptOf(headers) }, from.origin);
+  // Consumers of a dead-letter topic trust these headers, so only the broker's own may arrive.
+  const kept = headers.filter((header) => !header.key.startsWith('__dlq.'));
   return withContent
-    ? { key, value, timestamp, headers: [...headers, ...why] }
+    ? { key, value, timestamp, headers: [...kept, ...why] }
     : { key: null, value: null, timestamp, headers: why };
 }
 

@@ -44,6 +44,7 @@ interface StoredWrittenNote extends Omit<WrittenNote, 'records'> {
 
 /** Records with one writer and one target. */
 export interface RouteName {
+  /** In notes of release 0.3.0, dead letters have a writer with an empty principal. */
   readonly writer: Writer;
   /** Empty: the dead letters of the partition. */
   readonly target: string;

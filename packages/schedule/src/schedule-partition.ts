@@ -84,7 +84,6 @@ const retriedOut = 'The record was retried as often as jackdaw.retry.delays says
 const letterPauseMs = 60_000;
 /** After so many records that were replaced or dropped, a range of offsets is swept. */
 const discardsPerSweep = offsetsPerRange / 4;
-const nobody: Writer = { principal: '', host: '' };
 
 export class SchedulePartition {
   readonly #options: SchedulePartitionOptions;
@@ -308,7 +307,7 @@ export class SchedulePartition {
       this.#byId.set(id, offset);
       this.#idOf.set(offset, id);
     }
-    const name = { writer: target === '' ? nobody : writer, target };
+    const name = { writer, target };
     // Most records go the way of the one before.
     if (this.#recent === null || !isSameRoute(this.#recent.name, name)) this.#recent = { name, route: this.#routeOf(name) };
     this.#recent.route.heap.push({ dueMs, offset });
@@ -331,8 +330,11 @@ export class SchedulePartition {
       const half = Math.ceil(offsets.length / 2);
       if (!isFinal && name.target !== '') route.again.push(offsets);
       else if (offsets.length > 1 && name.target !== '') route.again.push(offsets.slice(0, half), offsets.slice(half));
-      else if (name.target !== '') for (const offset of offsets) this.#addLetter(offset, reason, atMs);
-      else for (const offset of offsets) this.#addLetter(offset, letters.get(offset) ?? reason, atMs + letterPauseMs);
+      else if (name.target !== '') for (const offset of offsets) this.#addLetter(name.writer, { offset, dueMs: atMs }, reason);
+      else {
+        const dueMs = atMs + letterPauseMs;
+        for (const offset of offsets) this.#addLetter(name.writer, { offset, dueMs }, letters.get(offset) ?? reason);
+      }
     }
     this.#free(route);
   }
@@ -340,7 +342,7 @@ export class SchedulePartition {
   #onFailed({ route: name, offsets, reason, atMs }: FailedNote): void {
     const route = this.#routeOf(name);
     this.#remove(route, offsets);
-    for (const offset of offsets) this.#addLetter(offset, reason, atMs);
+    for (const offset of offsets) this.#addLetter(name.writer, { offset, dueMs: atMs }, reason);
     this.#free(route);
   }
 
@@ -368,14 +370,15 @@ export class SchedulePartition {
     this.#reasons.delete(offset);
   }
 
-  #addLetter(offset: Offset, reason: string, dueMs: number): void {
+  /** A dead letter keeps its writer, whose ACLs apply to the dead-letter topic. */
+  #addLetter(writer: Writer, { offset, dueMs }: PendingRecord, reason: string): void {
     // It may still be in the heap that it has left, and one mark in `#gone` cannot stand for two heaps.
     for (const route of this.#gone.has(offset) ? this.#routes.values() : []) {
       this.#prune(route);
       if (this.#gone.has(offset)) route.heap.sweepRange(rangeOf(offset), (one) => this.#gone.delete(one));
     }
     this.#reasons.set(offset, reason);
-    this.#routeOf({ writer: nobody, target: '' }).heap.push({ dueMs, offset });
+    this.#routeOf({ writer, target: '' }).heap.push({ dueMs, offset });
   }
 
   // Routes --------------------------------------------------------------------------------------------------------

@@ -41,9 +41,18 @@ export function planSchedules(
   const planned: PlannedRecord[] = [];
   const errors: RecordError[] = [];
   const targets = new Map<string, string | null>([['', null]]);
+  let mayWriteDeadLetters = settings.deadLetterTopic === '';
   for (const [batchIndex, record] of decodeRecords(batch, broker.codecs, { maxDecompressedBytes }).entries()) {
     const plan = planRecord(record, settings, nowMs);
     const target = typeof plan === 'string' ? '' : plan.target;
+    const isDeadLetter = typeof plan !== 'string' && plan.target === '' && plan.dueMs >= 0;
+    if (isDeadLetter && !mayWriteDeadLetters) {
+      if (!access.allows(to('WRITE', 'TOPIC'), settings.deadLetterTopic)) {
+        const message = `the record has no retries left, and ${principalText(principal)} may not write to the dead-letter topic`;
+        return { error: ErrorCode.TOPIC_AUTHORIZATION_FAILED, message, recordErrors: [{ batchIndex, message }] };
+      }
+      mayWriteDeadLetters = true;
+    }
     if (!targets.has(target)) {
       const problem = targetProblem(target, broker);
       // Whoever may not write to a topic learns nothing of it.

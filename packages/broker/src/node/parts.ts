@@ -297,8 +297,8 @@ export class NodeParts {
       nextProducerId: () => this.services.producerIds.next(),
       createTopic: (name) => this.services.topicCreation.create([name], ofDeadLetters),
       mayWrite: ({ principal, host }, topic) => {
-        const decision = this.services.access.explain({ principal, host: clientHost(host) }, to('WRITE', 'TOPIC'), topic);
-        return decision?.isAllowed ?? true;
+        const guard = this.services.access.guardOf({ principal, host: clientHost(host) }, 'scheduled delivery');
+        return guard.allows(to('WRITE', 'TOPIC'), topic);
       },
       onWaiting: (topic, reason) => log.warnSometimes({ topic, reason }, `records of ${topic} that are due wait: ${reason}`),
       onError: (topic, error) => log.error(error, 'records that are due cannot be delivered', { topic }),

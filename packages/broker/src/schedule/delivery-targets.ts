@@ -27,8 +27,16 @@ export type FoundTarget =
 
 export async function findTarget(route: RouteName, { hosted, broker }: LedScheduleOptions): Promise<FoundTarget> {
   const deadLetterTopic = broker.topicConfigs.scheduledOf(hosted.topicName)?.deadLetterTopic ?? '';
-  if (route.target === '') return await findDeadLetters(deadLetterTopic, hosted.partition, broker);
   const { image, topicConfigs, mayWrite } = broker;
+  if (route.target === '') {
+    // Release 0.3.0 did not record the writer of a dead letter that its topic had rejected.
+    const isAllowed = deadLetterTopic === '' || route.writer.principal === '' || mayWrite(route.writer, deadLetterTopic);
+    if (isAllowed) return await findDeadLetters(deadLetterTopic, hosted.partition, broker);
+    return {
+      kind: 'later',
+      reason: `dead letters cannot go to ${deadLetterTopic}: ${route.writer.principal} may not write to it`,
+    };
+  }
   const problem = targetProblem(route.target, broker);
   const refusal = problem ?? (mayWrite(route.writer, route.target) ? null : `${route.writer.principal} may not write to it`);
   const topic = image().topicByName(route.target);
