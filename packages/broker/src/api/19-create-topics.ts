@@ -13,6 +13,7 @@ import { naming } from './access-rules.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
 import { boundedTimeoutMs, whenClientFinds } from './image-waits.ts';
+import { alterClusterConfigs, checkMirroredTopicKeys } from './mirror-access.ts';
 import { giveBack, overBudget, withinBudget } from './mutation-budget.ts';
 
 type CreatedTopic = CreateTopicsResponse['topics'][number];
@@ -27,17 +28,18 @@ export const createTopicsHandler = defineHandler({
         ...naming(to('CREATE', 'TOPIC'), ({ name }) => name),
         unless: to('CREATE', 'CLUSTER'),
       }),
-      askedByHandler(describeConfigs),
+      askedByHandler(describeConfigs, alterClusterConfigs),
     ),
   handle: async (broker, request, context) => {
     const timeoutMs = boundedTimeoutMs(request.timeoutMs);
     const deadlineMs = broker.clock.monotonicMs() + timeoutMs;
     const countOf = partitionsOf(broker);
+    const { authorized, denied } = authorizeConfigs(request.topics, context.access);
     const { allowed, refused, pauseMs } = request.validateOnly
-      ? { allowed: request.topics, refused: [], pauseMs: () => 0 }
-      : withinBudget(context, { changes: request.topics, partitionsOf: countOf, strictSince: 6 });
-    const refusals = refused.map(({ name }) => failed(name, overBudget.errorCode, overBudget.errorMessage));
-    if (allowed.length === 0 && refused.length > 0) return { throttleTimeMs: pauseMs(), topics: refusals };
+      ? { allowed: authorized, refused: [], pauseMs: () => 0 }
+      : withinBudget(context, { changes: authorized, partitionsOf: countOf, strictSince: 6 });
+    const refusals = [...denied, ...refused.map(({ name }) => failed(name, overBudget.errorCode, overBudget.errorMessage))];
+    if (allowed.length === 0 && refusals.length > 0) return { throttleTimeMs: pauseMs(), topics: refusals };
     const answers = await createInParts(broker, { ...request, topics: [...allowed] }, deadlineMs);
     if (!request.validateOnly) giveBack(context, { allowed, partitionsOf: countOf }, answers);
     const told = answers.map((topic) => withoutHiddenConfigs(topic, context.access));
@@ -61,6 +63,24 @@ export const createTopicsHandler = defineHandler({
 });
 
 type Creatable = CreateTopicsRequest['topics'][number];
+
+/** Some topic configs need more than the right to create the topic. */
+function authorizeConfigs(
+  topics: readonly Creatable[],
+  access: AccessGuard,
+): { authorized: Creatable[]; denied: CreatedTopic[] } {
+  const authorized: Creatable[] = [];
+  const denied: CreatedTopic[] = [];
+  for (const topic of topics) {
+    const error = checkMirroredTopicKeys(
+      topic.configs.map(({ name }) => name),
+      access,
+    );
+    if (error === null) authorized.push(topic);
+    else denied.push(failed(topic.name, error.errorCode, error.errorMessage ?? ''));
+  }
+  return { authorized, denied };
+}
 
 /** The controller's answer tells all settings of each topic: those of a thousand would be read in one turn. */
 async function createInParts(broker: BrokerServices, request: CreateTopicsRequest, deadlineMs: number): Promise<CreatedTopic[]> {

@@ -10,14 +10,19 @@ import { configAccess } from './config-alterations.ts';
 import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
+import { alterCluster, checkMirrorChange } from './mirror-access.ts';
 
 export const alterConfigsHandler = defineHandler({
   api: apis.alterConfigs,
-  access: ({ requiresOfEach }) => requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')),
-  handle: async (broker, request) => ({
+  access: ({ askedByHandler, inTurn, requiresOfEach }) =>
+    inTurn(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), askedByHandler(alterCluster)),
+  handle: async (broker, request, { access }) => ({
     throttleTimeMs: 0,
     responses: await alterResources(request.resources, {
-      settle: (resource) => checkResource(broker.nodeId, resource) ?? checkListenerChanges(broker, resource),
+      settle: (resource) =>
+        checkResource(broker.nodeId, resource) ??
+        checkMirrorChange(broker, resource, { access, replacesAll: true }) ??
+        checkListenerChanges(broker, resource),
       forward: async (resources) => {
         const left = { ...request, resources };
         return (await broker.controller.call(controllerApis.alterConfigs, left, controllerTimeoutMs(broker))).responses;

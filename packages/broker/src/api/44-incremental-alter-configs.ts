@@ -21,14 +21,17 @@ import {
 import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
+import { alterCluster, checkMirrorChange } from './mirror-access.ts';
 
 export const incrementalAlterConfigsHandler = defineHandler({
   api: apis.incrementalAlterConfigs,
-  access: ({ requiresOfEach }) => requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')),
-  handle: async (broker, request) => ({
+  access: ({ askedByHandler, inTurn, requiresOfEach }) =>
+    inTurn(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), askedByHandler(alterCluster)),
+  handle: async (broker, request, { access }) => ({
     throttleTimeMs: 0,
     responses: await alterResources(request.resources, {
-      settle: (resource) => settle(broker, resource, request),
+      settle: (resource) =>
+        settle(broker, resource, request) ?? checkMirrorChange(broker, resource, { access, replacesAll: false }),
       forward: async (resources) => {
         const left = { ...request, resources };
         return (await broker.controller.call(controllerApis.incrementalAlterConfigs, left, controllerTimeoutMs(broker)))

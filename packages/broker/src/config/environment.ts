@@ -47,6 +47,8 @@ const secretFiles: ReadonlyMap<string, { readonly name: string; readonly isFile:
 
 /** Of the options for Java, the one that says who may log in. */
 const loginFileOption = /-Djava\.security\.auth\.login\.config==?(?:"([^"]+)"|'([^']+)'|(\S+))/;
+/** Kafka's allow-list of OAuth URLs, which is a Java option too. */
+const allowedUrlsOption = /-Dorg\.apache\.kafka\.sasl\.oauthbearer\.allowed\.urls=["']?([^\s"']+)/;
 
 /** Names with our prefixes that are no configuration of a broker: launchers', images', clients' and our CLI's. */
 const otherNames: readonly RegExp[] = [
@@ -82,6 +84,10 @@ export function readEnvironment(env: Readonly<Record<string, string | undefined>
     // Compose writes an empty text for `${UNSET:-}`: empty is unset here. A file can hold an empty value.
     if (value === undefined || value === '') continue;
     const rank = rankOf(variable);
+    const urls = variable === 'KAFKA_OPTS' ? allowedUrlsOption.exec(value)?.[1] : undefined;
+    if (urls !== undefined) {
+      entries.push({ rank, entry: { name: 'jackdaw.mirror.allowed.urls', value: urls, isFile: false, variable, isKnown: true } });
+    }
     if (rank < 0 || isOtherName(variable, value)) continue;
     entries.push({ rank, entry: entryOf(variable, value) });
   }

@@ -2,7 +2,13 @@
  * Mirrors on this broker. Each copies those partitions of its topics that this broker leads. The live broker with the lowest id
  * also copies topics, settings and committed offsets.
  */
-import { configResourceTypes, mirrorConfigKeys, type MetadataDelta, type MirroredTopic } from '@jackdaw/metadata';
+import {
+  configResourceTypes,
+  isMirrorConnectionKey,
+  mirrorConfigKeys,
+  type MetadataDelta,
+  type MirroredTopic,
+} from '@jackdaw/metadata';
 import {
   connectTo,
   Copier,
@@ -15,6 +21,7 @@ import {
 import { systemClientPlatform, type ClientPlatform } from '@jackdaw/client';
 import type { Partition, PartitionListener } from '../replica/partition.ts';
 import type { Platform } from '../platform/platform.ts';
+import { disallowedUrlOf } from './allowed-urls.ts';
 import { LedCopy } from './led-copy.ts';
 import type { MirroringBroker } from './mirroring-broker.ts';
 import { OwnCluster, topicsOfMirror } from './own-cluster.ts';
@@ -41,6 +48,8 @@ interface MirrorStats {
 
 interface Mirror {
   definition: MirrorDefinition;
+  /** Why this broker does not connect to the source; null if it does. */
+  readonly connectionProblem: string | null;
   copier: Copier;
   /** Null where another broker does it. */
   metadataCopier: MetadataCopier | null;
@@ -73,7 +82,10 @@ export class MirrorService {
   progressOf(hosted: Partition): CopyProgress | null {
     const known = this.#hosted.get(hosted);
     if (known === undefined || known.copy === null) return null;
-    return this.#mirrors.get(known.mirror)?.copier.progressOf(known.copy) ?? null;
+    const mirror = this.#mirrors.get(known.mirror);
+    const progress = mirror?.copier.progressOf(known.copy) ?? null;
+    const problem = mirror?.connectionProblem ?? null;
+    return progress === null || problem === null ? progress : { ...progress, problem };
   }
 
   /** Of each mirror, with the topics of which this broker leads a partition. */
@@ -141,7 +153,8 @@ export class MirrorService {
     }
     this.#end(name);
     if (!config.roles.broker) return;
-    const mirror: Mirror = { definition, copier: this.#newCopier(name), metadataCopier: null };
+    const connectionProblem = disallowedUrlOf(overrides, config.view);
+    const mirror: Mirror = { definition, connectionProblem, copier: this.#newCopier(name), metadataCopier: null };
     this.#mirrors.set(name, mirror);
     this.#chooseMetadataCopier(mirror);
     this.#lookAtAll(topicsOfMirror(image(), name));
@@ -161,6 +174,7 @@ export class MirrorService {
   #connect(name: string): ReturnType<typeof connectTo> {
     const mirror = this.#mirrors.get(name);
     if (mirror === undefined) return Promise.reject(new Error(`mirror ${name} is gone`));
+    if (mirror.connectionProblem !== null) return Promise.reject(new Error(mirror.connectionProblem));
     return connectTo(mirror.definition, this.#host.platform);
   }
 
@@ -258,8 +272,7 @@ export class MirrorService {
 
 /** If not, the mirror connects again. */
 function isSameSource(before: MirrorDefinition, after: MirrorDefinition): boolean {
-  const ofConnection = /^(bootstrap|sasl|security|ssl)\./;
   const textOf = ({ properties }: MirrorDefinition): string =>
-    JSON.stringify([...properties].filter(([name]) => ofConnection.test(name)).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+    JSON.stringify([...properties].filter(([name]) => isMirrorConnectionKey(name)).toSorted(([a], [b]) => (a < b ? -1 : 1)));
   return textOf(before) === textOf(after);
 }

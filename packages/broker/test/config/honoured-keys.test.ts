@@ -13,7 +13,7 @@ const packages = new URL('../../../../', import.meta.url);
 
 /** Tables of keys, and what only compares or documents values: a key that stands nowhere else has no effect. */
 const notReaders = [
-  /^metadata\/src\/config\/(broker-keys|topic-keys|group-keys|key-table|describe-configs|validate|guard-keys)/,
+  /^metadata\/src\/config\/(broker-keys|topic-keys|group-keys|mirror-keys|key-table|describe-configs|validate|guard-keys)/,
   /^broker\/src\/config\/(cross-checks|docs|environment)/,
 ];
 

@@ -51,7 +51,7 @@ function moduleOf(tokens: Tokens): LoginModule {
   while (!tokens.skip(';')) {
     const key = tokens.word('an option, or ; at the end of the login module');
     tokens.expect('=');
-    options.set(key, tokens.word(`the value of ${key}`));
+    options.set(key, tokens.word('the value of an option'));
   }
   return { name, options };
 }

@@ -137,9 +137,8 @@ function describeListenerKeys(options: DescribeOptions): ConfigEntry[] {
   return [...options.view.layers.dynamicBroker].flatMap(([name, value]) => {
     const key = listenerKeyOf(name)?.key;
     if (key === undefined || !isWanted(name, options)) return [];
-    const shown = key.sensitive ? null : value;
-    const all = [{ name, value: shown, source: configSources.dynamicBroker }];
-    return [entry({ ...key, name }, { value: shown, all, readOnly: false, options })];
+    const all = [{ name, value, source: configSources.dynamicBroker }];
+    return [entry({ ...key, name }, { value, all, readOnly: false, options })];
   });
 }
 
@@ -181,6 +180,7 @@ interface EntryParts {
   readonly options: DescribeOptions;
 }
 
+/** Every entry is built here, so this is the one place that hides sensitive values. */
 function entry(key: ConfigKey, { value, all, readOnly, options }: EntryParts): ConfigEntry {
   return {
     name: key.name,
@@ -188,7 +188,7 @@ function entry(key: ConfigKey, { value, all, readOnly, options }: EntryParts): C
     readOnly,
     configSource: all[0]?.source ?? configSources.defaultConfig,
     isSensitive: key.sensitive,
-    synonyms: options.includeSynonyms === true ? all : [],
+    synonyms: options.includeSynonyms === true ? all.map((one) => (key.sensitive ? { ...one, value: null } : one)) : [],
     configType: typeCodes[key.type],
     documentation: options.includeDocumentation === true ? key.doc : null,
   };
@@ -209,7 +209,7 @@ function brokerSynonyms(name: string, view: ConfigView): ConfigEntrySynonym[] {
     ...inLayer(key.synonyms, configSources.defaultConfig, (synonym) => brokerConfigKeys.get(synonym)?.defaultValue ?? undefined),
   ];
   const start = found.findIndex((synonym) => synonym.name === name);
-  return start < 0 ? [] : found.slice(start).map((synonym) => (key.sensitive ? { ...synonym, value: null } : synonym));
+  return start < 0 ? [] : found.slice(start);
 }
 
 function inLayer(

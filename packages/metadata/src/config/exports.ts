@@ -35,7 +35,7 @@ export { guardKeys, guardProblem, guardRemedy, missingGuard, type GuardKey } fro
 export { groupNumber } from './group-config.ts';
 export { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
 export { brokerKeyNamed, listenerKeyOf, listenerKeyPrefix, saslMechanismNames, type ListenerKey } from './listener-keys.ts';
-export { mirrorConfigKeys } from './mirror-keys.ts';
+export { isMirrorConnectionKey, mirrorConfigKeys, mirrorTokenUrlKey } from './mirror-keys.ts';
 export { scheduledTopicOf, type ScheduledTopic } from './schedule-keys.ts';
 export { misspellings, nearestName } from './nearest-name.ts';
 export { canonicalConfigText, maxConfigValueLength, parseConfigValue, splitList, type ParsedConfigValue } from './parse-value.ts';

@@ -31,7 +31,10 @@ topics.exclude list '' - cluster medium
   Exceptions from topics.
 `;
 
-/** Connections to the source. Keys and certificates are text: a client must not make brokers open files. */
+/**
+ * Connections to the source. Keys and certificates are text: a client must not make brokers open files. Certificates are
+ * sensitive, as in Kafka, because a PEM file often contains the private key too.
+ */
 const connection = `
 bootstrap.servers list '' - cluster high
   Brokers of the source.
@@ -46,7 +49,7 @@ sasl.oauthbearer.client.credentials.client.secret password null - cluster medium
 sasl.oauthbearer.scope string null - cluster medium
   Scope of the tokens.
 sasl.oauthbearer.token.endpoint.url string null - cluster medium
-  Where access tokens are issued.
+  Where access tokens are issued. Every broker must have it in jackdaw.mirror.allowed.urls.
 sasl.password password null - cluster medium
   Password at the source.
 sasl.username string null - cluster medium
@@ -61,11 +64,11 @@ ssl.endpoint.identification.algorithm string https - cluster medium
   https checks that the certificate of the source has its host name; empty checks only the authority.
 ssl.key.password password null - cluster medium
   Password of the client's key.
-ssl.keystore.certificate.chain string null - cluster medium
+ssl.keystore.certificate.chain password null - cluster medium
   The client's certificate, as PEM.
 ssl.keystore.key password null - cluster medium
   The client's key, as PEM.
-ssl.truststore.certificates string null - cluster medium
+ssl.truststore.certificates password null - cluster medium
   CA certificates for the source, as PEM.
 `;
 
@@ -75,6 +78,29 @@ const noSynonyms = (text: string): ReadonlyMap<string, readonly ConfigSynonym[]>
 const all = settings + connection;
 
 export const mirrorConfigKeys: ConfigTable = tableOf(readKeyTable(all, { status: 'honoured', synonyms: noSynonyms(all) }));
+
+export const mirrorTokenUrlKey = 'sasl.oauthbearer.token.endpoint.url';
+
+/** The configs that decide which server receives a mirror's credentials, and in which form. */
+export const mirrorDestinationKeys: readonly string[] = [
+  'bootstrap.servers',
+  'sasl.mechanism',
+  mirrorTokenUrlKey,
+  'security.protocol',
+  'ssl.endpoint.identification.algorithm',
+  'ssl.truststore.certificates',
+];
+/** A private key is not among them: it never leaves the broker. */
+export const transmittedMirrorSecrets: readonly string[] = [
+  'sasl.jaas.config',
+  'sasl.oauthbearer.client.credentials.client.secret',
+  'sasl.password',
+];
+
+/** Whether the config says where the source is, or how the mirror connects to it. */
+export function isMirrorConnectionKey(name: string): boolean {
+  return /^(bootstrap|sasl|security|ssl)\./.test(name);
+}
 
 const ofTopics = `
 mirror.name string '' - cluster medium

@@ -8,7 +8,7 @@ import { brokerConfigKeys } from '../config/broker-keys.ts';
 import type { ConfigKey } from '../config/config-key.ts';
 import { checkGroupLimits } from '../config/group-config.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from '../config/group-keys.ts';
-import { mirrorConfigKeys } from '../config/mirror-keys.ts';
+import { mirrorConfigKeys, mirrorDestinationKeys, transmittedMirrorSecrets } from '../config/mirror-keys.ts';
 import { maxConfigValueLength } from '../config/parse-value.ts';
 import { isScheduleKey } from '../config/schedule-keys.ts';
 import { topicConfigKeys } from '../config/topic-keys.ts';
@@ -30,7 +30,6 @@ import type { ControllerContext } from './operation.ts';
 
 const minIsrConfig = 'min.insync.replicas';
 const ofLaterBrokers: ReadonlySet<string> = new Set(['mirror.name', 'jackdaw.delivery.delay.ms']);
-
 /** A resource with the overrides it would have and the names that the request touches. */
 export interface ConfigChangeSet extends ConfigResource {
   /** All overrides after the change. */
@@ -155,7 +154,8 @@ function checkBrokerName(image: MetadataImage, name: string, context: Controller
 }
 
 /** Without any setting it is gone; before that, its topics must have been given to somebody. */
-function checkMirror(image: MetadataImage, { resourceName, overrides }: ConfigChangeSet): ApiError | null {
+function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | null {
+  const { resourceName, overrides } = change;
   if (jackdawLevel(image) < jackdawLevels.guarded) return needsGuarded('A mirror');
   if (!/^[A-Za-z0-9][\w.-]{0,99}$/.test(resourceName)) {
     return apiError('INVALID_REQUEST', `A mirror's name is up to 100 letters, digits, '.', '_' and '-', not '${resourceName}'.`);
@@ -164,7 +164,17 @@ function checkMirror(image: MetadataImage, { resourceName, overrides }: ConfigCh
   if ((overrides.get('bootstrap.servers') ?? '') === '') {
     return apiError('INVALID_CONFIG', `Mirror ${resourceName} needs bootstrap.servers: where its source is.`);
   }
-  return checkEach(overrides, validateMirrorConfig);
+  return checkEach(overrides, validateMirrorConfig) ?? checkStoredSecrets(image, change);
+}
+
+/** Otherwise a client could learn a stored password by pointing the mirror at a server of its own. */
+function checkStoredSecrets(image: MetadataImage, { resourceName, overrides, changes }: ConfigChangeSet): ApiError | null {
+  const before = image.overridesOf(configResourceTypes.mirror, resourceName);
+  const changed = mirrorDestinationKeys.find((name) => overrides.get(name) !== before.get(name));
+  const kept = transmittedMirrorSecrets.filter((name) => overrides.has(name) && !changes.has(name));
+  if (changed === undefined || kept.length === 0) return null;
+  const reason = `A change of ${changed} affects who receives the stored credentials of mirror ${resourceName}`;
+  return apiError('INVALID_CONFIG', `${reason}: set or delete ${kept.join(' and ')} in the same request.`);
 }
 
 function needsGuarded(what: string): ApiError {

@@ -1,0 +1,58 @@
+/**
+ * Authorization of config changes that make a mirror act, in addition to the ACL on the changed resource.
+ *
+ * A mirror reads its source with its own login and changes this cluster with the broker's privileges. So a topic's `mirror.*`
+ * configs need ALTER_CONFIGS on the cluster, like the mirror itself, and a mirror that copies ACLs needs what CreateAcls needs.
+ */
+import { apiError, configResourceTypes, isMirrorConnectionKey, mirrorTokenUrlKey, type ApiError } from '@jackdaw/metadata';
+import { clusterResourceName } from '@jackdaw/protocol';
+import { disallowedUrl } from '../mirror/allowed-urls.ts';
+import { to, type AccessGuard } from '../security/access-guard.ts';
+import type { BrokerServices } from './broker-services.ts';
+import type { AlteredResource } from './config-alterations.ts';
+
+export const alterClusterConfigs = to('ALTER_CONFIGS', 'CLUSTER');
+export const alterCluster = to('ALTER', 'CLUSTER');
+
+const aclSyncKey = 'acl.sync.enable';
+
+interface Requester {
+  readonly access: AccessGuard;
+  /** True for AlterConfigs, which deletes every config that the request omits. */
+  readonly replacesAll: boolean;
+}
+
+/** For AlterConfigs and IncrementalAlterConfigs. Null if the change is allowed. */
+export function checkMirrorChange(
+  broker: Pick<BrokerServices, 'image' | 'config'>,
+  { resourceType, resourceName, configs }: AlteredResource,
+  { access, replacesAll }: Requester,
+): ApiError | null {
+  if (resourceType !== configResourceTypes.topic && resourceType !== configResourceTypes.mirror) return null;
+  const before = broker.image().overridesOf(resourceType, resourceName);
+  const given = new Map(configs.map(({ name, value }) => [name, value]));
+  const changed = replacesAll
+    ? [...given.keys(), ...before.keys()].filter((name) => given.get(name) !== before.get(name))
+    : [...given.keys()];
+  if (resourceType === configResourceTypes.topic) return checkMirroredTopicKeys(changed, access);
+
+  const aclSync = given.has(aclSyncKey) || replacesAll ? given.get(aclSyncKey) : before.get(aclSyncKey);
+  const choosesAcls =
+    aclSync?.trim().toLowerCase() === 'true' && changed.some((name) => name === aclSyncKey || isMirrorConnectionKey(name));
+  if (choosesAcls && !access.allows(alterCluster, clusterResourceName)) {
+    const message = `${aclSyncKey}=true creates ACLs: enabling it or changing its source needs ALTER on the cluster.`;
+    return apiError('CLUSTER_AUTHORIZATION_FAILED', message);
+  }
+  const problem = disallowedUrl(given.get(mirrorTokenUrlKey) ?? '', broker.config.view);
+  return problem === null ? null : apiError('INVALID_CONFIG', problem);
+}
+
+/** `names` are the topic configs that a request sets or deletes. Null if the client may do so. */
+export function checkMirroredTopicKeys(names: readonly string[], access: AccessGuard): ApiError | null {
+  const name = names.find((one) => one.startsWith('mirror.'));
+  if (name === undefined || access.allows(alterClusterConfigs, clusterResourceName)) return null;
+  return apiError(
+    'CLUSTER_AUTHORIZATION_FAILED',
+    `Setting or deleting ${name.slice(0, 100)} needs ALTER_CONFIGS on the cluster.`,
+  );
+}
