@@ -1,30 +1,29 @@
 /**
- * Assertions that stay on in production.
+ * Assertions that stay enabled in production.
  *
- * A failed assertion is a broken invariant: a bug, never a peer's or a user's mistake. It is not caught on the
- * way up; the process crashes (architecture rule 3), because going on could acknowledge or serve wrong data.
+ * A failed assertion is a bug, never a mistake by a peer or a user. It crashes the process, because continuing could
+ * acknowledge or serve wrong data.
  */
 
-/** A broken invariant. Nothing catches it but the process's last handler. */
+/** A violated invariant. Only the process's top-level error handler catches it. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }
 
 /**
- * Throws {@link InvariantError} unless `condition` holds. Where an assertion runs for each batch, the value belongs into
- * `detail`: it is put behind the message when the assertion fails, and a text that is built each time costs ten times
- * what the check does.
+ * Throws {@link InvariantError} unless `condition` holds. On hot paths, pass the offending value as `detail`: it is appended to
+ * the message only on failure, whereas building a string on every call costs ten times as much as the check.
  */
 export function assert(condition: unknown, message: string, detail?: string | number): asserts condition {
   if (!condition) throw new InvariantError(detail === undefined ? message : `${message}: ${detail}`);
 }
 
-/** For the `default` of an exhaustive switch: a compile error while a case is missing, a crash at run time. */
+/** For the `default` branch of an exhaustive switch. A missing case is a compile error, and throws at run time. */
 export function unreachable(value: never): never {
   throw new InvariantError(`unreachable: ${String(value)}`);
 }
 
-/** The value, or a crash when it is absent where an invariant says that it cannot be. */
+/** Returns `value`, or throws {@link InvariantError} if it is null or undefined. */
 export function expectDefined<T>(value: T | null | undefined, message: string): T {
   if (value === undefined || value === null) throw new InvariantError(message);
   return value;

@@ -1,34 +1,34 @@
 /**
- * Time as an injected dependency: pure packages never read a clock, the simulator owns it.
+ * Clock and timer interfaces. They are injected so that the simulator can control time.
  *
- * Sessions, leases, retention and timeouts use `monotonicMs` only; the wall clock gives record timestamps and log
- * lines (statement B19: no decision may depend on a clock that jumps).
+ * Sessions, leases, retention and timeouts use only `monotonicMs`. The wall clock is for record timestamps and log lines,
+ * because no decision may depend on a clock that can jump (B19).
  */
 
 export interface Clock {
-  /** Milliseconds since an arbitrary start; never goes back. May have fractions. */
+  /** Milliseconds since an arbitrary origin. Never decreases, and may be fractional. */
   monotonicMs(): number;
-  /** Milliseconds since the Unix epoch, an integer; may jump either way. */
+  /** Whole milliseconds since the Unix epoch. May jump in either direction. */
   wallMs(): number;
 }
 
-/** A timer that has been set; `cancel` after it fired is harmless. */
+/** A pending timer. Cancelling it after it has fired has no effect. */
 export interface Timer {
   cancel(): void;
 }
 
 export interface Timers {
-  /** Calls `callback` once, `delayMs` milliseconds from now at the earliest. */
+  /** Calls `callback` once, after at least `delayMs` milliseconds. */
   setTimer(delayMs: number, callback: () => void): Timer;
 }
 
-/** All that code may ask of an event loop. A simulator runs many nodes on one of its own. */
+/** The event loop as broker code sees it. The simulator implements it to run many nodes on one virtual event loop. */
 export interface Scheduler extends Timers {
-  /** Calls `callback` after the current turn, when everything that this turn's I/O brought has been seen. */
+  /** Calls `callback` after the current turn's I/O events have been handled, like `setImmediate`. */
   defer(callback: () => void): void;
 }
 
-/** Calls `callback` every `intervalMs` milliseconds until cancelled; a late call is not made up for. */
+/** Calls `callback` every `intervalMs` milliseconds until cancelled. Missed intervals are skipped. */
 export function setRepeating(timers: Timers, intervalMs: number, callback: () => void): Timer {
   const fire = (): void => {
     timer = timers.setTimer(intervalMs, fire);
@@ -38,7 +38,7 @@ export function setRepeating(timers: Timers, intervalMs: number, callback: () =>
   return { cancel: () => timer.cancel() };
 }
 
-/** A clock that moves only when told to: for tests and for the simulator. */
+/** A clock for tests and the simulator that moves only when `advance` is called. */
 export class ManualClock implements Clock {
   #nowMs: number;
   readonly #wallOffsetMs: number;

@@ -1,5 +1,5 @@
 /**
- * Durations as people write them in settings and headers: a number with a unit. Without one it is milliseconds, as everywhere.
+ * Parses durations in configs and record headers: a number with an optional unit. The default unit is milliseconds.
  */
 const unitsMs: ReadonlyMap<string, number> = new Map([
   ['ms', 1],
@@ -9,7 +9,7 @@ const unitsMs: ReadonlyMap<string, number> = new Map([
   ['d', 86_400_000],
 ]);
 
-/** Milliseconds of a text like 500, 30s, 10m, 2h or 7d; null when it is none. */
+/** Converts text such as 500, 30s, 10m, 2h or 7d to milliseconds. Returns null if the text is not a duration. */
 export function durationMs(text: string): number | null {
   const match = /^(\d{1,13})(ms|s|m|h|d)?$/.exec(text.trim());
   const ms = match === null ? NaN : Number(match[1]) * (unitsMs.get(match[2] ?? 'ms') ?? 1);

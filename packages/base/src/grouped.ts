@@ -1,5 +1,5 @@
 /**
- * A list in parts, in one pass: `Map.groupBy` for the releases of Node.js that lack it.
+ * Groups elements by key. Replaces `Map.groupBy`, which Node.js 20 lacks.
  */
 export function grouped<K, T>(list: Iterable<T>, keyOf: (element: T) => K): Map<K, T[]> {
   const parts = new Map<K, T[]>();

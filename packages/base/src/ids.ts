@@ -1,26 +1,26 @@
 /**
- * Branded numbers for the quantities that get mixed up (architecture rule 9).
+ * Branded number types for quantities that are easy to confuse.
  *
- * The brand is a phantom optional property: a plain number is accepted where a brand is expected, a brand of another
- * kind is not. It costs nothing at run time.
+ * The brand is an optional phantom property, so a plain number is accepted but a number with a different brand is a compile
+ * error. It has no run-time cost.
  */
 
 interface Brand<Name extends string> {
   readonly __brand?: Name;
 }
 
-/** Position of a record in a partition; the next one to write is `logEndOffset`. */
+/** The position of a record in a partition. */
 export type Offset = number & Brand<'Offset'>;
 /** Byte position inside one segment file. */
 export type BytePosition = number & Brand<'BytePosition'>;
-/** How often a partition has changed its leader; −1 is "none". */
+/** Increases with every leader change of a partition. -1 means no epoch. */
 export type LeaderEpoch = number & Brand<'LeaderEpoch'>;
-/** Raft term. Only `raft` and `broker/quorum` speak of terms. */
+/** A Raft term. Used only in `raft` and `broker/quorum`. */
 export type Term = number & Brand<'Term'>;
 /** Index of an entry in the Raft log; the first is 1. */
 export type RaftIndex = number & Brand<'RaftIndex'>;
-/** `node.id` of a broker, a controller or both; −1 is "none". */
+/** The `node.id` of a broker or controller. -1 means no node. */
 export type NodeId = number & Brand<'NodeId'>;
 
-/** Largest value that an offset may take: numbers are exact up to here (architecture rule 8). */
+/** The largest supported offset. JavaScript numbers are exact only up to this value. */
 export const maxSafeOffset: Offset = Number.MAX_SAFE_INTEGER;

@@ -1,6 +1,6 @@
 /**
- * What every package may use: invariants, injected time and randomness, the names of numbers, text, groups and sorted search.
- * This is the only entrance of the package; it sees nothing but the language, so the simulator can own all the rest.
+ * Primitives that every package may use: assertions, injected time and randomness, branded ids and small utilities. The package
+ * has no dependencies, not even on Node.js.
  */
 export { assert, expectDefined, InvariantError, unreachable } from './assert.ts';
 export { ManualClock, setRepeating, type Clock, type Scheduler, type Timer, type Timers } from './clock.ts';

@@ -1,13 +1,13 @@
 /**
  * A seeded random number generator (xoshiro128** by Blackman and Vigna, seeded with splitmix32).
  *
- * Raft's election timeouts, replica placement and every simulated fault draw from one of these, so that a seed
- * reproduces a run. Not for secrets.
+ * Raft election timeouts, replica placement and simulated faults all use it, so that a seed reproduces a run. It is not
+ * cryptographically secure.
  */
 
-/** Unpredictable outside of a simulation: identities of processes, disks and topics, seeds, jitter. */
+/** A source of random ids, seeds and jitter. Unpredictable in production, and seeded in the simulator. */
 export interface Randomness {
-  /** `count` bytes, a fresh array. */
+  /** Returns a new array of `count` random bytes. */
   bytes(count: number): Uint8Array;
   /** A number in [0, 1). */
   float(): number;
@@ -61,7 +61,7 @@ export class Prng implements Randomness {
     return Math.floor(this.float() * limit);
   }
 
-  /** An integer in [low, high], both included. */
+  /** An integer from `low` to `high`, inclusive. */
   between(low: number, high: number): number {
     return low + this.below(high - low + 1);
   }

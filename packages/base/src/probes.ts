@@ -1,8 +1,9 @@
 /**
- * Marks in the code for whoever searches it: rare places that a search must reach, and chances to make life harder.
+ * Simulator hooks: coverage probes (`sometimes`) and fault injection points (`buggify`). In production each costs one null
+ * check.
  *
- * In production both are a null check. The simulator counts `sometimes` over its seeds, so that a batch of runs that
- * never came to such a place fails (it has gone blind), and lets `buggify` be true now and then, as the seed says.
+ * The simulator counts `sometimes` calls across its seeds, and fails a batch of runs that never reaches one of them. It makes
+ * `buggify` return true occasionally, as determined by the seed.
  */
 
 export interface Probes {
@@ -12,17 +13,17 @@ export interface Probes {
 
 let probes: Probes | null = null;
 
-/** Only a simulator sets them; null takes them away. */
+/** Installs the simulator's hooks. Pass null to remove them. */
 export function setProbes(next: Probes | null): void {
   probes = next;
 }
 
-/** Something rare has happened here. `name` is a constant: `part: what`, unique in the code. */
+/** Records that a rare code path was reached. `name` is a unique constant of the form `component: event`. */
 export function sometimes(name: string): void {
   if (probes !== null) probes.sometimes(name);
 }
 
-/** True where a simulation wants this place to take its rarer, still correct way. Always false in production. */
+/** Returns true when the simulator wants the caller to take its rare but still correct branch. Always false in production. */
 export function buggify(name: string): boolean {
   return probes !== null && probes.buggify(name);
 }

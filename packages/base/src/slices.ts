@@ -1,5 +1,5 @@
 /**
- * The one way to do long work: in slices, with the event loop free in between, so that no request waits for the whole of it.
+ * Runs a long task in time slices, and yields to the event loop between them so that requests are not delayed.
  *
  * ```ts
  * const slices = new Slices('compaction', loop);
@@ -9,24 +9,24 @@
  * }
  * ```
  *
- * What was read before `next` is not trusted after it: the topic may be gone. Only one slice runs in a turn of the loop, however
- * much long work there is. A pure package gives its steps as a generator, and its driver cuts them.
+ * Revalidate state after yielding: the topic may have been deleted. At most one slice runs per event-loop turn, however many
+ * tasks are waiting. A pure package exposes its steps as a generator, and its driver does the slicing.
  */
 import type { Clock, Scheduler } from './clock.ts';
 import { buggify } from './probes.ts';
 import { resumeWork, settleWork } from './turns.ts';
 
-/** With what else comes in the same turn, nobody waits for 20 ms. */
+/** The length of a slice. It leaves room for other work within the goal of 20 ms per event-loop turn. */
 const sliceMs = 8;
 
-/** Where long work runs: a platform is one. */
+/** The clock and scheduler that sliced tasks need. `Platform` implements this interface. */
 export interface EventLoop {
   readonly clock: Clock;
   readonly scheduler: Pick<Scheduler, 'defer'>;
 }
 
 export class Slices {
-  /** It has every other turn: nobody has to wait for long lists, or for a disk, to hear who leads. */
+  /** Urgent tasks get every second turn, so that leader changes are not queued behind large listings or disk work. */
   readonly isUrgent: boolean;
   readonly #work: string;
   readonly #loop: EventLoop;
@@ -35,8 +35,8 @@ export class Slices {
   #spentMs = 0;
 
   /**
-   * The first slice begins at once, and is shorter when other long work has begun in the same turn. `work` names it for whoever
-   * watches the event loop.
+   * Starts the first slice immediately. That slice is shorter if another task has already run in this turn. `work` is the
+   * task's name in stall reports.
    */
   constructor(work: string, loop: EventLoop, { isUrgent = false } = {}) {
     this.isUrgent = isUrgent;
@@ -46,17 +46,20 @@ export class Slices {
     this.#endMs = queueOf(loop.scheduler).endOfSlice(this.#beganMs);
   }
 
-  /** Reads the clock: in a loop of very small steps, ask now and then. */
+  /**
+   * Whether the current slice is used up. This reads the clock, so a loop with very cheap steps should not check it on every
+   * iteration.
+   */
   get isOver(): boolean {
     return this.#loop.clock.monotonicMs() >= this.#endMs || buggify('base: slice ends early');
   }
 
-  /** In all slices, without the time between them. */
+  /** The total time spent in slices, excluding the waits between them. */
   get spentMs(): number {
     return this.#spentMs + this.#loop.clock.monotonicMs() - this.#beganMs;
   }
 
-  /** Calls `begin` when the next slice may begin. Bound, so that a promise can take it. */
+  /** Calls `begin` when the next slice may start. It is bound so that it can be passed to `new Promise`. */
   readonly next = (begin: () => void): void => {
     const { clock, scheduler } = this.#loop;
     const queue = queueOf(scheduler);
@@ -71,7 +74,7 @@ export class Slices {
   };
 }
 
-/** By event loop: in a simulation there are many. */
+/** One queue per event loop. The simulator runs many event loops in one process. */
 const queues = new WeakMap<EventLoop['scheduler'], SliceQueue>();
 
 function queueOf(scheduler: EventLoop['scheduler']): SliceQueue {
@@ -80,12 +83,12 @@ function queueOf(scheduler: EventLoop['scheduler']): SliceQueue {
   return queue;
 }
 
-/** By the work that waits, in the order in which it has its turn. */
+/** The callbacks waiting for a slice, grouped by task, in round-robin order. */
 type Waiting = Map<Slices, (() => void)[]>;
 
 /**
- * Lets one slice begin in each turn. Works take turns, however many slices one of them has asked for: thousands of directories
- * that are to be made do not come before the next topic.
+ * Starts one slice per event-loop turn. Tasks are served round-robin regardless of how many slices each has queued, so creating
+ * thousands of directories does not delay other tasks.
  */
 class SliceQueue {
   readonly #scheduler: EventLoop['scheduler'];
@@ -104,7 +107,10 @@ class SliceQueue {
     return this.#endMs;
   }
 
-  /** Of work that does not wait for its turn: so soon after other work, it comes in the same one. */
+  /**
+   * Returns the deadline for a task's first slice, which is not queued. If another slice ran just before, the two are assumed
+   * to be in the same turn and share one deadline.
+   */
   endOfSlice(nowMs: number): number {
     return nowMs < this.#endMs + sliceMs ? this.#endMs : this.beginSlice(nowMs);
   }

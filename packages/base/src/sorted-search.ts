@@ -2,7 +2,9 @@
  * Binary search over sorted arrays: segments by base offset, epochs by start offset, index entries by position.
  */
 
-/** Index of the last element whose key is ≤ `target`, or −1 when there is none. `items` ascend by `key`. */
+/**
+ * Returns the index of the last element whose key is at most `target`, or -1 if there is none. `items` must be sorted by `key`.
+ */
 export function floorIndex<T>(items: readonly T[], target: number, key: (item: T) => number): number {
   let low = 0;
   let high = items.length;

@@ -1,5 +1,5 @@
 /**
- * UTF-8 for packages that cannot see Node: the one place that names the platform's encoder and decoder.
+ * UTF-8 encoding and decoding for the pure packages, which are compiled without Node.js types.
  */
 
 declare const TextEncoder: new () => { encode(text: string): Uint8Array };

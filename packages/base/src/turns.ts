@@ -1,31 +1,31 @@
 /**
- * Names for what runs in a turn of the event loop. Whoever holds the loop up for long is told by name, in the log and in the
- * metrics, so everything that could says here who it is: a request, a job, a timer.
+ * Labels the work that runs in each event-loop turn, so that logs and metrics can attribute a stall to a request, a job or a
+ * timer.
  *
- * Nothing else depends on it. Without a watch, as in the simulator, all of this is a null check.
+ * The labels are purely diagnostic. When no watcher is installed, as in the simulator, each call costs one null check.
  */
 
-/** A text, or a callback, which is called by its source when it is told. */
+/** A label, or a callback that is identified by its source text if it causes a stall. */
 export type Work = string | (() => void);
 
 export interface TurnWatch {
-  /** Returns what ran before, for {@link end}. */
+  /** Starts a labelled section. Returns the enclosing work, which must be passed to {@link end}. */
   begin(work: Work): Work | null;
   end(outer: Work | null): void;
-  /** What runs from here on without a name is a part of `work`, which has waited. */
+  /** Attributes the unlabelled time from now on to `work`, which has just resumed after a wait. */
   resume(work: string): void;
-  /** What has run without a name up to here was a part of `work`, which has waited. */
+  /** Attributes the unlabelled time up to now to `work`, which was running after a wait. */
   settle(work: string): void;
 }
 
 let watch: TurnWatch | null = null;
 
-/** One for the process, which has one event loop; null takes it away. */
+/** Installs the process-wide watcher. Pass null to remove it. */
 export function setTurnWatch(next: TurnWatch | null): void {
   watch = next;
 }
 
-/** Runs `run` under a name. Inside of something that has a name already, that one stays. */
+/** Runs `run` under a label. In nested calls the outermost label applies. */
 export function during<T>(work: string, run: () => T): T {
   const outer = beginWork(work);
   try {
@@ -35,7 +35,7 @@ export function during<T>(work: string, run: () => T): T {
   }
 }
 
-/** `during` for hot paths, without a function. What it returns goes to {@link endWork}, whatever happens. */
+/** A variant of `during` for hot paths that needs no closure. Pass the result to {@link endWork} in a `finally` block. */
 export function beginWork(work: Work): Work | null {
   return watch === null ? null : watch.begin(work);
 }
@@ -44,12 +44,12 @@ export function endWork(outer: Work | null): void {
   if (watch !== null) watch.end(outer);
 }
 
-/** After a wait: the rest of this turn belongs to `work`. */
+/** Call after an asynchronous wait to attribute the rest of this turn to `work`. */
 export function resumeWork(work: string): void {
   if (watch !== null) watch.resume(work);
 }
 
-/** At the end of what has waited: `work` is what ran until now. */
+/** Call when an asynchronous task yields or finishes, to attribute the unlabelled time so far to `work`. */
 export function settleWork(work: string): void {
   if (watch !== null) watch.settle(work);
 }

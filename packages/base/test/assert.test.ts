@@ -1,4 +1,4 @@
-/** Assertions: what their message says, and that it costs nothing while they hold. */
+/** Tests the error messages and return values of the assertion functions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assert as expectInvariant, expectDefined, InvariantError } from '../src/assert.ts';

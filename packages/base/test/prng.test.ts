@@ -1,4 +1,4 @@
-/** The seeded random numbers: the same seed repeats, bounds are kept, a shuffle loses nothing. */
+/** Tests the seeded random number generator: reproducibility, bounds and shuffling. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '../src/prng.ts';

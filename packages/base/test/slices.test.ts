@@ -1,10 +1,10 @@
-/** Long work in slices: everybody else gets a turn, and two long jobs do not make one long turn. */
+/** Tests that time-sliced tasks are scheduled fairly and never run two slices in one event-loop turn. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, type Scheduler } from '../src/clock.ts';
 import { Slices } from '../src/slices.ts';
 
-/** An event loop of which each turn runs what was deferred before it began. */
+/** A manual event loop. Each turn runs the callbacks that were deferred before it started. */
 function manualLoop() {
   const clock = new ManualClock();
   let deferred: (() => void)[] = [];
@@ -16,7 +16,7 @@ function manualLoop() {
     const callbacks = deferred;
     deferred = [];
     for (const callback of callbacks) callback();
-    // What waits for the callbacks goes on before the next turn.
+    // Let promise continuations run before the next turn.
     await new Promise<void>((resolve) => setImmediate(resolve));
     return callbacks.length > 0;
   };
