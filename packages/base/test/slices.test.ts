@@ -42,7 +42,7 @@ test('two long jobs take turns, with one slice of 8 ms in each turn of the event
   assert.deepEqual(turns, ['aaaa', 'aaaa', 'bbbb', 'aaaa', 'bbbb', 'bbbb']);
 });
 
-test('works take turns, however many slices one has asked for, and urgent work has every other turn', async () => {
+test('tasks are served round-robin, and urgent tasks get every second turn', async () => {
   const loop = manualLoop();
   const begun: string[] = [];
   const ask = (name: string, times: number, isUrgent = false): void => {
