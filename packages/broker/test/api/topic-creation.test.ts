@@ -19,6 +19,7 @@ function brokerWith(settings: Record<string, number | boolean>, code: number | n
     config: { view, voters: [] },
     clock: { monotonicMs: () => 0 },
     scheduler: { defer: setImmediate },
+    recentlyFenced: { listedFor: () => [] },
     clusterId: () => 'cluster',
     controllerId: () => 1,
     whenApplied: () => new Promise(() => undefined),
