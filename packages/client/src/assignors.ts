@@ -11,7 +11,7 @@ export interface MemberSubscription {
   readonly topics: readonly string[];
 }
 
-/** Member id → its partitions; every member has an entry. */
+/** Maps each member id to its partitions. Every member has an entry. */
 export type GroupAssignment = Map<string, TopicPartition[]>;
 
 export type AssignorName = 'range' | 'roundrobin';
@@ -25,7 +25,7 @@ export function assignPartitions(
   return assignor === 'range' ? assignRange(sorted, partitionCounts) : assignRoundRobin(sorted, partitionCounts);
 }
 
-/** Topic by topic: the first `partitions mod members` members get one partition more. */
+/** Assigns each topic separately. The first `partitions % members` members get one extra partition. */
 function assignRange(members: readonly MemberSubscription[], partitionCounts: ReadonlyMap<string, number>): GroupAssignment {
   const assignment: GroupAssignment = new Map(members.map((member) => [member.memberId, []]));
   for (const topic of subscribedTopics(members)) {
@@ -42,7 +42,7 @@ function assignRange(members: readonly MemberSubscription[], partitionCounts: Re
   return assignment;
 }
 
-/** All partitions of all topics in order, dealt to the members in turn; a member that lacks the topic is passed over. */
+/** Assigns all partitions to the members in turn, skipping members that do not subscribe to the topic. */
 function assignRoundRobin(members: readonly MemberSubscription[], partitionCounts: ReadonlyMap<string, number>): GroupAssignment {
   const assignment: GroupAssignment = new Map(members.map((member) => [member.memberId, []]));
   let turn = 0;

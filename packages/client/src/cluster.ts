@@ -1,9 +1,9 @@
 /**
- * A view of one cluster: who its brokers are, who leads what, and open connections to those that are needed.
+ * The client's view of one cluster: cached metadata and a pool of broker connections.
  *
- * Metadata is fetched when first asked for, when it is old, and when an answer shows that it is wrong; requests go out over
- * one connection a broker and lane. Lanes exist because a broker works through a connection in order: a fetch or a group
- * join that waits would hold up everything behind it.
+ * Metadata is fetched on first use, when it expires, and when a response shows that it is stale. There is one connection per
+ * broker and lane. A broker handles a connection's requests in order, so long polls and group joins use separate lanes to avoid
+ * blocking other requests.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
@@ -18,13 +18,13 @@ import { sleepUnlessAborted } from './sleep.ts';
 import { TopicCache } from './topic-cache.ts';
 import { apiNameOf, type AnyApi, type Api } from './wire.ts';
 
-/** Coordinators that are remembered. */
+/** The maximum size of the coordinator cache. */
 const maxCachedCoordinators = 10_000;
-/** Longest pause between retries, as a multiple of the first. */
+/** The maximum retry backoff, as a multiple of the initial one. */
 const backoffLimitFactor = 10;
 
 export interface NodeCallOptions extends CallOptions {
-  /** Keeps waiting requests apart from others; default "main". */
+  /** Selects a separate connection for requests that may block. Default "main". */
   readonly lane?: string;
 }
 
@@ -33,7 +33,7 @@ export interface LeaderCallOptions extends NodeCallOptions {
 }
 
 export interface RetryOptions {
-  /** For the message of the timeout: "create topic orders". */
+  /** Names the operation in the timeout message, for example "create topic orders". */
   readonly what: string;
   readonly deadlineMs?: number;
   readonly signal?: AbortSignal;
@@ -43,15 +43,15 @@ export type CoordinatorKind = 'group' | 'transaction';
 
 export class Cluster {
   readonly options: ResolvedOptions;
-  /** By "nodeId/lane"; a failed or closed one is replaced at the next use. */
+  /** Keyed by "nodeId/lane". A failed or closed connection is replaced on its next use. */
   readonly #connections = new Map<string, Promise<Connection>>();
   readonly #coordinators = new Map<string, number>();
   /**
-   * Addresses that last failed to answer: others are asked first. A paused machine still takes connections, so that it costs
-   * a whole request timeout each time it is asked. As many as there are brokers and bootstrap servers.
+   * Addresses whose last request got no response. They are tried last, because a paused machine still accepts connections and
+   * would cost a full request timeout each time.
    */
   readonly #silent = new Set<string>();
-  /** Address → number of the last question to anybody that it answered; as many as in `#silent`. */
+  /** For each address, the sequence number of the last any-broker request that it served. Used to rotate among the brokers. */
   readonly #answered = new Map<string, number>();
   #questions = 0;
   readonly #topics: TopicCache;
@@ -66,7 +66,7 @@ export class Cluster {
     this.#topics = new TopicCache(options.platform.clock);
   }
 
-  /** Reaches any bootstrap server and learns the brokers. Rejects with ConnectionError when none answers. */
+  /** Connects to a bootstrap server and fetches the broker list. Rejects with ConnectionError if none responds. */
   static async connect(options: ClientOptions): Promise<Cluster> {
     const cluster = new Cluster(resolveOptions(options));
     try {
@@ -86,7 +86,7 @@ export class Cluster {
     return this.#clusterId;
   }
 
-  /** As the brokers report it; with KRaft any broker may be named here, and forwards. */
+  /** The controller id from Metadata. With KRaft this may be any broker, which then forwards admin requests. */
   get controllerId(): number {
     return this.#controllerId;
   }
@@ -96,8 +96,8 @@ export class Cluster {
   }
 
   /**
-   * Asks a broker, whatever is cached, or the one with the id `from`. `null` means all topics; topics that do not exist carry an
-   * error code.
+   * Fetches metadata from any broker, or from broker `from`, bypassing the cache. Null selects all topics. Unknown topics are
+   * returned with an error code.
    */
   async fetchMetadata(
     topics: readonly string[] | null,
@@ -115,7 +115,7 @@ export class Cluster {
     return metadata;
   }
 
-  /** The topic as cached while it is fresh, else as a broker says. Throws KafkaError when it does not exist. */
+  /** Returns a topic's metadata, from the cache unless it has expired. Throws KafkaError if the topic does not exist. */
   async topic(name: string, options: { isFresh?: boolean; autoCreate?: boolean } = {}): Promise<TopicMetadata> {
     const cached = options.isFresh === true ? undefined : this.#topics.getYoungerThan(this.options.metadataMaxAgeMs, name);
     if (cached !== undefined) return cached;
@@ -126,7 +126,7 @@ export class Cluster {
     return this.#topics.get(name) ?? topic;
   }
 
-  /** What is cached about a topic, however old. */
+  /** Returns a topic's cached metadata, even if it has expired. */
   cachedTopic(name: string): TopicMetadata | undefined {
     return this.#topics.get(name);
   }
@@ -135,24 +135,24 @@ export class Cluster {
     this.#topics.delete(name);
   }
 
-  /** The leader of a partition as cached, however old; undefined when none is known, or its address is not. */
+  /** Returns a partition's cached leader, or undefined if the leader or its address is unknown. */
   cachedLeaderOf(topic: string, partition: number): number | undefined {
     const cached = this.#topics.get(topic);
     const leader = cached === undefined ? undefined : findPartition(cached, partition)?.leaderId;
     return leader !== undefined && this.#brokers.has(leader) ? leader : undefined;
   }
 
-  /** Takes over what a broker that does not lead a partition has answered about who does (KIP-951), when it is news. */
+  /** Updates the cache from a response's current-leader hint (KIP-951), if its epoch is newer. */
   learnLeader(topic: string, partition: number, told: LeaderAndEpoch): void {
     this.#topics.learnLeader(topic, partition, told);
   }
 
-  /** Takes over where the leaders are that such an answer names: they may have joined since the last metadata. */
+  /** Adds the broker endpoints that accompany leader hints. Those brokers may have joined since the last metadata fetch. */
   learnBrokers(named: readonly (Address & { readonly nodeId: number; readonly rack: string | null })[]): void {
     if (named.length > 0) this.#brokers = new Map([...this.#brokers, ...named.map((broker) => [broker.nodeId, broker] as const)]);
   }
 
-  /** Leader of a partition. Throws a retriable KafkaError while there is none. */
+  /** Returns a partition's leader. Throws a retriable KafkaError if it has none. */
   async leaderOf(topic: string, partition: number): Promise<number> {
     const found = findPartition(await this.topic(topic), partition);
     if (found === undefined) {
@@ -164,14 +164,14 @@ export class Cluster {
     throw new KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, `partition ${topic}-${partition} has no leader`);
   }
 
-  /** A broker to which controller requests can be sent. */
+  /** Returns the broker that accepts controller requests. */
   async controllerNode(): Promise<number> {
     if (!this.#brokers.has(this.#controllerId)) await this.fetchMetadata([]);
     if (this.#brokers.has(this.#controllerId)) return this.#controllerId;
     throw new KafkaError(ErrorCode.NOT_CONTROLLER, 'the cluster has no controller at the moment');
   }
 
-  /** The broker that coordinates a group or a transactional id; asked once, then remembered. */
+  /** Returns the coordinator of a group or transactional id, and caches it. */
   async coordinatorOf(kind: CoordinatorKind, key: string): Promise<number> {
     const known = this.#coordinators.get(`${kind}/${key}`);
     if (known !== undefined) return known;
@@ -191,7 +191,7 @@ export class Cluster {
     this.#coordinators.delete(`${kind}/${key}`);
   }
 
-  /** One request to one broker, one attempt. */
+  /** Sends one request to one broker, without retries. */
   async callNode<Draft, Body>(nodeId: number, api: Api<Draft, Body>, draft: Draft, options: NodeCallOptions = {}): Promise<Body> {
     const address = this.#brokers.get(nodeId);
     const call = async (): Promise<Body> => (await this.connectionTo(nodeId, options.lane)).call(api, draft, options);
@@ -199,9 +199,9 @@ export class Cluster {
   }
 
   /**
-   * One request to the leader of partitions, one attempt. While its answer is overdue the other brokers are asked who leads
-   * now; once nothing of the request is led there any more, the connection ends and the request fails with a retriable
-   * ConnectionError. What was sent may have been written, as after any lost connection.
+   * Sends one request to a partition leader, without retries. While the response is overdue, the client refreshes metadata from
+   * other brokers. If all of the request's partitions have a new leader, it closes the connection, and the request fails with a
+   * retriable ConnectionError. As after any disconnect, the request may still have been applied.
    */
   async callLeader<Draft, Body>(nodeId: number, api: Api<Draft, Body>, draft: Draft, options: LeaderCallOptions): Promise<Body> {
     const { watch, lane, ...callOptions } = options;
@@ -211,9 +211,9 @@ export class Cluster {
       firstMs: overdueAfterMs + (watch.maxWaitMs ?? 0),
       check: async (isOver) => {
         this.#silent.add(connection.address);
-        // If nobody says, the request's own time-out does.
+        // If no broker responds, the request's own timeout applies.
         await this.fetchMetadata(watch.topics).catch(() => undefined);
-        // Others may use the connection, on which there was an answer after all.
+        // The response arrived during the refresh. Keep the connection open for other requests.
         if (isOver()) return false;
         if (!watch.hasMoved()) return !connection.isClosed;
         connection.close();
@@ -227,7 +227,10 @@ export class Cluster {
     }
   }
 
-  /** One request to the controller, or to a broker that hands it on; one attempt, which ends when another one has taken over. */
+  /**
+   * Sends one request to the controller or a broker that forwards to it, without retries. Fails early if the controller
+   * changes.
+   */
   async callController<Draft, Body>(api: Api<Draft, Body>, draft: Draft, options: CallOptions = {}): Promise<Body> {
     const nodeId = await this.controllerNode();
     return this.callLeader(nodeId, api, draft, {
@@ -236,12 +239,12 @@ export class Cluster {
     });
   }
 
-  /** One request to whichever broker answers. */
+  /** Sends one request to any reachable broker. */
   async callAny<Draft, Body>(api: Api<Draft, Body>, draft: Draft, options: CallOptions = {}): Promise<Body> {
     return this.#askAny((connection) => connection.call(api, draft, options), { isQuestion: isQuestion(api) });
   }
 
-  /** The open connection to a broker, made when there is none. */
+  /** Returns the open connection to a broker, connecting first if necessary. */
   async connectionTo(nodeId: number, lane = 'main'): Promise<Connection> {
     if (!this.#brokers.has(nodeId)) await this.fetchMetadata([]);
     const address = this.#brokers.get(nodeId);
@@ -249,7 +252,7 @@ export class Cluster {
     return this.#open(`${nodeId}/${lane}`, address);
   }
 
-  /** Closes the connections of a lane; whatever waits on them fails. */
+  /** Closes a lane's connections and fails their in-flight requests. */
   closeLane(lane: string): void {
     for (const [key, opening] of this.#connections) {
       if (!key.endsWith(`/${lane}`)) continue;
@@ -262,8 +265,8 @@ export class Cluster {
   }
 
   /**
-   * Repeats `attempt` while it fails in a way that may pass, with growing pauses, until the deadline. Before a repetition
-   * the metadata is fetched again, since most of these failures mean that it was wrong.
+   * Retries `attempt` on retriable errors with exponential backoff until the deadline. Metadata is refreshed before each retry,
+   * because most such errors mean that it is stale.
    */
   async retrying<T>(attempt: (remainingMs: number) => Promise<T>, options: RetryOptions): Promise<T> {
     const deadlineMs = options.deadlineMs ?? this.options.deadlineMs;
@@ -285,7 +288,7 @@ export class Cluster {
     }
   }
 
-  /** Pause after the given number of failures, with up to 20 % added so that clients do not march in step. */
+  /** Returns the backoff after this many failures, with up to 20% jitter. */
   backoffMs(failures: number): number {
     const factor = Math.min(2 ** failures, backoffLimitFactor);
     return this.options.retryBackoffMs * factor * (1 + this.options.platform.random.float() * 0.2);
@@ -311,7 +314,7 @@ export class Cluster {
     try {
       await this.fetchMetadata([]);
     } catch (error) {
-      // The next attempt will meet the same trouble and say so, or find it gone.
+      // Ignore a retriable failure: the next attempt reports it if it persists.
       if (!isRetriable(error)) throw error;
     }
   }
@@ -328,7 +331,7 @@ export class Cluster {
     return opening;
   }
 
-  /** The existing connection while it is open and still the broker's address, else a new one. */
+  /** Returns the existing connection if it is still usable and the broker's address is unchanged, and a new one otherwise. */
   async #reuse(key: string, existing: Promise<Connection>, address: Address): Promise<Connection> {
     const connection = await existing;
     if (!connection.isClosed && !connection.isWorn && connection.address === formatAddress(address)) return connection;
@@ -338,7 +341,7 @@ export class Cluster {
     return this.#open(key, address);
   }
 
-  /** Remembers of the address whether it answered. */
+  /** Runs `call` and records whether the address responded. */
   async #noting<T>(address: string, call: () => Promise<T>): Promise<T> {
     try {
       const result = await call();
@@ -351,16 +354,16 @@ export class Cluster {
   }
 
   /**
-   * Tries the brokers in turn, the one that has not been asked for the longest time first: brokers that are cut off from the
-   * cluster answer readily what was true before, and must not be asked for ever (A26). Those that did not answer the last
-   * time come last. Nobody waits for one that hangs while there are others to ask; what may change something is sent only once.
+   * Tries the brokers in least-recently-used order, with unresponsive ones last. Rotating matters because a partitioned broker
+   * keeps serving stale metadata (A26). A read-only request moves on to the next broker when its response is overdue; a
+   * mutating request waits, so that it is not applied twice.
    */
   async #askAny<T>(ask: (connection: Connection) => Promise<T>, { isQuestion: mayRepeat }: AskOptions): Promise<T> {
     const failures: ConnectionError[] = [];
     const candidates = [...this.#candidates()];
     for (const [i, [key, address]] of candidates.entries()) {
       const name = formatAddress(address);
-      // The last one gets all the time there is.
+      // The last candidate gets the full request timeout.
       const soon = <R>(answer: Promise<R>): Promise<R> =>
         i === candidates.length - 1 ? answer : this.#unlessOverdue(answer, name);
       try {
@@ -381,7 +384,7 @@ export class Cluster {
     throw new ConnectionError(first.address, all, { cause: first });
   }
 
-  /** The answer; or a ConnectionError when it is overdue, which is no reason to end the connection. */
+  /** Rejects with ConnectionError if the response is overdue, but leaves the connection open. */
   async #unlessOverdue<T>(answer: Promise<T>, address: string): Promise<T> {
     const { scheduler } = this.options.platform;
     return new Promise((resolve, reject) => {
@@ -418,7 +421,7 @@ export class Cluster {
 }
 
 interface AskOptions {
-  /** It changes nothing, so that several brokers may get it. */
+  /** True if the request has no side effects and may be sent to several brokers. */
   readonly isQuestion: boolean;
 }
 

@@ -1,8 +1,8 @@
 /**
- * One TCP connection to one broker: versions are negotiated when it opens, then requests are pipelined on it.
+ * A connection to one broker. It negotiates API versions when it opens, and then pipelines requests.
  *
- * Kafka answers the requests of a connection in order, so the responses are matched by correlation id and a request that
- * times out takes the connection with it: whatever is behind it would wait just as long. The owner opens a new one.
+ * A broker responds in request order, so a request that times out would delay all later ones. A timeout therefore closes the
+ * connection, and its owner opens a new one.
  */
 import type { Timer } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -26,19 +26,19 @@ import {
   type Api,
 } from './wire.ts';
 
-/** Of a login's lifetime: a request that is under way must still be answered. */
+/** The fraction of a SASL session's lifetime during which new requests are sent, leaving time for in-flight ones to finish. */
 const usedShare = 0.8;
-/** Requests that may wait for an answer on one connection; callers pipeline far fewer. */
+/** The maximum number of in-flight requests on one connection. */
 export const maxPendingRequests = 10_000;
 
 export interface CallOptions {
-  /** Longest wait for the response; default the client's `requestTimeoutMs`. */
+  /** The response timeout. Defaults to the client's `requestTimeoutMs`. */
   readonly timeoutMs?: number;
-  /** Not above this version, though both sides could. */
+  /** Caps the API version, even if both sides support a newer one. */
   readonly maxVersion?: number;
 }
 
-/** Lowest and highest version that a broker offers of one API. */
+/** The range of versions that a broker supports for one API. */
 export interface VersionRange {
   readonly min: number;
   readonly max: number;
@@ -57,12 +57,12 @@ export class Connection {
   readonly #pending = new Map<number, Pending>();
   readonly #frames: FrameDecoder;
   #nextCorrelationId = 1;
-  /** Monotonic ms; infinite when the login lasts as long as the connection. */
+  /** The monotonic time after which the SASL session is too close to expiry to use. Infinite if it never expires. */
   #wornMs = Number.POSITIVE_INFINITY;
-  /** By API key; empty until the negotiation is done. */
+  /** Keyed by API key. Empty until version negotiation completes. */
   #versions: ReadonlyMap<number, VersionRange> = new Map();
   #isRetired = false;
-  /** Why the connection ended; set once. */
+  /** The error that closed the connection. Set once. */
   #closedBy: Error | undefined;
 
   private constructor(socket: BrokerSocket, address: string, options: ResolvedOptions) {
@@ -78,8 +78,8 @@ export class Connection {
   }
 
   /**
-   * Connects, negotiates versions and authenticates. Rejects with ConnectionError, KafkaError (SASL) or TimeoutError, and at once
-   * when the signal is aborted: a broker that hangs must not hold up the end of a program.
+   * Connects, negotiates versions and authenticates. Rejects with ConnectionError, KafkaError (SASL) or TimeoutError. Aborting
+   * the signal rejects immediately, so that a hung broker cannot delay shutdown.
    */
   static async open(address: Address, options: ResolvedOptions, signal?: AbortSignal): Promise<Connection> {
     const socket = await openSocket(address, options, signal);
@@ -102,7 +102,7 @@ export class Connection {
     return this.#closedBy !== undefined;
   }
 
-  /** Its login is about to end (KIP-368): the next request should go by a new connection. */
+  /** True if the SASL session is about to expire (KIP-368). New requests should use a new connection. */
   get isWorn(): boolean {
     return this.#options.platform.clock.monotonicMs() > this.#wornMs;
   }
@@ -115,12 +115,12 @@ export class Connection {
     return this.#pending.size;
   }
 
-  /** What the broker offers, by API key. */
+  /** The versions that the broker supports, by API key. */
   get versions(): ReadonlyMap<number, VersionRange> {
     return this.#versions;
   }
 
-  /** Highest version of the API that both sides speak, or undefined. */
+  /** Returns the highest version of the API that both sides support, if any. */
   versionFor(api: AnyApi, maxVersion = Infinity): number | undefined {
     const offered = this.#versions.get(apiKeyOf(api));
     if (offered === undefined) return undefined;
@@ -135,18 +135,18 @@ export class Connection {
     return decodeResponse(api, version, frame);
   }
 
-  /** Sends a request that the broker does not answer (Produce with acks=0). */
+  /** Sends a request that has no response (Produce with acks=0). */
   sendOnly<Draft>(api: Api<Draft, unknown>, draft: Draft, options: CallOptions = {}): void {
     this.#write(api, this.#expectVersion(api, options.maxVersion), draft);
   }
 
-  /** Closes the socket once what is pending is answered. */
+  /** Closes the socket once all in-flight requests have completed. */
   closeWhenIdle(): void {
     this.#isRetired = true;
     if (this.#pending.size === 0) this.close();
   }
 
-  /** Fails what is pending and closes the socket, once what was written to it has left. */
+  /** Fails the in-flight requests, and closes the socket after flushing it. */
   close(): void {
     if (this.#closedBy === undefined) this.#socket.end(() => this.#socket.destroy());
     this.#end(new ConnectionError(this.address, `the connection to ${this.address} was closed`));
@@ -168,7 +168,7 @@ export class Connection {
     const chunks = encodeRequest(api, header, draft);
     this.#socket.cork();
     for (const chunk of chunks) this.#socket.write(chunk);
-    // What is asked in one turn leaves as one write.
+    // Coalesce the requests of one event-loop turn into a single write.
     queueMicrotask(() => this.#socket.uncork());
     return correlationId;
   }
@@ -231,8 +231,8 @@ export class Connection {
   }
 
   /**
-   * Asks for the versions with our highest version; a broker that does not know it answers in v0 with error 35 and its own
-   * range (KIP-511), and is asked again within that.
+   * Sends ApiVersions at our highest version. A broker that does not support that version responds in v0 with
+   * UNSUPPORTED_VERSION and its own range (KIP-511), and the request is repeated within that range.
    */
   async #negotiate(): Promise<void> {
     const draft = { clientSoftwareName: 'jackdaw', clientSoftwareVersion: softwareVersion };

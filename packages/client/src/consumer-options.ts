@@ -1,10 +1,10 @@
 /**
- * What can be chosen about consuming; the defaults are those of Kafka's Java consumer.
+ * Consumer options. The defaults match Kafka's Java consumer.
  */
 import type { FetchedBytes, FetchedRecords } from './fetched-batches.ts';
 import type { TopicPartition } from './records.ts';
 
-/** Where to begin: an offset, an end of the log, or the first record at or after a time (ms since the Unix epoch). */
+/** Where to start: an offset, either end of the log, or the first record at or after a timestamp (ms since the Unix epoch). */
 export type StartPosition = number | 'earliest' | 'latest' | { readonly timestamp: number };
 
 export interface ConsumerOptions {
@@ -12,19 +12,19 @@ export interface ConsumerOptions {
   /** The broker waits this long for `minBytes`; default 500 ms. */
   readonly maxWaitMs?: number;
   readonly minBytes?: number;
-  /** One response; default 50 MiB. */
+  /** The maximum size of a fetch response. Default 50 MiB. */
   readonly maxBytes?: number;
-  /** One partition in one response; default 1 MiB. */
+  /** The maximum bytes per partition in a fetch response. Default 1 MiB. */
   readonly maxPartitionBytes?: number;
-  /** What to do at an offset that the log does not have (any more); default "latest" as in Kafka. */
+  /** The offset reset policy when the position is out of range. Default "latest". */
   readonly autoOffsetReset?: 'earliest' | 'latest' | 'none';
-  /** Most records that one `poll` returns; default 500. */
+  /** The maximum number of records that one `poll` returns. Default 500. */
   readonly maxPollRecords?: number;
-  /** Rack or zone of this consumer: where the brokers allow it, it reads from a replica there (KIP-392). */
+  /** The consumer's rack or zone. If the brokers allow it, the consumer fetches from a replica in that rack (KIP-392). */
   readonly rack?: string;
   /**
-   * Reads what was fetched, in place of the client, which takes as long as that takes in one turn of the event loop. What is left
-   * from `nextOffset` on is fetched again.
+   * A custom decoder for fetched bytes, for callers that cannot block the event loop as the built-in one does. It may stop
+   * early; the next fetch starts at the returned `nextOffset`.
    */
   readonly decode?: (fetched: FetchedBytes) => Promise<FetchedRecords>;
 }
@@ -43,31 +43,31 @@ export interface GroupConsumerOptions extends ConsumerOptions {
   readonly sessionTimeoutMs?: number;
   readonly rebalanceTimeoutMs?: number;
   readonly heartbeatIntervalMs?: number;
-  /** Commit what `poll` returned, every `autoCommitIntervalMs` and on close; default true. */
+  /** Commits the positions every `autoCommitIntervalMs` and on close. Default true. */
   readonly autoCommit?: boolean;
   readonly autoCommitIntervalMs?: number;
-  /** Called after each commit, with the offsets that the group has now. */
+  /** Called after each successful commit with the committed offsets. */
   readonly onCommitted?: (offsets: readonly (TopicPartition & { readonly offset: number })[]) => void;
   /** Called after a rebalance, before the first record of the new assignment. */
   readonly onAssigned?: (partitions: readonly TopicPartition[]) => void;
-  /** Called before partitions are given up; what `poll` returned has been committed when `autoCommit` is set. */
+  /** Called before partitions are revoked. With `autoCommit`, their positions have already been committed. */
   readonly onRevoked?: (partitions: readonly TopicPartition[]) => void;
 }
 
-/** What became of a record: done; for another try, by whoever comes; for nobody any more; or this member needs more time. */
+/** `accept`: processed. `release`: redeliver to any member. `reject`: never redeliver. `renew`: extend the acquisition lock. */
 export type AcknowledgeType = 'accept' | 'release' | 'reject' | 'renew';
 
-/** Where a share group begins and what it sees of transactions are settings of the group (`share.auto.offset.reset`, …). */
+/** The offset reset policy and isolation level of a share group are group configs, such as `share.auto.offset.reset`. */
 export interface ShareConsumerOptions {
   readonly groupId: string;
   readonly topics: readonly string[];
-  /** Most records that one `poll` returns; default 500. */
+  /** The maximum number of records that one `poll` returns. Default 500. */
   readonly maxPollRecords?: number;
-  /** `batch_optimized`, the default: somewhat more may come, so that batches stay whole. `record_limit`: never more. */
+  /** `batch_optimized` (the default) may exceed `maxPollRecords` to return whole batches. `record_limit` never does. */
   readonly acquireMode?: 'batch_optimized' | 'record_limit';
-  /** The brokers wait this long for a record; default 500 ms. */
+  /** How long a broker waits for records before it responds. Default 500 ms. */
   readonly maxWaitMs?: number;
-  /** One response; default 50 MiB. */
+  /** The maximum size of a fetch response. Default 50 MiB. */
   readonly maxBytes?: number;
   readonly rack?: string;
 }

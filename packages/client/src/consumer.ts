@@ -1,9 +1,10 @@
 /**
- * Consumes assigned partitions: fetches ahead from every leader, one request at a time each, without fetch sessions.
+ * A consumer with manually assigned partitions. It prefetches with one in-flight request per broker, and uses no fetch
+ * sessions.
  *
- * A partition is fetched again when what was fetched of it has been handed out, so memory is bounded by one response a broker.
- * Lost leaders and fenced epochs are looked up again; an offset outside the log follows `autoOffsetReset`. With a rack, leaders
- * may send it to a replica nearby; what goes wrong there is asked of the leader again.
+ * A partition is fetched again only after `poll` has returned its buffered records, so memory is bounded by one response per
+ * broker. Leader and epoch errors trigger a metadata refresh, and an out-of-range offset follows `autoOffsetReset`. With a
+ * rack, the leader may redirect the consumer to a nearby replica; after an error there it returns to the leader.
  */
 import {
   ErrorCode,
@@ -24,29 +25,29 @@ import { sleepUnlessAborted } from './sleep.ts';
 
 interface PartitionState extends TopicPartition {
   readonly key: string;
-  /** Set until it has been turned into an offset. */
+  /** The requested start position, until it has been resolved to an offset. */
   start: StartPosition | undefined;
-  /** Where the next fetch begins; meaningful when `start` is undefined. */
+  /** The offset of the next fetch. Valid only when `start` is undefined. */
   fetchOffset: number;
   buffered: ConsumedRecord[];
-  /** Records of `buffered` that have been handed out. */
+  /** How many of the buffered records `poll` has returned. */
   handedOut: number;
   isFetching: boolean;
   isPaused: boolean;
-  /** As of the last fetch; −1 before. */
+  /** The high watermark from the last fetch, or -1 before the first. */
   highWatermark: number;
-  /** The replica to read from in place of the leader, for so long. */
+  /** The preferred read replica (KIP-392), and when that choice expires. */
   nearest: { readonly nodeId: number; readonly untilMs: number } | null;
-  /** Until then the leader is asked to serve by itself: a replica could not. */
+  /** After an error from the preferred read replica, fetch from the leader until this time. */
   staysUntilMs: number;
 }
 
-/** Why a sleeping `poll` goes on. */
+/** Why a blocked `poll` resumed. */
 type WakeReason = 'woken' | 'interrupted';
 
 type FetchPart = FetchResponse['responses'][number]['partitions'][number];
 
-/** How long a consumer stays with the leader after a replica nearby has failed it. */
+/** How long to fetch from the leader after an error from the preferred read replica. */
 const stayMs = 1_000;
 
 let nextLane = 1;
@@ -82,7 +83,7 @@ export class Consumer {
     this.#decode = options.decode;
   }
 
-  /** Replaces the assignment. What was fetched for partitions that stay is kept unless they are given a start. */
+  /** Replaces the assignment and discards all buffered records. */
   assign(assignments: readonly Assignment[]): void {
     this.#partitions = new Map(
       assignments.map(({ topic, partition, start }) => [partitionKey(topic, partition), newState({ topic, partition }, start)]),
@@ -111,20 +112,22 @@ export class Consumer {
     this.#wake();
   }
 
-  /** Offset of the next record that `poll` will hand out, or undefined while the start is not known yet. */
+  /** Returns the offset of the next record that `poll` will return, or undefined until the start position is resolved. */
   position(topic: string, partition: number): number | undefined {
     const { buffered, handedOut, start, fetchOffset } = this.#expect(topic, partition);
     if (typeof start === 'number') return start;
     return buffered[handedOut]?.offset ?? (start === undefined ? fetchOffset : undefined);
   }
 
-  /** As of the last fetch; undefined before the first. */
+  /** Returns the high watermark from the last fetch, or undefined before the first. */
   highWatermark(topic: string, partition: number): number | undefined {
     const { highWatermark } = this.#expect(topic, partition);
     return highWatermark < 0 ? undefined : highWatermark;
   }
 
-  /** The next records, as soon as there are any; an empty list when `timeoutMs` has passed, or {@link interrupt} was called. */
+  /**
+   * Returns records as soon as any are available. Returns an empty list after `timeoutMs`, or when {@link interrupt} is called.
+   */
   async poll(timeoutMs: number): Promise<ConsumedRecord[]> {
     const deadlineMs = this.#platform.clock.monotonicMs() + timeoutMs;
     for (;;) {
@@ -167,7 +170,7 @@ export class Consumer {
       const records = state.buffered.slice(state.handedOut, state.handedOut + this.#options.maxPollRecords - taken.length);
       state.handedOut += records.length;
       taken.push(...records);
-      // To the end of the line, so that one busy partition cannot keep the others waiting.
+      // Move the partition to the end of the map, so that a busy one cannot starve the others.
       this.#partitions.delete(key);
       this.#partitions.set(key, state);
       if (taken.length >= this.#options.maxPollRecords) break;
@@ -175,7 +178,7 @@ export class Consumer {
     return taken;
   }
 
-  /** Starts what can be started: finding positions and leaders, and a fetch from every leader that is not busy. */
+  /** Starts resolving unknown positions and leaders, and sends a fetch to every broker that has none in flight. */
   #startWork(): void {
     const fetchable = [...this.#partitions.values()].filter(
       (state) => !state.isPaused && !state.isFetching && state.handedOut >= state.buffered.length,
@@ -194,7 +197,7 @@ export class Consumer {
     for (const [leader, states] of byLeader) void this.#fetch(leader, states);
   }
 
-  /** The leader, or the replica to which it has sent this consumer. */
+  /** Returns the broker to fetch from: the preferred read replica if there is one, otherwise the leader. */
   #sourceOf(state: PartitionState): number | undefined {
     if (state.nearest !== null && state.nearest.untilMs <= this.#platform.clock.monotonicMs()) state.nearest = null;
     return state.nearest?.nodeId ?? this.#leaderOf(state);
@@ -204,7 +207,7 @@ export class Consumer {
     return this.#cluster.cachedLeaderOf(topic, partition);
   }
 
-  /** One piece of background work at a time; its failure is retried or handed to `poll`. */
+  /** Runs one background task at a time. A retriable failure is ignored; any other is thrown by the next `poll`. */
   #doUpkeep(work: () => Promise<void>): void {
     if (this.#upkeep !== undefined || this.#isClosed) return;
     this.#upkeep = work()
@@ -248,7 +251,7 @@ export class Consumer {
     );
     queries.forEach((query, i) => {
       const offset = found[i]?.offset ?? -1;
-      // No record is that young: what comes next will be.
+      // No record is at or after the timestamp, so start at the end of the log.
       moveTo(query.state, offset >= 0 ? offset : (ends[afterEnd.indexOf(query)]?.offset ?? 0));
     });
   }
@@ -304,10 +307,10 @@ export class Consumer {
     return { draft, names, hasTopicIds: !names.has(zeroUuid) };
   }
 
-  /** A promise only where somebody else decodes. */
+  /** Handles one partition of a fetch response. Returns a promise only if a custom decoder is in use. */
   #onFetched(topic: string, part: FetchPart, asked: { leader: number; states: readonly PartitionState[] }): Promise<void> | null {
     const state = this.#partitions.get(partitionKey(topic, part.partitionIndex));
-    // A seek or a new assignment while the fetch was under way has replaced the state; the answer is stale.
+    // A seek or a new assignment replaced the state while the fetch was in flight, so the response is stale.
     if (state === undefined || !asked.states.includes(state)) return null;
     if (part.errorCode !== 0 && this.#returnToLeader(state)) return null;
     if (part.errorCode !== 0) {
@@ -332,7 +335,7 @@ export class Consumer {
     return this.#decode(fetched).then((records) => takeRecords(state, records));
   }
 
-  /** False when it was the leader that was asked. */
+  /** Stops using the preferred read replica. Returns false if the consumer was already fetching from the leader. */
   #returnToLeader(state: PartitionState): boolean {
     if (state.nearest === null) return false;
     state.nearest = null;
@@ -350,7 +353,7 @@ export class Consumer {
       return;
     }
     const isStale = isRetriableCode(errorCode) || errorCode === ErrorCode.FENCED_LEADER_EPOCH;
-    // When another broker is known to lead by now, it is asked next.
+    // If the cache already names a different leader, keep it and fetch from there next.
     if (isStale && (this.#leaderOf(state) ?? asked) === asked) this.#cluster.forgetTopic(topic);
     if (!isStale) this.#failure = new KafkaError(errorCode, `${topic}-${partition}: ${new KafkaError(errorCode).message}`);
   }

@@ -1,5 +1,5 @@
 /**
- * What an error code means, in words for people. A broker's own message, where it sends one, says more and goes first.
+ * Default messages for Kafka error codes. A message sent by the broker takes precedence.
  */
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 

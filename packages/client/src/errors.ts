@@ -1,9 +1,12 @@
 /**
- * What can go wrong for a client, as four kinds that callers tell apart.
+ * The client's four error types.
  *
- * `KafkaError`: a broker answered with an error code. `ConnectionError`: no answer could be had (refused, reset, closed,
- * unresolvable). `TimeoutError`: the deadline passed. `UnsupportedError`: this broker does not speak the needed version.
- * Only the first two are ever retried, and only while the deadline allows.
+ * - `KafkaError`: a broker responded with an error code.
+ * - `ConnectionError`: there was no response (connection refused, reset or closed, or an unresolvable host).
+ * - `TimeoutError`: the deadline passed.
+ * - `UnsupportedError`: the broker does not support the required API version.
+ *
+ * Only the first two are retried.
  */
 import { errorName, isRetriable as isRetriableCode } from '@jackdaw/protocol';
 import { errorText } from './error-texts.ts';
@@ -23,7 +26,7 @@ export class KafkaError extends Error {
   }
 }
 
-/** No connection to `address` ("host:port", or a list of them), or it broke before the answer came. */
+/** The connection to `address` ("host:port", or a list) failed, or broke before the response arrived. */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError';
   readonly address: string;
@@ -39,7 +42,7 @@ export class TimeoutError extends Error {
   override readonly name = 'TimeoutError';
 }
 
-/** The broker does not offer the API, or no version of it that this client can speak. */
+/** The broker does not support the API in any version that this client implements. */
 export class UnsupportedError extends Error {
   override readonly name = 'UnsupportedError';
 }
@@ -49,7 +52,7 @@ export function expectSuccess(code: number, detail?: string | null): void {
   if (code !== 0) throw new KafkaError(code, detail);
 }
 
-/** True when asking again, perhaps elsewhere, can help. */
+/** Returns true if a retry, possibly on another broker, may succeed. */
 export function isRetriable(error: unknown): boolean {
   return error instanceof ConnectionError || (error instanceof KafkaError && error.isRetriable);
 }

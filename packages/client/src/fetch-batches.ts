@@ -1,6 +1,6 @@
 /**
- * One look into a topic's log: whole batches as bytes, from an offset of each partition on, asked of the partitions' leaders. For
- * programs that look through a log from either end and decode it elsewhere; `Consumer` follows a log.
+ * Fetches raw record batches once, from given offsets. It serves tools that page through a log and decode the batches
+ * elsewhere; use `Consumer` to follow a log.
  */
 import { ErrorCode, zeroUuid, type FetchResponse } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
@@ -13,7 +13,7 @@ export interface BatchesWanted {
   readonly topic: string;
   readonly from: readonly { readonly partition: number; readonly offset: number }[];
   readonly isolationLevel: 'read_uncommitted' | 'read_committed';
-  /** Of each leader. A first batch that is larger comes whole. */
+  /** The response size limit per leader. A first batch that is larger is still returned whole. */
   readonly maxBytes: number;
 }
 
@@ -21,31 +21,31 @@ export interface FetchedStretch {
   readonly partition: number;
   readonly offset: number;
   /**
-   * `empty`: nothing can be read from there on. `later`: the answer had no room for it. `outside`: the log does not hold the
-   * offset.
+   * `empty`: there are no readable records at the offset. `later`: the response had no room for this partition, so fetch again.
+   * `outside`: the offset is out of range.
    */
   readonly kind: 'data' | 'empty' | 'later' | 'outside';
-  /** A part of the whole answer. The first batch may begin before `offset`. */
+  /** A view into the response buffer. The first batch may start before `offset`. */
   readonly bytes: Uint8Array;
   /** Null for read_uncommitted. */
   readonly aborted: readonly AbortedTransaction[] | null;
-  /** What can be read ends here; −1 where the answer does not say. */
+  /** The high watermark or last stable offset, depending on the isolation level. -1 if unknown. */
   readonly end: number;
 }
 
-/** Of many partitions each gets a share, but no smaller one: else those of large batches would come one by one. */
+/** The minimum per-partition limit. With less, partitions that have large batches would be served only one per request. */
 const minShareBytes = 64 * 1024;
 
 type Place = BatchesWanted['from'][number];
 
-/** In the order of `from`. Leaders that have moved are looked up again, until the client's deadline. */
+/** Returns one result per entry of `from`, in order. Retries after leader changes until the client's deadline. */
 export async function fetchBatches(cluster: Cluster, wanted: BatchesWanted): Promise<FetchedStretch[]> {
   const found = new Map<Place, FetchedStretch>();
   await cluster.retrying(() => askLeaders(cluster, wanted, found), { what: `read ${wanted.topic}` });
   return wanted.from.map((place) => found.get(place) as FetchedStretch);
 }
 
-/** Throws the first error after all have answered. */
+/** Fetches from all leaders in parallel. Waits for every response, then throws the first error. */
 async function askLeaders(cluster: Cluster, wanted: BatchesWanted, found: Map<Place, FetchedStretch>): Promise<void> {
   const byLeader = new Map<number, Place[]>();
   for (const place of wanted.from) {
@@ -80,7 +80,7 @@ async function askLeader(
   );
   expectSuccess(response.errorCode);
   const answers = new Map(response.responses.flatMap((one) => one.partitions.map((part) => [part.partitionIndex, part])));
-  // A broker that holds a client back by its quota answers without partitions.
+  // A throttled fetch returns no partitions, so wait for the throttle time.
   if (answers.size === 0) await sleepUnlessAborted(cluster.options.platform.scheduler, response.throttleTimeMs, undefined);
   const hasData = [...answers.values()].some(({ records }) => (records?.length ?? 0) > 0);
   for (const place of from) {

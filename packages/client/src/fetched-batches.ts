@@ -1,9 +1,9 @@
 /**
- * From the bytes of a fetched partition to records: whole batches, CRC checked, transactions filtered.
+ * Decodes a partition's fetched bytes into records, verifying CRCs and filtering aborted transactions.
  *
- * Under read_committed the broker lists the aborted transactions that touch the range; a producer's batches are dropped from
- * its transaction's first offset until its abort marker (KIP-98). Control batches are never handed out, but they, and batches
- * that compaction has emptied, still move the position.
+ * Under read_committed the broker lists the aborted transactions in the fetched range. A producer's batches are dropped from
+ * the first offset of its aborted transaction up to the abort marker (KIP-98). Control batches and batches emptied by
+ * compaction yield no records, but still advance the position.
  */
 import {
   CorruptRecordError,
@@ -17,7 +17,7 @@ import {
 } from '@jackdaw/protocol';
 import type { ConsumedRecord, TopicPartition } from './records.ts';
 
-/** What the records of one batch may inflate to; a larger batch is refused as a bomb. */
+/** The maximum decompressed size of one batch, as a guard against decompression bombs. */
 export const maxDecompressedBytes = 256 * 1024 * 1024;
 
 export interface AbortedTransaction {
@@ -35,7 +35,7 @@ export interface FetchedBytes extends TopicPartition {
 
 export interface FetchedRecords {
   readonly records: ConsumedRecord[];
-  /** Where to go on: after the last whole batch. */
+  /** The offset after the last complete batch, where the next fetch starts. */
   readonly nextOffset: number;
 }
 
@@ -52,11 +52,11 @@ export function readFetched(fetched: FetchedBytes, codecs: Codecs | undefined): 
 
 export interface FetchedBatch {
   readonly header: BatchHeader;
-  /** It has nothing for consumers: markers of transactions, and what was aborted. */
+  /** True for control batches and aborted batches, which consumers do not see. */
   readonly isHidden: boolean;
 }
 
-/** The whole batches, in order. Throws CorruptRecordError where a checksum is wrong. */
+/** Iterates over the complete batches. Throws CorruptRecordError on a CRC mismatch. */
 export function* eachFetchedBatch(fetched: Omit<FetchedBytes, 'fromOffset'>): Generator<FetchedBatch, void> {
   const { topic, partition, bytes } = fetched;
   const isAborted = abortedFilter(fetched.aborted ?? []);
@@ -88,7 +88,7 @@ function appendRecords(records: ConsumedRecord[], fetched: FetchedBytes, batch: 
   }
 }
 
-/** A function that says of each batch, in order, whether it belongs to an aborted transaction. */
+/** Returns a stateful predicate for aborted batches. It must be called for every batch, in offset order. */
 function abortedFilter(aborted: readonly AbortedTransaction[]): (header: BatchHeader, bytes: Uint8Array) => boolean {
   const coming = [...aborted].sort((a, b) => a.firstOffset - b.firstOffset);
   const active = new Set<number>();

@@ -1,17 +1,17 @@
 /**
- * Cuts a TCP byte stream into Kafka frames: a 4-byte big-endian length, then that many bytes.
+ * Splits a TCP byte stream into Kafka frames: a 4-byte big-endian length followed by that many bytes.
  *
- * A frame that lies inside one chunk is handed on as a view of it; only frames that span chunks are copied, once.
- * The length is checked against a limit before anything is kept, so that a peer cannot make the client allocate at will.
+ * A frame within one chunk is returned as a view; only a frame that spans chunks is copied. The length is checked first, so
+ * that a peer cannot force an arbitrarily large allocation.
  */
 import { ConnectionError } from './errors.ts';
 
-/** No response of a sane broker is larger: fetches are limited to 55 MiB by default. */
+/** The maximum response size. It is far above the default fetch limit of 55 MiB. */
 export const maxFrameBytes = 512 * 1024 * 1024;
 
 export class FrameDecoder {
   readonly #address: string;
-  /** Chunks received and not yet handed out; the first `#skip` bytes of the first one are used up. */
+  /** Buffered chunks. The first `#skip` bytes of the first chunk have been consumed. */
   #chunks: Buffer[] = [];
   #skip = 0;
   #available = 0;
@@ -20,7 +20,7 @@ export class FrameDecoder {
     this.#address = address;
   }
 
-  /** Takes the next chunk of the stream and returns the frames that are now whole, without their length prefix. */
+  /** Adds a chunk and returns the frames that are now complete, without their length prefixes. */
   push(chunk: Buffer): Buffer[] {
     if (chunk.length === 0) return [];
     this.#chunks.push(chunk);
@@ -47,7 +47,7 @@ export class FrameDecoder {
     return length;
   }
 
-  /** Copies the first four bytes out of as many chunks as hold them. */
+  /** Reads a length prefix that spans several chunks. */
   #gatherPrefix(): Buffer {
     const prefix = Buffer.alloc(4);
     let filled = 0;

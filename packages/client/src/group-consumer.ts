@@ -1,9 +1,9 @@
 /**
- * Consumes as a member of a group, with the classic protocol: join, sync, heartbeat, commit, leave.
+ * A consumer group member that uses the classic protocol: join, sync, heartbeat, commit and leave.
  *
- * Rebalances are eager: before joining again a member commits and gives up everything. All of that happens in the background
- * of `poll`, which hands out records of the current assignment only. Requests to the coordinator have a lane of their own,
- * because a join waits for the other members.
+ * Rebalances are eager: the member commits and revokes all partitions before it rejoins. This happens in the background, and
+ * `poll` returns records only for the current assignment. Coordinator requests use their own connection, because JoinGroup
+ * blocks until the other members have joined.
  */
 import type { Timer } from '@jackdaw/base';
 import { ErrorCode, type JoinGroupResponse } from '@jackdaw/protocol';
@@ -21,15 +21,15 @@ import { sleepUnlessAborted } from './sleep.ts';
 
 let nextLane = 1;
 
-/** Partitions of each topic of the group as one member saw them, by topic; those that it did not find are missing. */
+/** The partition counts from which the group leader computed the assignment. Topics that did not exist are omitted. */
 interface Distributed {
   readonly topics: readonly string[];
   readonly counts: ReadonlyMap<string, number>;
-  /** When they were last compared with what the brokers say. */
+  /** When the counts were last compared with fresh metadata. */
   comparedMs: number;
 }
 
-/** Coordinator answers after which the member has to join again, under a new member id. */
+/** Errors that mean the member has been removed from the group and must rejoin. */
 const lostMembership: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION]);
 
 export class GroupConsumer {
@@ -46,7 +46,7 @@ export class GroupConsumer {
   #joining: Promise<void> | undefined;
   #heartbeatTimer: Timer | undefined;
   #lastCommitMs: number;
-  /** What this member has distributed as the leader of the group; null while another one leads. */
+  /** The metadata behind the current assignment if this member is the group leader, and null otherwise. */
   #distributed: Distributed | null = null;
   #failure: Error | undefined;
   #isClosed = false;
@@ -72,14 +72,15 @@ export class GroupConsumer {
   }
 
   /**
-   * As whom the partitions of `assignment` are held, for `TransactionalProducer.sendOffsets`. It stays the same when the
-   * membership is lost, so that the coordinator refuses positions of partitions that another member may have by then.
+   * The member id and generation under which `assignment` was received, for `TransactionalProducer.sendOffsets`. They are kept
+   * after the member is removed from the group, so that the coordinator rejects offsets for partitions that may have a new
+   * owner.
    */
   get member(): CommitMember {
     return this.#holder;
   }
 
-  /** The next records; an empty list when `timeoutMs` has passed. Joining goes on in the background meanwhile. */
+  /** Returns the next records, or an empty list after `timeoutMs`. A rebalance in progress continues in the background. */
   async poll(timeoutMs: number): Promise<ConsumedRecord[]> {
     const deadlineMs = this.#nowMs() + timeoutMs;
     while (!this.#isClosed) {
@@ -96,7 +97,7 @@ export class GroupConsumer {
     return [];
   }
 
-  /** Commits what `poll` has returned. Throws KafkaError when the group has moved on. */
+  /** Commits the positions after the records that `poll` has returned. Throws KafkaError if the group has rebalanced. */
   async commit(): Promise<void> {
     this.#lastCommitMs = this.#nowMs();
     const offsets = this.#consumer.assignment.flatMap(({ topic, partition }) => {
@@ -118,7 +119,10 @@ export class GroupConsumer {
     this.#options.onCommitted?.(offsets);
   }
 
-  /** Goes on at another offset of an assigned partition, and commits that: to give back what was not dealt with. */
+  /**
+   * Sets the position of an assigned partition. The next commit includes it, so unprocessed records can be left for a later
+   * consumer.
+   */
   seek(topic: string, partition: number, offset: number): void {
     this.#consumer.seek(topic, partition, offset);
   }
@@ -139,7 +143,7 @@ export class GroupConsumer {
     await this.#consumer.close();
   }
 
-  /** Waits for the join in progress, or starts one. False when the deadline came first. */
+  /** Waits for the join in progress, or starts one. Returns false if the deadline passes first. */
   async #joinUntil(deadlineMs: number): Promise<boolean> {
     this.#joining ??= this.#rejoin()
       .catch((error: unknown) => {
@@ -166,7 +170,7 @@ export class GroupConsumer {
       deadlineMs,
     });
     if (this.#isClosed) return;
-    // Offsets that an open transaction may change take until its end, which can be longer than the session.
+    // Start heartbeats first: fetching stable offsets waits for open transactions, which can outlast the session timeout.
     this.#scheduleHeartbeat();
     await this.#takePartitions(partitions);
     this.#options.onAssigned?.(partitions);
@@ -207,7 +211,7 @@ export class GroupConsumer {
     return this.#options.rebalanceTimeoutMs ?? 300_000;
   }
 
-  /** Joins again as often as the group moves on while we are joining; other failures are the caller's. */
+  /** Rejoins until a rebalance completes without being superseded. Other errors go to the caller. */
   async #joinUntilAccepted(): Promise<TopicPartition[]> {
     for (let attempts = 0; ; attempts++) {
       if (this.#isClosed) throw new RangeError('the consumer is closed');
@@ -222,7 +226,7 @@ export class GroupConsumer {
     }
   }
 
-  /** One join and sync; the partitions that this member got. Throws retriable errors for what is worth another try. */
+  /** Performs one JoinGroup and SyncGroup, and returns this member's partitions. */
   async #joinOnce(): Promise<TopicPartition[]> {
     const nodeId = await this.#coordinator();
     const assignors = this.#options.assignors ?? ['range', 'roundrobin'];
@@ -263,7 +267,7 @@ export class GroupConsumer {
         groupInstanceId: this.#options.groupInstanceId ?? null,
         protocolType: 'consumer',
         protocolName: joined.protocolName,
-        // A static member that came back as the leader finds the assignments made.
+        // When a static leader rejoins, the existing assignment is kept.
         assignments: joined.skipAssignment ? [] : assignments,
       },
       { lane: this.#lane, timeoutMs: this.#rebalanceTimeoutMs + 5_000 },
@@ -290,8 +294,8 @@ export class GroupConsumer {
   }
 
   /**
-   * Topics that come late or grow are nobody's until the leader of the group joins again (as Kafka's consumer does, when its
-   * metadata is refreshed). One that was not found is looked for at each heartbeat.
+   * On the group leader, triggers a rebalance when a subscribed topic is created or gains partitions, as Kafka's consumer does.
+   * A missing topic is checked at every heartbeat, and existing ones when the metadata expires.
    */
   async #compareTopics(): Promise<void> {
     const distributed = this.#distributed;
@@ -305,7 +309,7 @@ export class GroupConsumer {
     if (distributed.topics.some((name) => counts.get(name) !== distributed.counts.get(name))) this.#needsJoin = true;
   }
 
-  /** Throws unless the coordinator accepted us; a lost membership is forgotten first, so that the retry joins again. */
+  /** Throws on any error. A lost membership is reset first, so that the retry rejoins. */
   #expectInGroup(errorCode: number): void {
     this.#onGroupError(errorCode);
     expectSuccess(errorCode);

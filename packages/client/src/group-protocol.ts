@@ -1,7 +1,8 @@
 /**
- * The bytes that members of a classic consumer group exchange through their coordinator: subscriptions and assignments.
+ * Encodes the subscriptions and assignments that members of a classic group exchange through their coordinator.
  *
- * Each is an int16 version and a body (Kafka ConsumerProtocol). We write version 0 of both, which every client reads.
+ * Each is an int16 version followed by a body (Kafka's `ConsumerProtocol`). This client writes version 0, which every client
+ * can read.
  */
 import { consumerProtocolAssignment, consumerProtocolSubscription, decodeBody, encodeBody } from '@jackdaw/protocol';
 import type { TopicPartition } from './records.ts';

@@ -1,8 +1,9 @@
 /**
- * A small Kafka client: what the command line, the tests, the benchmarks and the fault harness talk to a cluster with.
+ * A small Kafka client, used by the CLI, the HTTP applications, the tests and the benchmarks. It works with Apache Kafka 4.x
+ * too.
  *
- * `Cluster.connect` is the way in; admin functions, `Producer`, `Consumer`, `GroupConsumer` and `ShareConsumer` take the cluster.
- * It speaks to Apache Kafka 4.x as well as to Jackdaw. Everything exported here is public, and nothing else is.
+ * Start with `Cluster.connect`. The admin functions, `Producer`, `Consumer`, `GroupConsumer` and `ShareConsumer` all take a
+ * cluster.
  */
 export { apis } from '@jackdaw/protocol';
 export { Cluster, type CoordinatorKind, type NodeCallOptions, type RetryOptions } from './cluster.ts';

@@ -1,31 +1,31 @@
 /**
- * Looks after a request whose answer is overdue: does the broker that owes it still lead what was asked?
+ * Detects that a request with an overdue response was sent to a broker that is no longer the leader.
  *
- * A machine that is paused or cut off keeps its connections, so that a client would wait until its request times out, long
- * after the cluster has found new leaders. Asking the others costs a metadata request each two seconds that an answer is late.
+ * A paused or partitioned machine keeps its connections open, so the client would otherwise wait for the full request timeout,
+ * long after failover. The check costs one Metadata request for every two seconds of delay.
  */
 import type { Scheduler, Timer } from '@jackdaw/base';
 
-/** An answer that takes longer is overdue; and how long until the others are asked again. */
+/** The delay after which a response counts as overdue, and the interval between checks. */
 export const overdueAfterMs = 2_000;
 
 export interface LeaderWatch {
-  /** How long the broker may wait by itself before it answers, as a fetch allows; default 0. */
+  /** How long the broker may legitimately delay its response, as with a long-poll fetch. Default 0. */
   readonly maxWaitMs?: number;
-  /** Topics of the request: whose leaders are asked for. */
+  /** The topics whose metadata is refreshed. */
   readonly topics: readonly string[];
-  /** Whether all that was asked is led elsewhere, by what is known now. */
+  /** Returns true if the cached metadata shows a different leader for every partition of the request. */
   readonly hasMoved: () => boolean;
 }
 
 export interface Overdue {
   readonly scheduler: Scheduler;
   readonly firstMs: number;
-  /** Returns whether to go on asking; must not throw. The answer may come while it waits: then it must do nothing more. */
+  /** Returns whether to keep checking, and must not throw. Once `isOver` returns true, it must take no further action. */
   readonly check: (isOver: () => boolean) => Promise<boolean>;
 }
 
-/** Calls `check` while the answer is overdue, until it says no or the returned function is called. */
+/** Calls `check` periodically until it returns false or the returned function is called. */
 export function whileOverdue({ scheduler, firstMs, check }: Overdue): () => void {
   let isOver = false;
   let timer: Timer;

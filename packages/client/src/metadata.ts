@@ -1,5 +1,5 @@
 /**
- * Cluster metadata in the client's own words: brokers, topics, partitions.
+ * The client's types for cluster metadata: brokers, topics and partitions.
  */
 import type { MetadataResponse } from '@jackdaw/protocol';
 
@@ -11,7 +11,7 @@ export interface BrokerMetadata {
 }
 
 export interface LeaderAndEpoch {
-  /** −1 while there is none. */
+  /** -1 if the partition has no leader. */
   readonly leaderId: number;
   readonly leaderEpoch: number;
 }
@@ -21,7 +21,7 @@ export interface PartitionMetadata extends LeaderAndEpoch {
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
   readonly offlineReplicas: readonly number[];
-  /** Eligible leader replicas (KIP-966); null when the broker does not say. */
+  /** The eligible leader replicas (KIP-966), or null if the response does not include them. */
   readonly elr: readonly number[] | null;
   readonly lastKnownElr: readonly number[] | null;
 }
@@ -31,9 +31,9 @@ export interface TopicMetadata {
   /** Kafka's text form of the id; `zeroUuid` when the broker is too old to have ids. */
   readonly topicId: string;
   readonly isInternal: boolean;
-  /** Not 0: the topic could not be described, and `partitions` is empty. */
+  /** If not 0, the topic could not be described and `partitions` is empty. */
   readonly errorCode: number;
-  /** Ascending by number. */
+  /** Sorted by partition number. */
   readonly partitions: readonly PartitionMetadata[];
 }
 
@@ -70,15 +70,15 @@ export function toMetadata(body: MetadataResponse): ClusterMetadata {
   };
 }
 
-/** Found at once where none before it is missing: producers ask for each batch, of topics with thousands of partitions. */
+/** Finds a partition, in constant time when the list has no gaps. Producers call this for every batch. */
 export function findPartition({ partitions }: TopicMetadata, partition: number): PartitionMetadata | undefined {
   const inPlace = partitions[partition];
   return inPlace?.partition === partition ? inPlace : partitions.find((candidate) => candidate.partition === partition);
 }
 
 /**
- * The topic as a broker tells it, with the partitions of which another one has told a later leader epoch: a broker that is cut
- * off from the cluster does not know that it was replaced. Another topic of the same name owes nothing to the old one.
+ * Merges new metadata with cached metadata, keeping the higher leader epoch for each partition. A partitioned broker may report
+ * stale leaders. Epochs are not compared if the topic was re-created.
  */
 export function withNewerLeaders(told: TopicMetadata, known: TopicMetadata | undefined): TopicMetadata {
   if (known === undefined || known.topicId !== told.topicId) return told;

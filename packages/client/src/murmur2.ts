@@ -1,8 +1,8 @@
 /**
- * Kafka's 32-bit murmur2 hash, which maps a record's key to a partition.
+ * Kafka's 32-bit murmur2 hash, which maps a record key to a partition.
  *
- * The value must equal the Java client's bit for bit (seed 0x9747b28c, little-endian words), because producers in other
- * languages and the same key must meet in the same partition. Rule: Kafka `Utils.murmur2` and `Utils.toPositive`.
+ * It must match the Java client exactly (`Utils.murmur2` and `Utils.toPositive`), so that all producers send a key to the same
+ * partition.
  */
 
 const seed = 0x9747b28c;

@@ -1,8 +1,8 @@
 /**
- * How a client reaches a cluster: addresses, names, deadlines, security.
+ * Connection options: addresses, timeouts and security.
  *
- * Everything but the bootstrap servers has a default. The record codecs are injected, because this package must not know
- * which compression libraries the program carries.
+ * Only the bootstrap servers are required. Compression codecs are injected, so that this package depends on no compression
+ * library.
  */
 import type { ConnectionOptions } from 'node:tls';
 import type { Codecs } from '@jackdaw/protocol';
@@ -16,13 +16,13 @@ export interface PasswordLogin {
   readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
   readonly username: string;
   readonly password: string;
-  /** With SCRAM: the name is the id of a delegation token, the password its HMAC. */
+  /** For SCRAM: `username` is a delegation token id, and `password` is the token's HMAC. */
   readonly isDelegationToken?: boolean;
 }
 
 export interface TokenLogin {
   readonly mechanism: 'OAUTHBEARER';
-  /** Called for each connection; gives an access token that is still good. */
+  /** Returns an unexpired access token. Called for each new connection. */
   readonly token: () => Promise<string>;
 }
 
@@ -31,13 +31,13 @@ export interface ClientOptions {
   readonly bootstrapServers: string | readonly string[];
   /** Sent with every request; default "jackdaw". */
   readonly clientId?: string;
-  /** Longest wait for a TCP (and TLS) connection; default 10 s. */
+  /** The timeout for establishing a TCP or TLS connection. Default 10 s. */
   readonly connectTimeoutMs?: number;
-  /** Longest wait for one response; default 30 s. */
+  /** The timeout for one response. Default 30 s. */
   readonly requestTimeoutMs?: number;
-  /** Longest time for one call with all its retries; default 60 s. */
+  /** The total timeout for one call, including retries. Default 60 s. */
   readonly deadlineMs?: number;
-  /** First pause between retries, doubled up to ten times its value; default 100 ms. */
+  /** The initial retry backoff. It doubles after each failure, up to ten times this value. Default 100 ms. */
   readonly retryBackoffMs?: number;
   /** Metadata older than this is fetched again before use; default 5 min. */
   readonly metadataMaxAgeMs?: number;
@@ -46,7 +46,7 @@ export interface ClientOptions {
   /** TLS with Node's options; absent means a plain connection. */
   readonly tls?: ConnectionOptions;
   readonly sasl?: SaslOptions;
-  /** Time, chance and sockets; default this machine's. A simulator gives its own. */
+  /** The clock, randomness and sockets. Defaults to the real ones; the simulator passes its own. */
   readonly platform?: ClientPlatform;
 }
 
@@ -65,7 +65,7 @@ export interface ResolvedOptions {
   readonly platform: ClientPlatform;
 }
 
-/** Fills in the defaults. Throws RangeError on an address that cannot be one. */
+/** Fills in the defaults. Throws RangeError for a malformed address. */
 export function resolveOptions(options: ClientOptions): ResolvedOptions {
   return {
     bootstrap: parseBootstrap(options.bootstrapServers),

@@ -1,8 +1,7 @@
 /**
- * The machine that a client runs on, as an injected dependency: time, chance and the way to a broker.
+ * The client's injected environment: clock, randomness and sockets.
  *
- * A simulator gives its own and then owns everything that could make two runs differ, SASL's nonces aside. The real one is
- * `systemClientPlatform` (system-client-platform.ts).
+ * The simulator supplies its own to make runs deterministic, except for SASL nonces. The real one is `systemClientPlatform`.
  */
 import type { ConnectionOptions } from 'node:tls';
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
@@ -12,7 +11,7 @@ export interface Address {
   readonly port: number;
 }
 
-/** A connected byte stream; names and meanings are those of net.Socket. */
+/** The subset of `net.Socket` that the client uses. */
 export interface BrokerSocket {
   /** Whether `end` has been called. */
   readonly writableEnded: boolean;
@@ -22,7 +21,7 @@ export interface BrokerSocket {
   cork(): void;
   uncork(): void;
   write(chunk: Uint8Array): unknown;
-  /** Closes this side once everything written has left, corked or not; then calls the listener. */
+  /** Flushes all written data, even if corked, half-closes the socket, and then calls the listener. */
   end(ended: () => void): unknown;
   destroy(): unknown;
 }
@@ -30,16 +29,16 @@ export interface BrokerSocket {
 export interface ConnectOptions {
   /** TLS with Node's options; undefined means a plain connection. */
   readonly tls: ConnectionOptions | undefined;
-  /** Aborted when the caller waits no more (connectTimeoutMs). */
+  /** Aborted when the connect timeout expires or the client closes. */
   readonly signal: AbortSignal;
 }
 
 export interface ClientPlatform {
   readonly clock: Clock;
-  /** `defer` ends the turn in which records of one producer are gathered into batches. */
+  /** The producer uses `defer` to batch the records that are sent in one event-loop turn. */
   readonly scheduler: Scheduler;
-  /** Which partition keyless records go to, and how long retries pause. */
+  /** Used for the sticky partitioner and for retry jitter. */
   readonly random: Randomness;
-  /** A connected socket. Rejects with the system's error (its `code` is turned into words), and once the signal is aborted. */
+  /** Opens a socket. Rejects with the system error, or when the signal is aborted. */
   connect(address: Address, options: ConnectOptions): Promise<BrokerSocket>;
 }

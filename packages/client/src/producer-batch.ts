@@ -1,14 +1,14 @@
 /**
- * What a producer holds for one partition: the batch that is being filled, and those that wait to be sent or sent again.
+ * A producer's per-partition state: the open batch, and the batches waiting to be sent or retried.
  *
- * A batch gets its sequence number when it is first sent and keeps it, with its bytes, through every retry; that is what
- * lets the broker recognise a repetition (KIP-98). Waiting batches are therefore ordered: retries first, by sequence.
+ * A batch gets its sequence number when it is first sent and keeps it across retries, which lets the broker detect duplicates
+ * (KIP-98). Retries are therefore queued ahead of new batches, in sequence order.
  */
 import { codecIdOf, encodeBatch, incrementSequence, type Codecs } from '@jackdaw/protocol';
 import type { CompressionName } from './producer-options.ts';
 import { partitionKey, type Delivery, type ProducerRecord } from './records.ts';
 
-/** Bytes that a record takes besides key, value and headers, at most. */
+/** An upper bound on a record's size excluding its key, value and headers. */
 const recordOverheadBytes = 24;
 
 export interface PendingRecord {
@@ -21,7 +21,7 @@ export interface PendingRecord {
   readonly reject: (error: Error) => void;
 }
 
-/** Who produces: id and epoch from InitProducerId, or none for a plain producer. */
+/** The producer id and epoch from InitProducerId. Both are -1 for a non-idempotent producer. */
 export interface ProducerIdentity {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -35,11 +35,11 @@ export class ProducerBatch {
   readonly records: PendingRecord[] = [];
   readonly createdAtMs: number;
   sizeBytes = 0;
-  /** −1 until first sent, and always for a plain producer. */
+  /** -1 until the batch is first sent, and always for a non-idempotent producer. */
   baseSequence = -1;
-  /** How often it has been sent. */
+  /** The number of times that the batch has been sent. */
   attempts = 0;
-  /** Under which its topic was last asked to take it. */
+  /** The topic id that was used for the last attempt. */
   topicId: string | undefined;
   #encoded: Uint8Array | undefined;
 
@@ -53,7 +53,7 @@ export class ProducerBatch {
     this.sizeBytes += record.sizeBytes;
   }
 
-  /** The batch's bytes; made once, because the sequence number in them must not change. */
+  /** Encodes the batch and assigns its sequence number. The result is cached so that retries are identical. */
   bytes(
     identity: ProducerIdentity,
     encoding: { readonly compression: CompressionName; readonly codecs: Codecs | undefined },
@@ -90,13 +90,13 @@ export class PartitionQueue {
   readonly topic: string;
   readonly partition: number;
   readonly key: string;
-  /** Being filled; not among the ready ones. */
+  /** The batch that is still accepting records. */
   open: ProducerBatch | undefined;
   /** Closed batches in the order in which they must reach the broker. */
   readonly ready: ProducerBatch[] = [];
   readonly inFlight = new Set<ProducerBatch>();
   nextSequence = 0;
-  /** Of the topic in which the broker knows this producer: it has acknowledged a batch. */
+  /** The id of the topic in which a batch was last acknowledged, proving that the broker has state for this producer. */
   #knownIn: string | undefined;
 
   constructor(topic: string, partition: number) {
@@ -110,8 +110,8 @@ export class PartitionQueue {
   }
 
   /**
-   * Whether the first ready batch may go out now. A batch that is sent again goes alone: what follows it must not overtake it,
-   * and what was in flight with it has to come back first.
+   * Whether the first ready batch may be sent now. To preserve ordering, a retry is sent alone: it waits for in-flight batches,
+   * and later batches wait for it.
    */
   get canSend(): boolean {
     const next = this.ready[0];
@@ -122,8 +122,8 @@ export class PartitionQueue {
   }
 
   /**
-   * Whether a batch may go out beside those in flight, to the topic of that id. A broker that does not know the producer takes
-   * any sequence number as the first: had the leader refused a batch and taken the next, the first could never follow.
+   * Whether another batch may be sent while some are in flight. A broker with no state for the producer accepts any first
+   * sequence number, so if it rejected one batch and accepted the next, the retry of the first could never succeed.
    */
   canPipeline(topicId: string): boolean {
     return this.inFlight.size === 0 || this.#knownIn === topicId;
@@ -133,7 +133,7 @@ export class PartitionQueue {
     this.#knownIn = batch.topicId;
   }
 
-  /** With a new identity, no broker knows the producer, and every partition begins at sequence 0. */
+  /** Resets the sequence to 0 after the producer id or epoch has changed. */
   startOver(): void {
     this.nextSequence = 0;
     this.#knownIn = undefined;
@@ -152,7 +152,7 @@ export class PartitionQueue {
     this.open = undefined;
   }
 
-  /** Puts a batch back in front of every batch that comes after it. */
+  /** Puts a failed batch back in the queue, in its original order. */
   requeue(batch: ProducerBatch): void {
     let at = 0;
     for (; at < this.ready.length; at++) {
@@ -164,7 +164,7 @@ export class PartitionQueue {
   }
 }
 
-/** The record with text turned into bytes, and the callbacks of its promise. */
+/** Converts a record's strings to bytes, estimates its size, and attaches its promise callbacks. */
 export function toPending(
   record: ProducerRecord,
   nowMs: number,

@@ -1,34 +1,34 @@
 /**
- * What can be chosen about producing; the defaults are those of Kafka's Java producer, but for `lingerMs`.
+ * Producer options. The defaults match Kafka's Java producer, except for `lingerMs`.
  */
 
 export type CompressionName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
 
 export interface ProducerOptions {
-  /** −1 all in-sync replicas (default), 1 the leader, 0 nobody. */
+  /** -1 waits for all in-sync replicas (the default), 1 for the leader, and 0 for no acknowledgement. */
   readonly acks?: -1 | 0 | 1;
-  /** Duplicates and reordering excluded by sequence numbers; needs acks −1. Default: true when acks is −1. */
+  /** Prevents duplicates and reordering with sequence numbers. Requires acks -1, and is the default in that case. */
   readonly idempotent?: boolean;
-  /** How long a batch waits to be filled; default 0: sent as soon as the event loop turns. */
+  /** How long a batch waits for more records. The default, 0, sends it at the end of the current event-loop turn. */
   readonly lingerMs?: number;
   /** A batch is closed at this many bytes of records, before compression; default 16 KiB. */
   readonly batchSizeBytes?: number;
-  /** Largest request; default 1 MiB. */
+  /** The maximum size of a request. Default 1 MiB. */
   readonly maxRequestSizeBytes?: number;
   /** Requests in flight to one broker; default 5. */
   readonly maxInFlight?: number;
   readonly compression?: CompressionName;
   /** A record fails when it is not acknowledged within this time; default 120 s. */
   readonly deliveryTimeoutMs?: number;
-  /** What the broker may take to collect the acknowledgements; default 30 s. */
+  /** How long the broker may wait for replication. Default 30 s. */
   readonly requestTimeoutMs?: number;
-  /** Memory for records not yet acknowledged; `send` waits beyond it. Default 32 MiB. */
+  /** Memory for unacknowledged records. `send` waits when it is full. Default 32 MiB. */
   readonly bufferBytes?: number;
 }
 
-/** A transactional producer is idempotent and waits for all replicas in sync. */
+/** A transactional producer is always idempotent and uses acks=all. */
 export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'acks' | 'idempotent'> {
-  /** One producer has it at a time; the next one fences the one before. */
+  /** A new producer with the same transactional id fences the previous one. */
   readonly transactionalId: string;
   /** The coordinator aborts a transaction that is open for longer; default 60 s. */
   readonly transactionTimeoutMs?: number;

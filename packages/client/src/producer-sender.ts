@@ -1,10 +1,10 @@
 /**
- * Sends closed batches to the leaders of their partitions and deals with the answers.
+ * Sends closed batches to their partition leaders and handles the responses.
  *
- * One request carries at most one batch of each partition; `maxInFlight` requests may be under way to one broker. A batch that
- * failed in a way that may pass goes back in line before its successors. When the broker's and our sequence numbers can no
- * longer agree (a batch expired, or OUT_OF_ORDER_SEQUENCE_NUMBER with nothing before it), the producer takes a new identity once
- * nothing is in flight (the idea of KIP-360), and batches whose fate is unknown fail rather than risk a duplicate.
+ * A request carries at most one batch per partition, and each broker has at most `maxInFlight` requests. A batch that fails
+ * with a retriable error is requeued ahead of later batches. If the sequence numbers have a permanent gap (a batch expired, or
+ * the oldest batch got OUT_OF_ORDER_SEQUENCE_NUMBER), the producer drains its in-flight requests and gets a new producer id, as
+ * in KIP-360. Batches with an unknown outcome then fail, because a retry could duplicate them.
  */
 import type { Timer } from '@jackdaw/base';
 import { ErrorCode, zeroUuid, type ProduceRequestDraft, type ProduceResponse } from '@jackdaw/protocol';
@@ -34,40 +34,40 @@ interface SenderSetup {
   readonly cluster: Cluster;
   readonly options: ResolvedProducerOptions;
   readonly queues: Map<string, PartitionQueue>;
-  /** Called with the bytes of batches that are done, one way or the other. */
+  /** Called with a batch's size when it has been acknowledged or has failed. */
   readonly onReleased: (bytes: number) => void;
   readonly transaction?: TransactionLink;
 }
 
-/** What goes into one request. */
+/** The batches collected for one Produce request. */
 interface Load {
   readonly batches: ProducerBatch[];
   sizeBytes: number;
-  /** A batch was left out for lack of room. */
+  /** True if a ready batch did not fit. */
   isFull: boolean;
 }
 
-/** Newest version of Produce that leaves it to the client to make partitions part of a transaction. */
+/** The last Produce version in which the client, not the broker, adds partitions to a transaction. */
 const lastVersionThatAdds = 11;
 
-/** How often batches are looked through for expiry while some wait. */
+/** How often queued batches are checked for expiry. */
 const expiryCheckMs = 100;
 
 let nextLane = 1;
 
 export class ProducerSender {
-  /** The connections of this producer, apart from everybody else's. */
+  /** Names this producer's dedicated connections. */
   readonly lane = `produce-${nextLane++}`;
   readonly #setup: SenderSetup;
   readonly #platform: ClientPlatform;
   readonly #inFlightByNode = new Map<number, number>();
   readonly #idleWaiters: (() => void)[] = [];
   #identity: ProducerIdentity | undefined;
-  /** Partitions that the transaction's coordinator has heard of. */
+  /** The partitions that have been added to the current transaction. */
   readonly #enlisted = new Set<PartitionQueue>();
-  /** Set while nothing may be sent: metadata or a new identity is being fetched. */
+  /** The metadata refresh or InitProducerId call that currently blocks sending. */
   #pausedBy: Promise<void> | undefined;
-  /** The identity cannot be used any more; a new one is taken when nothing is in flight. */
+  /** True if a new producer id is needed. It is requested once nothing is in flight. */
   #needsIdentity = false;
   #consecutiveFailures = 0;
   #lastError: Error | undefined;
@@ -91,7 +91,7 @@ export class ProducerSender {
     this.#enlisted.clear();
   }
 
-  /** Looks for work after `delayMs` at the latest; 0 means at the end of this turn of the event loop. */
+  /** Schedules the sender to run within `delayMs`. 0 means at the end of this event-loop turn. */
   wakeWithin(delayMs: number): void {
     if (this.#isStopped) return;
     if (delayMs <= 0) {
@@ -113,7 +113,7 @@ export class ProducerSender {
     });
   }
 
-  /** Settles when nothing is queued or in flight. */
+  /** Resolves when nothing is queued or in flight. */
   idle(): Promise<void> {
     if (this.#isIdle()) return Promise.resolve();
     this.wakeWithin(0);
@@ -152,12 +152,12 @@ export class ProducerSender {
     const isFlushing = this.#idleWaiters.length > 0;
     const nowMs = this.#nowMs();
     for (const queue of this.#setup.queues.values()) {
-      // Behind a batch that cannot go out yet, one that is being filled goes on: a busy broker gets fewer and larger batches.
+      // While an earlier batch is waiting, keep filling the open one. A busy broker then gets fewer, larger batches.
       if (queue.open === undefined || queue.ready.length > 0) continue;
       const ageMs = nowMs - queue.open.createdAtMs;
       if (isFlushing) queue.closeOpen();
       else if (ageMs < lingerMs - 0.5) this.wakeWithin(lingerMs - ageMs);
-      // So does one whose leader takes no further request, until it is due to expire.
+      // Also keep filling it while the leader has `maxInFlight` requests, unless it is about to expire.
       else if (!this.#isBusy(this.#leaderOf(queue)) || ageMs > deliveryTimeoutMs) queue.closeOpen();
     }
   }
@@ -166,7 +166,7 @@ export class ProducerSender {
     return leader !== undefined && (this.#inFlightByNode.get(leader) ?? 0) >= this.#setup.options.maxInFlight;
   }
 
-  /** Fails batches that have waited too long. One that was sent before leaves a gap in the sequence. */
+  /** Fails batches that have exceeded the delivery timeout. If one had been sent, it leaves a gap in the sequence. */
   #expire(): void {
     const { deliveryTimeoutMs } = this.#setup.options;
     const oldestMs = this.#nowMs() - deliveryTimeoutMs;
@@ -207,7 +207,7 @@ export class ProducerSender {
     if (lacksLeader) this.#pauseFor(() => this.#refreshMetadata());
   }
 
-  /** Whether partitions have to become part of the transaction first; the next run goes on. */
+  /** Starts adding new partitions to the transaction. Returns true if sending must wait for that. */
   #mustEnlist(): boolean {
     const { transaction, queues } = this.#setup;
     if (transaction === undefined || !transaction.addsPartitions()) return false;
@@ -220,7 +220,7 @@ export class ProducerSender {
     return true;
   }
 
-  /** The next request begins with the partitions that found no room in this one. */
+  /** Rotates the queues so that the partitions that did not fit in this request come first in the next. */
   #moveToEnd(batches: readonly ProducerBatch[]): void {
     const { queues } = this.#setup;
     for (const { queue } of batches) {
@@ -264,13 +264,13 @@ export class ProducerSender {
       this.#inFlightByNode.set(leader, (this.#inFlightByNode.get(leader) ?? 1) - 1);
       this.wakeWithin(0);
     });
-    // More batches of the same partitions may follow at once, while requests may be in flight.
+    // Run again to pipeline the next batches of the same partitions.
     if (batches.some((batch) => batch.queue.ready.length > 0)) this.wakeWithin(0);
   }
 
   async #exchange(leader: number, batches: readonly ProducerBatch[]): Promise<void> {
     const { cluster, options } = this.#setup;
-    // Bytes, and with them sequence numbers, are fixed in the order in which the requests were decided on.
+    // Encode before the first await, so that sequence numbers are assigned in send order.
     let request: { draft: ProduceRequestDraft; hasTopicIds: boolean };
     try {
       request = this.#toRequest(batches);
@@ -333,7 +333,8 @@ export class ProducerSender {
     for (const batch of batches) {
       const { topic, partition } = batch.queue;
       const answers = byTopic.get(topic) ?? byTopic.get(this.#topicIdOf(topic));
-      // With ids only, a topic that was created again while the request was under way cannot be matched: one topic, one answer.
+      // If the topic was re-created in flight, its cached id no longer matches. A response with a single topic is still
+      // unambiguous.
       const only = response.responses.length === 1 ? response.responses[0] : undefined;
       const answer = (answers ?? only)?.partitionResponses.find((one) => one.index === partition);
       if (answer === undefined) {
@@ -365,7 +366,9 @@ export class ProducerSender {
     batch.fail(error);
   }
 
-  /** `asked`: the broker that the batch was sent to. When another one is known to lead by now, it gets the batch at once. */
+  /**
+   * Retries or fails a batch that was sent to broker `sentTo`. If the new leader is already known, the retry skips the backoff.
+   */
   #onFailure(batch: ProducerBatch, error: Error, asked: number): void {
     this.#lastError = error;
     batch.queue.inFlight.delete(batch);
@@ -381,7 +384,10 @@ export class ProducerSender {
     this.#giveUp(batch, isExpired && mayRetry ? this.#expiryError(batch) : error);
   }
 
-  /** A batch that was sent has used up sequence numbers, which the broker may never have seen. */
+  /**
+   * Fails a batch permanently. If it had a sequence number, the resulting gap requires a new producer id or a transaction
+   * abort.
+   */
   #giveUp(batch: ProducerBatch, error: Error): void {
     if (this.#setup.transaction !== undefined) this.#setup.transaction.onFailure(error);
     else if (batch.baseSequence >= 0) this.#needsIdentity = true;
@@ -393,7 +399,7 @@ export class ProducerSender {
     return false;
   }
 
-  /** Holds back sending until `work` is done, however it ends; the next run finds out. */
+  /** Suspends sending until `work` has succeeded or failed. */
   #pauseFor(work: () => Promise<void>): void {
     if (this.#pausedBy !== undefined) return;
     this.#pausedBy = work()
@@ -417,7 +423,7 @@ export class ProducerSender {
     await cluster.fetchMetadata([...topics]);
   }
 
-  /** A first identity, or a new one; with it every partition begins at sequence 0. */
+  /** Gets a new producer id with InitProducerId, and resets every partition's sequence to 0. */
   async #takeIdentity(): Promise<void> {
     const { cluster } = this.#setup;
     if (this.#consecutiveFailures > 0)

@@ -1,8 +1,8 @@
 /**
- * Produces records: gathers them into batches by partition, and hands the batches to the sender.
+ * The producer: accumulates records into per-partition batches and passes them to the sender.
  *
- * `send` returns a promise per record that settles when the broker has acknowledged it under the chosen acks. Records of one
- * partition keep the order of the `send` calls. Memory is bounded: beyond `bufferBytes` a `send` waits for room.
+ * `send` returns a promise that resolves when the record is acknowledged. Records for one partition keep the order of the
+ * `send` calls. Once `bufferBytes` are buffered, `send` waits for space.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Cluster } from './cluster.ts';
@@ -31,7 +31,10 @@ export class Producer {
   readonly #sender: ProducerSender;
   readonly #queues = new Map<string, PartitionQueue>();
   readonly #partitioner: StickyPartitioner;
-  /** Topic → tail of the records that wait for its metadata; while one waits, later ones line up behind it. */
+  /**
+   * For each topic, the last send that is waiting for metadata or buffer space. Later sends queue behind it to keep their
+   * order.
+   */
   readonly #waiting = new Map<string, Promise<unknown>>();
   readonly #roomWaiters: (() => void)[] = [];
   #bufferedBytes = 0;
@@ -65,19 +68,19 @@ export class Producer {
     return this.#appendLater(record);
   }
 
-  /** Settles when everything that was sent so far is acknowledged or has failed. */
+  /** Resolves when every record sent so far has been acknowledged or has failed. */
   async flush(): Promise<void> {
     await Promise.allSettled(this.#waiting.values());
     for (const queue of this.#queues.values()) queue.closeOpen();
     await this.#sender.idle();
   }
 
-  /** For transactional producers: what is sent from now on belongs to this identity's next transaction. Nothing is under way. */
+  /** Starts a new transaction with this producer id and epoch. No batch may be queued or in flight. */
   beginTransaction(identity: ProducerIdentity): void {
     this.#sender.beginTransaction(identity);
   }
 
-  /** Flushes, then accepts no more. */
+  /** Rejects further sends, flushes, and closes the connections. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.flush();
@@ -129,7 +132,7 @@ export class Producer {
     return key === null ? this.#partitioner.partitionFor(topic, sizeBytes) : partitionForKey(key, topic.partitions.length);
   }
 
-  /** Waits for metadata and room, in line with earlier records of the topic, then appends. */
+  /** Appends the record once metadata and buffer space are available, after earlier records for the same topic. */
   #appendLater(record: ProducerRecord): Promise<Delivery> {
     const before = this.#waiting.get(record.topic) ?? Promise.resolve();
     const placed = before.then(async () => {
@@ -146,7 +149,7 @@ export class Producer {
     return delivered.then(({ delivery }) => delivery);
   }
 
-  /** The topic's metadata, which makes the broker create it where that is allowed. */
+  /** Fetches a topic's metadata, allowing the broker to auto-create the topic. */
   #findTopic(name: string): Promise<TopicMetadata> {
     return this.#cluster.retrying(() => this.#cluster.topic(name, { autoCreate: true }), {
       what: `find topic ${name}`,
@@ -160,7 +163,7 @@ export class Producer {
   }
 }
 
-/** Fills in the defaults. Throws RangeError on choices that contradict each other. */
+/** Fills in the defaults. Throws RangeError if options conflict. */
 export function resolveProducerOptions(options: ProducerOptions): ResolvedProducerOptions {
   const acks = options.acks ?? -1;
   const isIdempotent = options.idempotent ?? acks === -1;

@@ -1,5 +1,5 @@
 /**
- * A record as JSON, in the one form that the command line prints and the console downloads.
+ * The JSON form of a record, shared by the CLI's output and the console's downloads.
  */
 import type { ConsumedRecord } from './records.ts';
 
@@ -18,7 +18,7 @@ export function recordData(record: ConsumedRecord): object {
   };
 }
 
-/** Bytes in JSON: their text, or {"base64": …} where they are not UTF-8. */
+/** Returns the bytes as a string, or as {"base64": …} if they are not valid UTF-8. */
 export function bytesData(bytes: Uint8Array | null): string | { base64: string } | null {
   if (bytes === null) return null;
   try {
@@ -28,5 +28,5 @@ export function bytesData(bytes: Uint8Array | null): string | { base64: string }
   }
 }
 
-/** A byte-order mark in a value is part of the value. */
+/** Keeps a leading byte-order mark, because it is part of the value. */
 const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });

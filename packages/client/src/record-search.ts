@@ -1,16 +1,16 @@
 /**
- * Which records somebody looks for: a text that is anywhere in them, or a value at a path of their JSON. The console and the
- * command line find the same by it. Nothing of it is run as code, and no text takes long.
+ * Record filters for the console and the CLI: a substring search, and a comparison at a JSON path. Filters are never run as
+ * code, and matching takes linear time.
  *
- * A search goes through millions of records, most of which do not match. So it also says where in the bytes of many records a
- * match may lie, which is a hundred times as fast as looking at each of them.
+ * Most of the millions of records in a search do not match. A filter can therefore also scan raw batch bytes for candidate
+ * positions, which is about a hundred times as fast as decoding each record.
  */
 import type { RecordHeader } from './records.ts';
 
 export interface SearchTerms {
-  /** In key, value or headers, in upper or lower case; empty: not asked for. */
+  /** Text to find in the key, value or headers, ignoring case. Empty disables this filter. */
   readonly contains: string;
-  /** `order.country=DE`; empty: not asked for. */
+  /** A condition such as `order.country=DE`. Empty disables this filter. */
   readonly where: string;
 }
 
@@ -20,18 +20,18 @@ export interface SearchedRecord {
   readonly headers: readonly RecordHeader[];
 }
 
-/** The first place at or after `from` that can be in a record that matches; −1: there is none. */
+/** Returns the first byte position at or after `from` that may belong to a matching record, or -1. */
 export type PlaceFinder = (from: number) => number;
 
 export interface RecordSearch {
   readonly matches: (record: SearchedRecord) => boolean;
-  /** For the uncompressed bytes of records, one after the other. Null: any of them can match. */
+  /** Returns a finder over uncompressed record bytes, or null if every record must be checked. */
   readonly placesIn: (bytes: Buffer) => PlaceFinder | null;
 }
 
 const maxLength = 1_000;
 
-/** Null when no term is given: every record matches. Throws RangeError with the term and the remedy. */
+/** Builds a filter, or returns null if there are no terms. Throws RangeError for an invalid term. */
 export function recordSearch({ contains, where }: SearchTerms): RecordSearch | null {
   for (const text of [contains, where]) {
     if (text.length > maxLength) throw new RangeError(`a filter has ${text.length} characters; the most are ${maxLength}`);
@@ -53,21 +53,21 @@ function containing(text: string): RecordSearch {
     matches: ({ key, value, headers }) =>
       isIn(value) || isIn(key) || headers.some((header) => header.key.toLowerCase().includes(wanted) || isIn(header.value)),
     placesIn: (bytes) => {
-      // Bytes of other letters say nothing about their capitals.
+      // A byte scan can ignore case only for ASCII.
       if (!isAscii(wanted) || unusual.some((capital) => bytes.includes(capital))) return null;
       return placesIgnoringCase(bytes, wanted);
     },
   };
 }
 
-/** Letters outside ASCII whose small forms have one of ASCII in them: the Kelvin sign, and the dotted I of Turkish. */
+/** Non-ASCII capitals whose lowercase form contains an ASCII letter: the Kelvin sign and the Turkish dotted I. */
 const unusualCapitals = [
   { small: 'k', capital: '\u212a' },
   { small: 'i', capital: '\u0130' },
 ];
 const chunkBytes = 256 * 1024;
 
-/** `wanted` has small letters of ASCII. It is looked for by the chunk: a batch may have a hundred megabytes. */
+/** Searches for lowercase ASCII text one chunk at a time, because a batch may be 100 MB. */
 function placesIgnoringCase(bytes: Buffer, wanted: string): PlaceFinder {
   const pattern = new RegExp(wanted.replaceAll(/[^a-z0-9]/g, escaped), 'gi');
   let start = 0;
@@ -78,7 +78,7 @@ function placesIgnoringCase(bytes: Buffer, wanted: string): PlaceFinder {
       pattern.lastIndex = from - start;
       const found = pattern.exec(text);
       if (found !== null) return start + found.index;
-      // The last letters may be the beginning of a match.
+      // Overlap the chunks, because a match may span the boundary.
       const next = Math.max(from, start + text.length - wanted.length + 1);
       if (next + wanted.length > bytes.length) return -1;
       start = next;
@@ -91,13 +91,13 @@ function escaped(character: string): string {
   return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
 }
 
-/** `order.country=DE`, `items.0.id=7` */
+/** Builds the filter for a condition such as `order.country=DE` or `items.0.id=7`. */
 function having(condition: string): RecordSearch {
   const at = condition.indexOf('=');
   if (at <= 0) throw new RangeError(`where=${condition.slice(0, 60)}: write a path and a value, such as order.country=DE`);
   const path = condition.slice(0, at).trim().split('.');
   const wanted = condition.slice(at + 1).trim();
-  // A number may be written in other ways, and lists with other spaces; a text stands there as it is, or with escapes.
+  // Numbers and arrays have several JSON spellings, so only strings can be found by a byte scan, and only without escapes.
   const literal = wanted === '' || parsed(wanted) !== undefined ? null : Buffer.from(wanted);
   return {
     matches: ({ value }) => {
@@ -126,7 +126,7 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Only objects and lists have paths. */
+/** Returns true if the value starts like a JSON object or array. */
 function mayBeJson(bytes: Uint8Array): boolean {
   const first = bytes.find((byte) => byte > 0x20);
   return first === 0x7b || first === 0x5b;

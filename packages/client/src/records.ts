@@ -1,8 +1,8 @@
 /**
- * Records as a program sees them: what a producer is given, what it reports back, and what a consumer hands out.
+ * The record types of the producer and consumer APIs.
  *
- * Keys and values are bytes; strings are accepted where a program writes them and stored as UTF-8. `null` is Kafka's null,
- * which as a value is a tombstone; it is not the empty byte string.
+ * Keys and values are bytes; the producer also accepts strings and encodes them as UTF-8. A null value is a tombstone, which is
+ * different from an empty value.
  */
 
 export interface RecordHeader {
@@ -13,22 +13,22 @@ export interface RecordHeader {
 /** One record to produce. */
 export interface ProducerRecord {
   readonly topic: string;
-  /** Absent: chosen by the key's murmur2 hash, or for a null key sticky until the batch is sent. */
+  /** By default, chosen by the key's murmur2 hash, or by the sticky partitioner if the key is null. */
   readonly partition?: number;
   readonly key?: Uint8Array | string | null;
   readonly value: Uint8Array | string | null;
   readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | string | null }[];
-  /** Milliseconds since the Unix epoch; absent: now. */
+  /** Milliseconds since the Unix epoch. Defaults to the current time. */
   readonly timestamp?: number;
 }
 
-/** Where a produced record went. */
+/** The partition and offset at which a record was written. */
 export interface Delivery {
   readonly topic: string;
   readonly partition: number;
-  /** −1 with acks=0, where the broker sends no answer. */
+  /** -1 with acks=0, because the broker sends no response. */
   readonly offset: number;
-  /** Milliseconds; the broker's when the topic has LogAppendTime. */
+  /** The record's timestamp, or the broker's time if the topic uses LogAppendTime. */
   readonly timestamp: number;
 }
 
@@ -43,7 +43,7 @@ export interface ConsumedRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly RecordHeader[];
-  /** Of share groups: how often somebody got it, this time included. */
+  /** For share groups: how many times the record has been delivered, including this time. */
   readonly deliveryCount?: number;
 }
 
@@ -53,7 +53,7 @@ export interface TopicPartition {
   readonly partition: number;
 }
 
-/** Text for use as a key in a `Map`; topic names cannot contain a slash. */
+/** Returns a `Map` key for a partition. It is unambiguous because topic names cannot contain a slash. */
 export function partitionKey(topic: string, partition: number): string {
   return `${topic}/${partition}`;
 }

@@ -1,9 +1,9 @@
 /**
- * SASL on a fresh connection, client side: PLAIN (RFC 4616), SCRAM-SHA-256/512 (RFC 5802, 7677), with users and with delegation
- * tokens, and OAUTHBEARER (RFC 7628).
+ * Client-side SASL authentication: PLAIN (RFC 4616), SCRAM-SHA-256/512 with passwords or delegation tokens (RFC 5802, 7677),
+ * and OAUTHBEARER (RFC 7628).
  *
- * The frames travel in SaslHandshake v1 and SaslAuthenticate. The server's SCRAM signature is checked, so that a broker
- * that does not know the password cannot pass for one that does.
+ * It uses SaslHandshake v1 and SaslAuthenticate. The client verifies the server's SCRAM signature, so a broker without the
+ * credential cannot impersonate one that has it.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { apis } from '@jackdaw/protocol';
@@ -20,10 +20,10 @@ import {
   type ScramMechanism,
 } from './security/scram.ts';
 
-/** A server that asks for more could mean to keep the client busy. */
+/** The maximum SCRAM iteration count, so that a malicious server cannot exhaust the client's CPU. */
 const maxIterations = 1_000_000;
 
-/** Milliseconds for which the login counts; 0: as long as the connection. */
+/** Authenticates the connection. Returns the session lifetime in milliseconds, or 0 if the session does not expire. */
 export async function authenticate(connection: Connection, sasl: SaslOptions): Promise<number> {
   const handshake = await connection.call(apis.saslHandshake, { mechanism: sasl.mechanism });
   expectSuccess(
@@ -35,7 +35,7 @@ export async function authenticate(connection: Connection, sasl: SaslOptions): P
   return (await exchange(connection, Buffer.from(`\0${sasl.username}\0${sasl.password}`))).lifetimeMs;
 }
 
-/** After a refusal the client says that it has seen it, and gets the error that goes with it. */
+/** Sends a bearer token. If the server rejects it, RFC 7628 has the client acknowledge that before it receives the error. */
 async function showToken(connection: Connection, token: string): Promise<Answer> {
   const answer = await exchange(connection, Buffer.from(`n,,\u0001auth=Bearer ${token}\u0001\u0001`));
   return answer.bytes.length === 0 ? answer : await exchange(connection, Buffer.of(1));

@@ -1,8 +1,8 @@
 /**
- * Consumes as a member of a share group (KIP-932): records that nobody else has, each to be acknowledged on its own.
+ * A share group member (KIP-932). It acquires records exclusively and acknowledges each one individually.
  *
- * Heartbeats bring the partitions, which others read as well. Their leaders are asked only while somebody polls, so that no
- * record waits here that another member could have; what is not acknowledged within the group's lock duration goes to others.
+ * Heartbeats deliver the assignment, which other members may share. The consumer fetches only during `poll`, so it holds no
+ * records that another member could be processing. Records that are not acknowledged within the lock duration are redelivered.
  */
 import type { Timer } from '@jackdaw/base';
 import { apis, ErrorCode, uuidBytes, uuidOf } from '@jackdaw/protocol';
@@ -13,7 +13,7 @@ import type { ClientPlatform } from './platform.ts';
 import { partitionKey, type TopicPartition } from './records.ts';
 import { ShareSession, type SessionOptions, type SharedPartition, type SharedRecord, type TakenRecord } from './share-session.ts';
 
-/** A record that may come again, to this member or another, whatever was said of it. */
+/** A failed acknowledgement. The record may be redelivered to any member. */
 export interface Refusal {
   readonly record: SharedRecord;
   readonly error: Error;
@@ -31,11 +31,11 @@ interface FetchLimits {
 
 let nextLane = 1;
 
-/** Until the coordinator has named another. */
+/** The heartbeat interval until the coordinator has sent one. */
 const firstHeartbeatMs = 1_000;
 const joinEpoch = 0;
 const leaveEpoch = -1;
-/** A leader that has failed is left alone for so long. */
+/** The backoff after a failed request. */
 const pauseMs = 100;
 
 export class ShareConsumer {
@@ -46,7 +46,7 @@ export class ShareConsumer {
   readonly #sessionOptions: SessionOptions;
   readonly #sessions = new Map<number, ShareSession>();
   readonly #busyNodes = new Set<number>();
-  /** Who gave a record that was handed out: only that leader can take an acknowledgement. */
+  /** The session that acquired each record. Only that leader accepts the record's acknowledgement. */
   readonly #holders = new WeakMap<SharedRecord, Holder>();
   readonly #lane = `share-${nextLane++}`;
   #memberEpoch = joinEpoch;
@@ -72,12 +72,12 @@ export class ShareConsumer {
     };
   }
 
-  /** What the coordinator wants this member to read; others may read the same. */
+  /** The partitions assigned to this member. Other members may be assigned the same ones. */
   get assignment(): TopicPartition[] {
     return this.#places().map(({ topic, partition }) => ({ topic, partition }));
   }
 
-  /** How long records are this member's before others get them; 0 before the first record. */
+  /** The acquisition lock duration, or 0 before the first fetch response. */
   get lockTimeoutMs(): number {
     return Math.max(0, ...[...this.#sessions.values()].map((session) => session.lockTimeoutMs));
   }
@@ -105,7 +105,7 @@ export class ShareConsumer {
     return [];
   }
 
-  /** Resolves when the brokers have kept what is said of these records, with those for which they did not. */
+  /** Acknowledges records. Resolves once the brokers have responded, with the acknowledgements that failed. */
   async acknowledge(records: readonly SharedRecord[], type: AcknowledgeType = 'accept'): Promise<Refusal[]> {
     const bySession = new Map<ShareSession, TakenRecord[]>();
     for (const record of records) {
@@ -130,7 +130,7 @@ export class ShareConsumer {
     this.#wake(true);
   }
 
-  /** Gives back what was not acknowledged, and leaves the group. */
+  /** Releases all unacknowledged records and leaves the group. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -167,7 +167,7 @@ export class ShareConsumer {
       for (const leader of leaders) this.#take(leader, byLeader.get(leader) ?? [], { maxWaitMs, maxRecords });
       return;
     }
-    // One after the other: answers of several could bring more than the limit.
+    // Fetch from one leader at a time, because parallel responses could exceed the record limit.
     if (leaders.some((leader) => this.#busyNodes.has(leader))) return;
     const next = leaders.find((leader) => leader > this.#lastAsked) ?? leaders[0];
     if (next === undefined) return;
@@ -191,7 +191,7 @@ export class ShareConsumer {
     if (this.#places().length < this.#assigned.length) await this.#pause();
   }
 
-  /** One request to a broker at a time; −1 stands for whichever answers. What may pass is tried again by the next poll. */
+  /** Runs at most one request per broker; -1 means any broker. The next `poll` retries after a retriable error. */
   #inBackground(nodeId: number, work: () => Promise<void>): void {
     if (this.#busyNodes.has(nodeId)) return;
     this.#busyNodes.add(nodeId);
@@ -264,7 +264,7 @@ export class ShareConsumer {
     wakeUp?.(isInterrupted);
   }
 
-  /** Whether it was {@link interrupt} that ended the sleep. */
+  /** Resolves to true if {@link interrupt} ended the sleep. */
   #sleepUntilWoken(timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const timer = this.#platform.scheduler.setTimer(timeoutMs, () => resolve(false));

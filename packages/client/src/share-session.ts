@@ -1,8 +1,8 @@
 /**
- * The session of a share group's member with one leader (KIP-932): what it takes from there, and what it says of it.
+ * A share group member's session with one leader (KIP-932), used to fetch and acknowledge records.
  *
- * Its requests are counted, so there is one at a time; acknowledgements that come meanwhile go together in the next. A session
- * that breaks begins anew, and the leader gives the records of the old one to others.
+ * Requests carry a session epoch, so only one is in flight; acknowledgements that arrive meanwhile are batched into the next.
+ * After an error the client opens a new session, and the leader releases the records of the old one.
  */
 import { apis, ErrorCode, type ShareFetchResponse } from '@jackdaw/protocol';
 import type { Cluster } from './cluster.ts';
@@ -13,11 +13,11 @@ import { partitionKey, type ConsumedRecord, type TopicPartition } from './record
 import type { AcknowledgeType, ShareConsumerOptions } from './consumer-options.ts';
 
 export interface SharedRecord extends ConsumedRecord {
-  /** 1 when nobody has had it before. */
+  /** 1 on the first delivery. */
   readonly deliveryCount: number;
 }
 
-/** A partition whose topic is known under the same id by member and leader. */
+/** A partition with the topic id that share requests use. */
 export interface SharedPartition extends TopicPartition {
   readonly topicId: string;
 }
@@ -27,10 +27,10 @@ export interface TakenRecord {
   readonly place: SharedPartition;
 }
 
-/** By partition: why what was said of its records does not count. */
+/** Acknowledgement errors, by partition. */
 export type Refusals = ReadonlyMap<string, Error>;
 
-/** The type of each offset. */
+/** One partition's pending acknowledgements: the type code for each offset. */
 interface PartitionWords {
   readonly place: SharedPartition;
   readonly types: Map<number, number>;
@@ -42,7 +42,7 @@ export type SessionOptions = Required<Pick<ShareConsumerOptions, 'groupId' | 'ma
 };
 
 const typeCodes = { accept: 1, release: 2, reject: 3, renew: 4 } as const satisfies Record<AcknowledgeType, number>;
-/** The log has nothing there that could be handed out. */
+/** The acknowledgement type for an acquired offset that holds no record. */
 const gapCode = 0;
 const finalEpoch = -1;
 
@@ -53,13 +53,13 @@ export class ShareSession {
   readonly #nodeId: number;
   readonly #options: SessionOptions;
   #epoch = 0;
-  /** What the leader knows to be read, by partition. */
+  /** The partitions that are currently in the session. */
   #partitions = new Map<string, SharedPartition>();
-  /** What is to be said next, by partition. */
+  /** The acknowledgements for the next request, by partition. */
   #words = new Map<string, PartitionWords>();
   #sending: Promise<Refusals> | undefined;
   #turn: Promise<unknown> = Promise.resolve();
-  /** How long the leader keeps records for this member; 0 before the first answer. */
+  /** The acquisition lock duration, or 0 before the first response. */
   lockTimeoutMs = 0;
 
   constructor(cluster: Cluster, nodeId: number, options: SessionOptions) {
@@ -68,21 +68,21 @@ export class ShareSession {
     this.#options = options;
   }
 
-  /** Records for this member alone. Waits up to `maxWaitMs` for the first. */
+  /** Acquires records, waiting up to `maxWaitMs` for the first. */
   async take(wanted: readonly SharedPartition[], maxWaitMs: number, maxRecords: number): Promise<TakenRecord[]> {
     const taken = await this.#inTurn(() => this.#fetch(wanted, maxWaitMs, maxRecords));
-    // Without records there is nobody to speak of these offsets.
+    // Send gap acknowledgements now, because the application never sees those offsets.
     if (this.#words.size > 0) void this.#send();
     return taken;
   }
 
-  /** Resolves when the leader has kept it. */
+  /** Resolves when the leader has responded to the acknowledgements. */
   acknowledge(taken: readonly TakenRecord[], type: AcknowledgeType): Promise<Refusals> {
     for (const { record, place } of taken) this.#note(place, record.offset, typeCodes[type]);
     return this.#send();
   }
 
-  /** Others get what this member still has. */
+  /** Closes the session, which releases the records that it still holds. */
   async close(): Promise<void> {
     await this.#inTurn(async () => {
       if (this.#epoch === 0) return;
@@ -186,7 +186,7 @@ export class ShareSession {
     this.#partitions = new Map();
   }
 
-  /** Of the batches that came only what was acquired; offsets without a record are given back as gaps. */
+  /** Returns the acquired records from the fetched batches. Acquired offsets without a record are acknowledged as gaps. */
   #read(place: SharedPartition, part: FetchPart): TakenRecord[] {
     const { topic, partition } = place;
     if (part.errorCode !== 0) {
@@ -210,7 +210,7 @@ export class ShareSession {
   }
 }
 
-/** Offsets ascend; those that follow each other make a batch. */
+/** Converts acknowledgements to their wire form, merging consecutive offsets into batches. */
 function toWire({ place, types }: PartitionWords) {
   const batches: { firstOffset: number; lastOffset: number; acknowledgeTypes: number[] }[] = [];
   for (const [offset, code] of [...types].toSorted(([a], [b]) => a - b)) {

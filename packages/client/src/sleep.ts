@@ -1,5 +1,5 @@
 /**
- * A pause that its caller may cut short, on injected timers; the counterpart of `setTimeout` of node:timers/promises.
+ * An abortable sleep on injected timers, like `setTimeout` in node:timers/promises.
  */
 import type { Timers } from '@jackdaw/base';
 
@@ -19,7 +19,7 @@ export function sleepUnlessAborted(timers: Timers, delayMs: number, signal: Abor
   });
 }
 
-/** What Node rejects with in the same place. */
+/** Matches the error that Node.js throws for an aborted timer. */
 class AbortError extends Error {
   override readonly name = 'AbortError';
   readonly code = 'ABORT_ERR';

@@ -1,12 +1,12 @@
 /**
- * Opens the byte stream to a broker, plain or TLS, and turns every way this can fail into one sentence.
+ * Opens a plaintext or TLS socket to a broker, and converts every failure into a readable ConnectionError.
  */
 import { ConnectionError } from './errors.ts';
 import { formatAddress, type ResolvedOptions } from './options.ts';
 import type { Address } from './platform.ts';
 import type { BrokerSocket } from './platform.ts';
 
-/** A connected socket. Rejects with ConnectionError, also once the signal is aborted. */
+/** Returns a connected socket. Rejects with ConnectionError on failure, timeout or abort. */
 export async function openSocket(address: Address, options: ResolvedOptions, signal?: AbortSignal): Promise<BrokerSocket> {
   const name = formatAddress(address);
   const { platform, tls, connectTimeoutMs } = options;
@@ -16,7 +16,7 @@ export async function openSocket(address: Address, options: ResolvedOptions, sig
     isLate = true;
     givingUp.abort();
   });
-  // Not AbortSignal.any: Node keeps such a signal, and whoever listens to it, until it is aborted.
+  // Avoid AbortSignal.any: Node.js retains such a signal and its listeners until it is aborted.
   const onAbort = (): void => givingUp.abort(signal?.reason);
   signal?.addEventListener('abort', onAbort, { once: true });
   if (signal?.aborted === true) onAbort();
@@ -33,7 +33,7 @@ export async function openSocket(address: Address, options: ResolvedOptions, sig
   }
 }
 
-/** Words for the system's error codes. */
+/** Wraps a system error in a ConnectionError with a readable reason. */
 export function connectionError(address: string, error: Error): ConnectionError {
   const code = 'code' in error ? String(error.code) : '';
   return new ConnectionError(address, `cannot connect to ${address}: ${reasons.get(code) ?? reasonOf(error, code)}`, {

@@ -1,2 +1,2 @@
-/** The version of this release, as clients tell it to brokers and brokers show it. */
+/** The release version, which clients send in ApiVersions and brokers report. */
 export const softwareVersion = '0.4.0';

@@ -1,8 +1,8 @@
 /**
- * The real platform of a client: Node's timers and clocks, `Math.random`, TCP and TLS sockets.
+ * The client's real platform: Node.js timers and clocks, `Math.random`, and TCP and TLS sockets.
  *
- * Thin on purpose: it decides nothing, so that a client which runs in the simulator is the client that runs in production.
- * Timers keep the process alive, as a call that waits for its answer should.
+ * It contains no logic, so the simulator tests the same client code that runs in production. Its timers keep the process alive
+ * while a call is pending.
  */
 import { randomBytes } from 'node:crypto';
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
@@ -25,7 +25,7 @@ function setTimer(delayMs: number, callback: () => void): Timer {
 function connect(address: Address, options: ConnectOptions): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = startConnecting(address, options);
-    // An error may come before the next owner listens, and one that nobody listens to ends the process.
+    // An error may be emitted before the caller adds its listener, and an unhandled one would crash the process.
     socket.on('error', () => undefined);
     const fail = (error: Error): void => {
       options.signal.removeEventListener('abort', onAbort);

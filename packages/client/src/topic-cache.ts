@@ -1,23 +1,23 @@
 /**
- * What a client remembers of topics: who leads their partitions, by the newest leader epoch that any broker has told.
+ * The client's topic metadata cache. For each partition it keeps the leader with the highest epoch seen so far.
  */
 import type { Clock } from '@jackdaw/base';
 import { findPartition, withNewerLeaders, type LeaderAndEpoch, type TopicMetadata } from './metadata.ts';
 
-/** Topics whose metadata is kept; beyond it all are forgotten and asked for again. */
+/** The maximum number of cached topics. The cache is cleared when it is full. */
 const maxTopics = 100_000;
 
 export class TopicCache {
   readonly #clock: Clock;
   readonly #topics = new Map<string, { readonly topic: TopicMetadata; readonly fetchedAtMs: number }>();
-  /** The newest that any broker has said, kept when a topic is asked for again: leader epochs never go back (KIP-320). */
+  /** The latest metadata for each topic. It survives invalidation, so that leader epochs never decrease (KIP-320). */
   readonly #newest = new Map<string, TopicMetadata>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** However old. */
+  /** Returns the cached metadata regardless of its age. */
   get(name: string): TopicMetadata | undefined {
     return this.#topics.get(name)?.topic;
   }
@@ -27,7 +27,7 @@ export class TopicCache {
     return cached !== undefined && this.#clock.monotonicMs() - cached.fetchedAtMs < ageMs ? cached.topic : undefined;
   }
 
-  /** The topic is asked for again before it is used; its leader epochs stay known. */
+  /** Invalidates a topic, but keeps its known leader epochs. */
   delete(name: string): void {
     this.#topics.delete(name);
   }
@@ -36,7 +36,7 @@ export class TopicCache {
     this.#topics.clear();
   }
 
-  /** Takes over what a broker has told. A topic with an error code is forgotten altogether. */
+  /** Caches a topic from a Metadata response. A topic with an error is removed, along with its leader epochs. */
   remember(told: TopicMetadata): void {
     if (told.errorCode !== 0) {
       this.#topics.delete(told.name);
@@ -46,7 +46,7 @@ export class TopicCache {
     this.#set(withNewerLeaders(told, this.#newest.get(told.name)), this.#clock.monotonicMs());
   }
 
-  /** Takes over who leads one partition, when that is newer than what is known. */
+  /** Updates one partition's leader if the epoch is higher than the cached one. */
   learnLeader(name: string, partition: number, { leaderId, leaderEpoch }: LeaderAndEpoch): void {
     const cached = this.#topics.get(name);
     const known = cached === undefined ? undefined : findPartition(cached.topic, partition);

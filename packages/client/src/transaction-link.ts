@@ -1,14 +1,14 @@
 /**
- * What the sender of a transactional producer has to do with its transaction.
+ * The interface through which the producer's sender interacts with the current transaction.
  */
 import type { TopicPartition } from './records.ts';
 
 export interface TransactionLink {
   readonly transactionalId: string;
-  /** Whether partitions must be named to the coordinator before the first batch: the protocol before KIP-890. */
+  /** Whether the client must send AddPartitionsToTxn before a partition's first batch, as before KIP-890. */
   readonly addsPartitions: () => boolean;
   readonly addPartitions: (partitions: readonly TopicPartition[]) => Promise<void>;
-  /** Set once something of the transaction is lost: nothing more is sent. */
+  /** Returns the error that failed the transaction, if any. No more batches are sent after that. */
   readonly failure: () => Error | undefined;
   readonly onFailure: (error: Error) => void;
 }

@@ -1,9 +1,8 @@
 /**
- * A producer whose records, and the positions of what they were made from, count together or not at all (KIP-98).
+ * A producer that commits records and consumed offsets atomically (KIP-98).
  *
- * Both protocols are spoken. From `transaction.version` 2 on each transaction has an epoch of its own, which the answer to EndTxn
- * brings, and brokers make partitions part of the transaction (KIP-890). Before that the partitions are named to the coordinator
- * first.
+ * It supports both transaction protocols. From `transaction.version` 2, the EndTxn response carries a new epoch for each
+ * transaction, and brokers add partitions implicitly (KIP-890). At lower levels the client sends AddPartitionsToTxn.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
@@ -15,11 +14,11 @@ import type { ProducerIdentity } from './producer-batch.ts';
 import type { TransactionalProducerOptions } from './producer-options.ts';
 import type { Delivery, ProducerRecord, TopicPartition } from './records.ts';
 
-/** `failed`: something of the transaction is lost, so that only `abort` is left. `fenced`: another producer has the id. */
+/** `failed`: the transaction can only be aborted. `fenced`: another producer has taken over the transactional id. */
 type State = 'idle' | 'open' | 'failed' | 'fenced';
 
 const firstVersionWithOwnEpochs = 2;
-/** The newest versions of the first protocol. */
+/** The last API versions that use the protocol from before KIP-890. */
 const classicVersions = { endTxn: 4, txnOffsetCommit: 4 } as const;
 const fencedCodes: ReadonlySet<number> = new Set([
   ErrorCode.PRODUCER_FENCED,
@@ -35,7 +34,7 @@ export class TransactionalProducer {
   #hasOwnEpochs = false;
   #state: State = 'idle';
   #failure: Error | undefined;
-  /** Whether the coordinator may know of the transaction. */
+  /** True once the transaction has sent records or offsets, so that the coordinator may know about it. */
   #hasBegun = false;
 
   private constructor(cluster: Cluster, options: TransactionalProducerOptions) {
@@ -50,7 +49,7 @@ export class TransactionalProducer {
     });
   }
 
-  /** Takes over the transactional id: whoever had it is fenced, and the transaction that it left open is aborted. */
+  /** Initializes the transactional id. This fences its previous producer and aborts any transaction that was left open. */
   static async open(cluster: Cluster, options: TransactionalProducerOptions): Promise<TransactionalProducer> {
     const producer = new TransactionalProducer(cluster, options);
     await producer.#initialize(null);
@@ -69,7 +68,7 @@ export class TransactionalProducer {
     return this.#producer.send(record);
   }
 
-  /** Positions that the group has with the commit of the transaction, and not before. */
+  /** Adds a group's offsets to the transaction. They take effect only if it commits. */
   async sendOffsets(groupId: string, offsets: readonly OffsetToCommit[], member?: CommitMember): Promise<void> {
     this.#expectOpen();
     this.#hasBegun = true;
@@ -88,7 +87,10 @@ export class TransactionalProducer {
     }
   }
 
-  /** Settles once the decision holds. Whoever gets an error other than a fence cannot know: `commit` may be called again. */
+  /**
+   * Resolves once the commit is durable. After a timeout or connection error the outcome is unknown, and `commit` may be
+   * retried.
+   */
   async commit(): Promise<void> {
     this.#expectOpen();
     await this.#producer.flush();
@@ -101,7 +103,7 @@ export class TransactionalProducer {
     const hadFailed = this.#state === 'failed';
     this.#fail(new KafkaError(ErrorCode.TRANSACTION_ABORTABLE, 'the transaction was aborted'));
     await this.#producer.flush();
-    // In the first protocol a lost batch leaves a gap in the sequence, which only a new epoch closes (KIP-360).
+    // Before KIP-890, a failed batch leaves a sequence gap that only an epoch bump resets (KIP-360).
     if (hadFailed && !this.#hasOwnEpochs) await this.#initialize(this.#identity);
     else await this.#end(false);
   }
@@ -209,7 +211,7 @@ export class TransactionalProducer {
           })),
       })),
     };
-    // Version 6 names topics by id only.
+    // Version 6 identifies topics only by id.
     const maxVersion = this.#hasOwnEpochs ? 5 : classicVersions.txnOffsetCommit;
     await this.#retrying('send offsets', { kind: 'group', key: groupId }, async (nodeId) => {
       const body = await this.#cluster.callNode(nodeId, apis.txnOffsetCommit, draft, { maxVersion });

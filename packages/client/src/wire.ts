@@ -1,5 +1,5 @@
 /**
- * A request with the response that answers it, and the frames of both: thin names over the protocol package's codecs.
+ * Thin wrappers around the protocol package that encode request frames and decode response frames.
  */
 import {
   apiDefinitions,
@@ -11,30 +11,30 @@ import {
   type RequestHeader,
 } from '@jackdaw/protocol';
 
-/** `Draft` is what is given to be sent, `Body` what comes back. */
+/** An API's schemas. `Draft` is the request to send, and `Body` is the decoded response. */
 export interface Api<Draft, Body> {
   readonly request: MessageSchema<unknown, Draft>;
   readonly response: MessageSchema<Body, unknown>;
 }
 
-/** Any API, where neither body is touched. */
+/** An API whose request and response types do not matter to the caller. */
 export type AnyApi = Api<unknown, unknown>;
 
 export function apiKeyOf(api: AnyApi): number {
   return api.request.key as number;
 }
 
-/** "CreateTopics" */
+/** Returns the API's name, such as "CreateTopics". */
 export function apiNameOf(api: AnyApi): string {
   return api.request.name.replace(/Request$/, '');
 }
 
-/** Highest version that this client speaks; versions that Kafka still marks unstable are not among them. */
+/** Returns the highest stable version that this client implements. */
 export function newestVersionOf(api: AnyApi): number {
   return apiDefinitions.get(apiKeyOf(api))?.maxVersion ?? api.request.versions[1];
 }
 
-/** The chunks of a whole frame, length prefix included. Throws ProtocolError for what the version cannot say. */
+/** Encodes a complete frame, including its length prefix. Throws ProtocolError if the version cannot express the request. */
 export function encodeRequest<Draft>(api: Api<Draft, unknown>, header: RequestHeader, draft: Draft): Uint8Array[] {
   return encodeRequestFrame({ schema: api.request, header, body: draft });
 }
@@ -44,7 +44,7 @@ export function correlationIdOf(frame: Buffer): number {
   return frame.length >= 4 ? frame.readInt32BE(0) : -1;
 }
 
-/** The body of a response frame. Throws ProtocolError. */
+/** Decodes the body of a response frame. Throws ProtocolError if it is malformed. */
 export function decodeResponse<Body>(api: Api<unknown, Body>, version: number, frame: Buffer): Body {
   const reader = new Reader(frame);
   readResponseHeader(reader, apiKeyOf(api), version);

@@ -1,5 +1,5 @@
 /**
- * Access control lists: read, extend, cut down.
+ * Admin functions to list, create and delete ACLs.
  */
 import {
   AclOperation,
@@ -16,13 +16,13 @@ import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import { expectNoRetriable, outcomeOf, type Outcome } from './outcome.ts';
 
-/** One entry; words are Kafka's. */
+/** One ACL binding, with Kafka's names for resource types and operations. */
 export interface Acl {
   readonly resourceType: AclResourceName;
   readonly resourceName: string;
   /** LITERAL or PREFIXED. */
   readonly patternType: AclPatternName;
-  /** `User:alice`; `User:*` is everybody. */
+  /** For example `User:alice`. `User:*` matches every user. */
   readonly principal: string;
   readonly host: string;
   readonly operation: AclOperationName;
@@ -30,13 +30,13 @@ export interface Acl {
   readonly permission: AclPermissionName;
 }
 
-/** What is left out matches everything. The pattern type MATCH finds all entries that bear on a resource of the name. */
+/** An omitted field matches anything. The pattern type MATCH finds every ACL that applies to the named resource. */
 export type AclFilter = Partial<Acl>;
 
 export interface AclOptions {
   /**
-   * Where the cluster has no authorizer, means the entries that are kept for the time when it has one. Kafka, and Jackdaw without
-   * this, answer SECURITY_DISABLED.
+   * On a cluster without an authorizer, operate on the stored ACLs that will apply once one is enabled. Without this option the
+   * broker returns SECURITY_DISABLED, as Kafka always does.
    */
   readonly withoutAuthorizer?: boolean;
 }
@@ -65,7 +65,7 @@ export async function listAcls(cluster: Cluster, filter: AclFilter = {}, options
   );
 }
 
-/** An outcome each, in their order; an entry that is there already is no error. */
+/** Returns one outcome per ACL, in order. Creating an ACL that already exists is not an error. */
 export async function createAcls(cluster: Cluster, acls: readonly Acl[], options: AclOptions = {}): Promise<Outcome[]> {
   const creations = acls.map(({ resourceType, patternType, operation, permission, ...acl }) => ({
     ...acl,
@@ -84,7 +84,7 @@ export async function createAcls(cluster: Cluster, acls: readonly Acl[], options
   );
 }
 
-/** Removes what matches one of the filters, and returns it. */
+/** Deletes the ACLs that match any of the filters, and returns them. */
 export async function deleteAcls(cluster: Cluster, filters: readonly AclFilter[], options: AclOptions = {}): Promise<Acl[]> {
   return cluster.retrying(
     async () => {
@@ -100,7 +100,7 @@ export async function deleteAcls(cluster: Cluster, filters: readonly AclFilter[]
   );
 }
 
-/** As in `User:alice may READ topic orders from *`. */
+/** Describes an ACL, for example `User:alice may READ topic orders from *`. */
 export function aclText({ principal, permission, operation, resourceType, resourceName, patternType, host }: Acl): string {
   const resource = `${resourceType.toLowerCase().replaceAll('_', ' ')} ${resourceName}${patternType === 'PREFIXED' ? '…' : ''}`;
   return `${principal} may ${permission === 'DENY' ? 'not ' : ''}${operation} ${resource} from ${host}`;
@@ -130,7 +130,7 @@ function aclOf({ resourceType, resourceName, patternType, principal, host, opera
   };
 }
 
-/** What a newer broker calls otherwise is UNKNOWN here. */
+/** Maps a wire code to its name. A code that only a newer broker knows becomes UNKNOWN. */
 function nameOf<Name extends string>(numbers: Readonly<Record<Name, number>>, number: number): Name {
   const found = Object.entries(numbers).find(([, one]) => one === number)?.[0];
   return (found ?? 'UNKNOWN') as Name;

@@ -1,30 +1,30 @@
 /**
- * One question to several brokers, of which some may be gone: the answers of the others are there at once.
+ * Sends the same request to several brokers and returns the available responses, without waiting for brokers that are down.
  *
- * A broker that is down refuses, or is no part of the metadata any more; one that hangs is overdue once the others have answered.
- * It is asked no second time, and is not waited for again, until its answer comes.
+ * A stopped broker refuses the connection or is missing from the metadata. A hung broker times out shortly after the first of
+ * the others responds, and is skipped in later rounds until its outstanding response arrives.
  */
 import type { Timer } from '@jackdaw/base';
 import type { Cluster } from '../cluster.ts';
 import { ConnectionError, TimeoutError } from '../errors.ts';
 import { overdueAfterMs } from '../leader-watch.ts';
 
-/** Told of each broker that gave no answer. */
+/** Called for each broker that did not respond. */
 export type OnSilent = (nodeId: number) => void;
 
 export class BrokerQuestions<Answer> {
   readonly #cluster: Cluster;
   readonly #ask: (nodeId: number) => Promise<Answer>;
-  /** Brokers that owe an answer. */
+  /** Brokers with an outstanding request. */
   readonly #open = new Set<number>();
 
-  /** `ask` makes one attempt. */
+  /** `ask` sends the request once; this class handles retries. */
   constructor(cluster: Cluster, ask: (nodeId: number) => Promise<Answer>) {
     this.#cluster = cluster;
     this.#ask = ask;
   }
 
-  /** A broker that says "not yet" is asked again; one that says nothing is not. */
+  /** Retries retriable error codes, but not connection errors. */
   async #askPatiently(nodeId: number): Promise<Answer> {
     const attempt = async (): Promise<{ value: Answer } | { silence: ConnectionError }> => {
       try {
@@ -39,24 +39,24 @@ export class BrokerQuestions<Answer> {
     return answer.value;
   }
 
-  /** By broker. Rejects with the error that a broker answers, if there is one. */
+  /** Returns the responses by broker id. Rejects if a broker responds with an error. */
   async ask(nodeIds: Iterable<number>, onSilent: OnSilent): Promise<ReadonlyMap<number, Answer>> {
     const wanted = [...nodeIds];
-    // One that was away may be back.
+    // A broker that is missing from the cached metadata may have restarted.
     if (wanted.some((id) => !this.#cluster.brokers.has(id))) await this.#cluster.fetchMetadata([]);
     const answers = await this.#gather(wanted.filter((id) => !this.#open.has(id)));
     for (const id of wanted) if (!answers.has(id)) onSilent(id);
     return answers;
   }
 
-  /** Until all have answered or refused, or one has answered and the others are overdue. */
+  /** Waits until every broker has responded or failed, or until `overdueAfterMs` after the first response. */
   #gather(nodeIds: readonly number[]): Promise<ReadonlyMap<number, Answer>> {
     const answers = new Map<number, Answer>();
     return new Promise((resolve, reject) => {
       let timer: Timer | undefined;
       const finish = (): void => {
         timer?.cancel();
-        // What comes later is of no use to this caller.
+        // Copy the map so that late responses do not change the result.
         resolve(new Map([...answers].sort(([a], [b]) => a - b)));
       };
       const asked = nodeIds.map(async (id) => {
@@ -72,7 +72,7 @@ export class BrokerQuestions<Answer> {
     });
   }
 
-  /** Null when the broker cannot be reached. */
+  /** Returns null if the broker is unreachable. */
   async #answerOf(nodeId: number): Promise<{ readonly value: Answer } | null> {
     if (!this.#cluster.brokers.has(nodeId)) return null;
     this.#open.add(nodeId);
@@ -86,14 +86,17 @@ export class BrokerQuestions<Answer> {
     }
   }
 
-  /** A connection may have been one to the process from before. */
+  /** Retries once after a connection error, because the cached connection may predate a broker restart. */
   #askAgain(nodeId: number, error: unknown): Promise<Answer> {
     if (error instanceof ConnectionError && !this.#cluster.isClosed) return this.#askPatiently(nodeId);
     throw error;
   }
 }
 
-/** The same once. Without `onSilent` every broker must answer within the client's deadline: half a list misleads. */
+/**
+ * Sends one request to each broker. Without `onSilent`, every broker must respond before the client's deadline, because a
+ * partial list would be misleading.
+ */
 export async function askBrokers<Answer>(
   cluster: Cluster,
   nodeIds: readonly number[],

@@ -1,5 +1,5 @@
 /**
- * The cluster itself: brokers, quorum, disks, versions, leader elections.
+ * Admin functions for the cluster itself: brokers, the metadata quorum, log directories and leader elections.
  */
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
@@ -23,7 +23,7 @@ export interface DescribedBroker {
   readonly isFenced: boolean;
 }
 
-/** Brokers that are registered, fenced ones included where the broker can tell. */
+/** Lists the registered brokers, including fenced ones if the broker supports that (KIP-1073). */
 export async function describeCluster(cluster: Cluster): Promise<ClusterDescription> {
   return cluster.retrying(
     async () => {
@@ -98,7 +98,7 @@ export interface LogDirDescription {
   /** −1 when unknown. */
   readonly totalBytes: number;
   readonly usableBytes: number;
-  /** It takes no new replicas. */
+  /** A cordoned directory gets no new replicas. */
   readonly isCordoned: boolean;
   readonly partitions: readonly (TopicPartition & {
     readonly sizeBytes: number;
@@ -112,14 +112,14 @@ export async function describeLogDirs(cluster: Cluster, nodeId: number): Promise
   return (await cluster.retrying(() => storageOf(cluster, nodeId), { what })).directories;
 }
 
-/** What a broker has on its disks, and how it shares it with others. */
+/** A broker's log directories and its current reassignment throttle. */
 export interface BrokerStorage {
   readonly directories: LogDirDescription[];
-  /** Bytes a second for replicas that are being moved, because producers would notice more; null while they notice nothing. */
+  /** The rate to which the broker throttles reassignments to protect producer latency. Null if it is not throttling. */
   readonly heldBytesPerSecond: number | null;
 }
 
-/** Of several brokers, again and again: those that are down or hang hold up nobody. */
+/** Returns a reusable DescribeLogDirs fan-out that does not wait for unreachable brokers. */
 export function storageQuestions(cluster: Cluster): BrokerQuestions<BrokerStorage> {
   return new BrokerQuestions(cluster, (nodeId) => storageOf(cluster, nodeId));
 }
@@ -146,15 +146,15 @@ async function storageOf(cluster: Cluster, nodeId: number): Promise<BrokerStorag
   return { directories, heldBytesPerSecond: body.moveRate < 0 ? null : body.moveRate };
 }
 
-/** Where a replica of a broker is to lie. */
+/** The target log directory for one of a broker's replicas. */
 export interface ReplicaPlace extends TopicPartition {
   /** Absolute path of one of the broker's log directories. */
   readonly path: string;
 }
 
 /**
- * Has a broker move replicas to other log directories of its own, while they serve; `describeLogDirs` shows how far they are. An
- * error of REPLICA_NOT_AVAILABLE says that the replica is not on this broker: should it come, it is put there.
+ * Moves replicas between a broker's log directories while they stay online; `describeLogDirs` shows the progress.
+ * REPLICA_NOT_AVAILABLE means that the broker has no such replica yet, and will use the directory if it gets one.
  */
 export async function alterReplicaLogDirs(cluster: Cluster, nodeId: number, places: readonly ReplicaPlace[]): Promise<Outcome[]> {
   const dirs = [...new Set(places.map(({ path }) => path))].map((path) => {
@@ -173,7 +173,7 @@ export async function alterReplicaLogDirs(cluster: Cluster, nodeId: number, plac
   );
 }
 
-/** The cluster forgets a broker. One that still runs registers again when it is restarted. */
+/** Removes a broker's registration. If the broker is still running, it registers again at its next restart. */
 export async function unregisterBroker(cluster: Cluster, brokerId: number): Promise<void> {
   await cluster.retrying(
     async () => {
@@ -184,7 +184,7 @@ export async function unregisterBroker(cluster: Cluster, brokerId: number): Prom
   );
 }
 
-/** Elects leaders: preferred replicas, or (unclean) any replica where no in-sync one lives. `null`: all partitions. */
+/** Triggers preferred or unclean leader elections. Null selects all partitions. */
 export async function electLeaders(
   cluster: Cluster,
   election: 'preferred' | 'unclean',
@@ -209,7 +209,7 @@ export async function electLeaders(
   );
 }
 
-/** What a broker offers, by API key. */
+/** Returns the API versions that a broker supports, by API key. */
 export async function brokerVersions(cluster: Cluster, nodeId: number): Promise<ReadonlyMap<number, VersionRange>> {
   return (await cluster.connectionTo(nodeId)).versions;
 }

@@ -1,5 +1,5 @@
 /**
- * Configurations of topics, brokers and groups: read with their sources, change key by key.
+ * Admin functions to describe and incrementally alter the configs of topics, brokers and groups.
  */
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
@@ -9,11 +9,11 @@ export type ConfigResourceType = 'topic' | 'broker' | 'broker-logger' | 'client-
 
 export interface ConfigResource {
   readonly type: ConfigResourceType;
-  /** Topic or group name, broker id; '' is the cluster-wide default of brokers. */
+  /** The topic name, group id or broker id. An empty name selects the cluster-wide broker defaults. */
   readonly name: string;
 }
 
-/** Where a value comes from, in Kafka's numbers turned into words. */
+/** Where a config value comes from (Kafka's `ConfigSource`). */
 export type ConfigSource =
   | 'topic'
   | 'dynamic-broker'
@@ -28,17 +28,17 @@ export type ConfigSource =
 
 export interface ConfigEntry {
   readonly name: string;
-  /** Null when it is secret or has no value. */
+  /** Null if the config is sensitive or unset. */
   readonly value: string | null;
   readonly source: ConfigSource;
   readonly isReadOnly: boolean;
   readonly isSensitive: boolean;
-  /** Nothing was set: neither on the resource nor on the broker. */
+  /** True if the config is set neither on the resource nor on the broker. */
   readonly isDefault: boolean;
   readonly synonyms: readonly { readonly name: string; readonly value: string | null; readonly source: ConfigSource }[];
   /** `int`, `list`, …; `unknown` from brokers before Kafka 2.6. */
   readonly type: string;
-  /** When asked for. */
+  /** Null unless `withDocumentation` was set. */
   readonly documentation: string | null;
 }
 
@@ -67,7 +67,7 @@ const sources: readonly ConfigSource[] = [
   'group',
 ];
 
-/** In the order of `resources`. A broker's own configuration is asked of that broker. */
+/** Returns one result per resource, in order. A request for a broker's config goes to that broker. */
 export async function describeConfigs(
   cluster: Cluster,
   resources: readonly ConfigResource[],
@@ -175,7 +175,7 @@ export async function alterConfigs(
 
 const anyNode = -1;
 
-/** Resources by the broker that must be asked about them. */
+/** Groups resources by the broker that must handle them. */
 function byNode(resources: readonly ConfigResource[]): Map<number, ConfigResource[]> {
   const groups = new Map<number, ConfigResource[]>();
   for (const resource of resources) {

@@ -1,5 +1,5 @@
 /**
- * The features of a cluster: the levels it works with, those that its brokers can run, and how they are changed.
+ * Admin functions to describe and update feature levels (KIP-584).
  */
 import { apis, type ApiVersionsResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
@@ -9,17 +9,17 @@ import { describeCluster } from './cluster-info.ts';
 
 export interface FeatureDescription {
   readonly name: string;
-  /** What the cluster works with; 0 is none. */
+  /** The finalized level. 0 means that the feature is disabled. */
   readonly level: number;
-  /** What all brokers that answer can run. */
+  /** The range of levels that all responding brokers support. */
   readonly minSupported: number;
   readonly maxSupported: number;
-  /** Brokers that keep the level from what others can run: they are of an older release. */
+  /** Brokers on an older release, whose maximum level is lower than that of the other brokers. */
   readonly heldBackBy: readonly number[];
 }
 
 export interface FeatureDescriptions {
-  /** Grows with every change of the metadata. */
+  /** The finalized features epoch, which increases with every metadata change. */
   readonly epoch: number;
   readonly features: readonly FeatureDescription[];
 }
@@ -39,7 +39,9 @@ interface Levels {
 
 const upgradeTypes = { none: 1, safe: 2, unsafe: 3 } as const;
 
-/** Asks every broker that is alive: the cluster can run what all of them can. `onSilent` is told of those that do not answer. */
+/**
+ * Queries every live broker and intersects their supported ranges. `onSilent` is called for each broker that does not respond.
+ */
 export async function describeFeatures(
   cluster: Cluster,
   { onSilent }: { readonly onSilent?: OnSilent } = {},
@@ -71,7 +73,10 @@ function commonLevels(supported: readonly ReadonlyMap<string, Levels>[], name: s
   return { min: Math.max(...levels.map(({ min }) => min)), max: Math.min(...levels.map(({ max }) => max)) };
 }
 
-/** All of them or none. Throws the broker's error, which names the feature and the broker that stands against it. */
+/**
+ * Applies all updates or none. Throws the broker's error, which names the feature and the broker that does not support the
+ * level.
+ */
 export async function updateFeatures(
   cluster: Cluster,
   updates: readonly FeatureUpdate[],

@@ -1,5 +1,5 @@
 /**
- * Consumer groups: list, describe, read and move their offsets, delete.
+ * Admin functions to list, describe and delete consumer groups, and to read and alter their offsets.
  */
 import {
   apis,
@@ -19,7 +19,7 @@ export interface ListedGroup {
   readonly groupId: string;
   readonly protocolType: string;
   readonly state: string;
-  /** "classic", "consumer", "share", "streams"; '' when the broker is too old to say. */
+  /** "classic", "consumer", "share" or "streams". Empty if the broker is too old to report it. */
   readonly type: string;
   readonly coordinatorId: number;
 }
@@ -27,11 +27,13 @@ export interface ListedGroup {
 export interface GroupFilter {
   readonly states?: readonly string[];
   readonly types?: readonly string[];
-  /** Told of brokers whose groups are missing in the list. Without it, a broker that cannot be asked makes the call fail. */
+  /**
+   * Called for each unreachable broker, whose groups are then missing from the list. Without it, such a broker fails the call.
+   */
   readonly onSilent?: OnSilent;
 }
 
-/** The groups of all brokers, by id. */
+/** Lists the groups of all coordinators, sorted by group id. */
 export async function listGroups(cluster: Cluster, filter: GroupFilter = {}): Promise<ListedGroup[]> {
   await cluster.fetchMetadata([]);
   const draft = { statesFilter: [...(filter.states ?? [])], typesFilter: [...(filter.types ?? [])] };
@@ -57,32 +59,32 @@ export interface GroupMember {
   readonly clientId: string;
   readonly host: string;
   readonly partitions: readonly TopicPartition[];
-  /** What else a coordinator knows that assigns partitions itself; null for members of classic groups. */
+  /** Details that are available when the coordinator assigns partitions. Null for members of classic groups. */
   readonly assigned: AssignedMember | null;
 }
 
-/** A member of a group of KIP-848, or of a share group. */
+/** A member of a KIP-848 consumer group or of a share group. */
 export interface AssignedMember {
   readonly memberEpoch: number;
   readonly rackId: string | null;
   readonly subscribedTopics: readonly string[];
   readonly subscribedRegex: string | null;
-  /** What it shall have, once others have let go of it. */
+  /** The target assignment, which the member reaches once other members have revoked those partitions. */
   readonly targetPartitions: readonly TopicPartition[];
 }
 
 export interface GroupDescription {
   readonly groupId: string;
-  /** `consumer`: the coordinator assigns the partitions (KIP-848); `classic`: a member does. */
+  /** In a `consumer` group the coordinator assigns partitions (KIP-848); in a `classic` group the group leader does. */
   readonly type: 'classic' | 'consumer';
   /** "Stable", "Empty", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling", "Dead". */
   readonly state: string;
-  /** Of consumer groups: rises with each change of members, subscriptions and topics. */
+  /** Increases when members, subscriptions or topics change. Null for classic groups. */
   readonly groupEpoch: number | null;
-  /** The epoch that the assignment is for: below the group's own while a new one is due. */
+  /** The group epoch for which the target assignment was computed. It lags behind while a new assignment is pending. */
   readonly assignmentEpoch: number | null;
   readonly protocolType: string;
-  /** The assignor in use; '' while there is none. */
+  /** The assignor's name, or empty if none has been selected. */
   readonly protocol: string;
   readonly coordinatorId: number;
   readonly members: readonly GroupMember[];
@@ -92,7 +94,10 @@ export interface DescribedGroup extends Outcome {
   readonly group: GroupDescription | undefined;
 }
 
-/** One group of either kind. One that does not exist is an error or "Dead", as the broker's version has it. */
+/**
+ * Describes a classic or KIP-848 group. An unknown group yields an error or the state "Dead", depending on the broker's
+ * version.
+ */
 export async function describeGroup(cluster: Cluster, groupId: string): Promise<DescribedGroup> {
   const classic = await describeClassicGroup(cluster, groupId);
   const isFound = classic.error === undefined && classic.group?.state !== 'Dead';
@@ -100,7 +105,7 @@ export async function describeGroup(cluster: Cluster, groupId: string): Promise<
   return (await describeConsumerGroup(cluster, groupId)) ?? classic;
 }
 
-/** Null when there is no such group, or the broker knows none of its kind. */
+/** Returns null if the group does not exist or the broker does not support KIP-848. */
 async function describeConsumerGroup(cluster: Cluster, groupId: string): Promise<DescribedGroup | null> {
   try {
     return await atCoordinator(cluster, groupId, async (nodeId) => {
@@ -179,7 +184,7 @@ function describeClassicGroup(cluster: Cluster, groupId: string): Promise<Descri
   });
 }
 
-/** The partitions in a member's assignment bytes: an int16 version, then the body. Nothing during a rebalance. */
+/** Decodes a member's assignment: an int16 version followed by the body. It is empty during a rebalance. */
 export function readAssignment(bytes: Uint8Array): TopicPartition[] {
   if (bytes.length < 2) return [];
   const version = Math.min(
@@ -196,7 +201,9 @@ export interface CommittedOffset extends TopicPartition {
   readonly metadata: string;
 }
 
-/** What a group has committed: of the given partitions, or of all that it has. Partitions without a commit are left out. */
+/**
+ * Fetches a group's committed offsets for the given partitions, or for all. Partitions without a committed offset are omitted.
+ */
 export function fetchOffsets(
   cluster: Cluster,
   groupId: string,
@@ -205,7 +212,10 @@ export function fetchOffsets(
   return fetchCommitted(cluster, { groupId, partitions, requireStable: false });
 }
 
-/** For whoever goes on reading there: waits for open transactions that may change the offsets (KIP-447). */
+/**
+ * Like `fetchOffsets`, but waits for open transactions that may change the offsets (KIP-447). Use it before resuming
+ * consumption.
+ */
 export function fetchStableOffsets(
   cluster: Cluster,
   groupId: string,
@@ -226,7 +236,7 @@ function fetchCommitted(cluster: Cluster, { groupId, partitions, requireStable }
       ? null
       : byTopic(partitions).map(([name, list]) => ({ name, partitionIndexes: list.map((one) => one.partition) }));
   return atCoordinator(cluster, groupId, async (nodeId) => {
-    // v10 names topics by id only, which would need a lookup for topics that may have been deleted since.
+    // Version 10 identifies topics only by id, which cannot be looked up for a deleted topic.
     const draft = { groupId, topics, groups: [{ groupId, topics }], requireStable };
     const body = await cluster.callNode(nodeId, apis.offsetFetch, draft, { maxVersion: 9 });
     const group = body.groups[0] ?? body;
@@ -250,14 +260,14 @@ export interface OffsetToCommit extends TopicPartition {
   readonly metadata?: string;
 }
 
-/** The member on whose behalf offsets are committed; absent for a tool that moves an empty group. */
+/** The member that commits offsets. Omitted when an admin tool resets the offsets of an empty group. */
 export interface CommitMember {
   readonly memberId: string;
   readonly generationId: number;
   readonly groupInstanceId: string | null;
 }
 
-/** Commits offsets; an outcome for each partition, named "topic-partition". Not repeated while a rebalance is going on. */
+/** Commits offsets and returns one outcome per partition, named "topic-partition". REBALANCE_IN_PROGRESS is not retried. */
 export async function commitOffsets(
   cluster: Cluster,
   groupId: string,
@@ -292,7 +302,7 @@ export async function commitOffsets(
   });
 }
 
-/** Forgets what a group has committed for these partitions. */
+/** Deletes a group's committed offsets for these partitions. */
 export async function deleteOffsets(
   cluster: Cluster,
   groupId: string,
@@ -326,7 +336,7 @@ export async function deleteGroups(cluster: Cluster, groupIds: readonly string[]
   return outcomes;
 }
 
-/** Calls with the group's coordinator, which is looked up again whenever it turns out to have moved. */
+/** Runs `call` against the group's coordinator, and looks the coordinator up again after each failure. */
 export function atCoordinator<T>(cluster: Cluster, groupId: string, call: (nodeId: number) => Promise<T>): Promise<T> {
   return cluster.retrying(
     async () => {
@@ -341,7 +351,7 @@ export function atCoordinator<T>(cluster: Cluster, groupId: string, call: (nodeI
   );
 }
 
-/** Throws codes that say "ask again, perhaps another broker"; others are results. */
+/** Throws retriable error codes so that the request is retried. Other codes are results for the caller. */
 function expectNotMoved(errorCode: number): void {
   if (errorCode !== 0 && isRetriableCode(errorCode)) throw new KafkaError(errorCode);
 }

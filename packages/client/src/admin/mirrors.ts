@@ -1,5 +1,6 @@
 /**
- * Mirrors: topics that a Jackdaw cluster copies from another one. Their settings are configurations of a resource of their own.
+ * Admin functions for mirrors, which copy topics from another cluster. A mirror's settings are the configs of a
+ * Jackdaw-specific resource type.
  */
 import { grouped } from '@jackdaw/base';
 import { apis } from '@jackdaw/protocol';
@@ -10,16 +11,16 @@ import { askBrokers, type OnSilent } from './ask-brokers.ts';
 import { describeConfigs } from './configs.ts';
 import { listTopics } from './topics.ts';
 
-/** One partition, as the broker tells that leads it and copies. */
+/** The progress of one mirrored partition, as reported by its leader. */
 export interface MirroredPartition extends TopicPartition {
   readonly logEndOffset: number;
-  /** −1 until the source has said. */
+  /** -1 until the source cluster has reported it. */
   readonly sourceEndOffset: number;
-  /** Of the newest record that was copied; −1 while there is none. */
+  /** The timestamp of the last copied record, or -1 if there is none. */
   readonly timestamp: number;
-  /** The copy has ended; the topic opens once that is true of all partitions. */
+  /** True once copying has ended. The topic becomes writable when all of its partitions are finished. */
   readonly isFinished: boolean;
-  /** Why it is not copied now. */
+  /** The error that currently prevents copying, or null. */
   readonly problem: string | null;
 }
 
@@ -33,12 +34,12 @@ export async function listMirrors(cluster: Cluster): Promise<string[]> {
 }
 
 export interface ProgressQuestion {
-  /** Left out: all topics of all mirrors. */
+  /** Defaults to all topics of all mirrors. */
   readonly topics?: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
   readonly onSilent?: OnSilent;
 }
 
-/** Partitions without a leader are missing. */
+/** Returns the progress of mirrored partitions. Leaderless partitions are omitted. */
 export async function mirroredPartitions(
   cluster: Cluster,
   { topics, onSilent }: ProgressQuestion = {},
@@ -65,11 +66,11 @@ export interface MirroredTopic {
   readonly mirror: string;
   readonly state: string;
   readonly partitions: readonly MirroredPartition[];
-  /** Partitions of the topic; those that nobody leads say nothing. */
+  /** The topic's partition count. `partitions` is shorter if some have no leader. */
   readonly partitionCount: number;
 }
 
-/** Null: of all mirrors. */
+/** Lists a mirror's topics, or those of all mirrors if `mirror` is null. */
 export async function mirroredTopics(cluster: Cluster, mirror: string | null): Promise<MirroredTopic[]> {
   const topics = await listTopics(cluster);
   const resources = topics.map(({ name }) => ({ type: 'topic' as const, name }));
@@ -87,7 +88,7 @@ export async function mirroredTopics(cluster: Cluster, mirror: string | null): P
   });
 }
 
-/** Offsets that the source has and the copy lacks; null until this is known for all partitions. */
+/** Returns the mirror's lag in offsets, or null until it is known for every partition. */
 export function missingOf({ partitions, partitionCount }: MirroredTopic): number | null {
   if (partitions.length < partitionCount || partitions.some(({ sourceEndOffset }) => sourceEndOffset < 0)) return null;
   return partitions.reduce((sum, { logEndOffset, sourceEndOffset }) => sum + Math.max(0, sourceEndOffset - logEndOffset), 0);

@@ -1,5 +1,5 @@
 /**
- * Offsets of partitions: earliest, latest, by time, asked of each partition's leader.
+ * ListOffsets: finds the earliest or latest offset of partitions, or the offset for a timestamp.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
@@ -15,7 +15,7 @@ export interface OffsetQuery extends TopicPartition {
 }
 
 export interface FoundOffset extends TopicPartition {
-  /** −1 when no record is that young. */
+  /** -1 if no record has a timestamp at or after the requested one. */
   readonly offset: number;
   readonly timestamp: number;
   readonly leaderEpoch: number;
@@ -24,12 +24,12 @@ export interface FoundOffset extends TopicPartition {
 export interface ListOffsetsOptions {
   /** `read_committed` counts "latest" as the last stable offset. */
   readonly isolationLevel?: 'read_uncommitted' | 'read_committed';
-  /** Jackdaw only, and for whoever may act as a broker there: records that wait for their topic's delay count. */
+  /** Includes records whose delivery delay has not elapsed. Jackdaw only; requires CLUSTER_ACTION. */
   readonly withDelayed?: boolean;
   readonly deadlineMs?: number;
 }
 
-/** In the order of `queries`. Throws when one partition's answer cannot be had before the deadline. */
+/** Returns one result per query, in order. Throws if any partition cannot be resolved before the deadline. */
 export async function listOffsets(
   cluster: Cluster,
   queries: readonly OffsetQuery[],
@@ -47,7 +47,7 @@ interface Search {
   readonly options: ListOffsetsOptions;
 }
 
-/** One round: every query that is still open goes to its leader. Throws the first error after all have answered. */
+/** Sends each unresolved query to its partition's leader. Waits for all responses, then throws the first error. */
 async function askLeaders(cluster: Cluster, search: Search): Promise<void> {
   const byLeader = new Map<number, OffsetQuery[]>();
   for (const query of search.queries) {
@@ -61,7 +61,7 @@ async function askLeaders(cluster: Cluster, search: Search): Promise<void> {
 }
 
 async function askLeader(cluster: Cluster, leader: number, { queries, found, options }: Search): Promise<void> {
-  // One partition may be asked twice (earliest and latest), but only once in one request.
+  // A partition may be queried twice (earliest and latest), but may appear only once in a request.
   for (const batch of withoutRepeats(queries)) {
     const topics = [...new Set(batch.map((query) => query.topic))].map((name) => ({
       name,

@@ -1,15 +1,15 @@
 /**
- * The result of one item of an admin request: done, or the broker's error for that item alone.
+ * The result of one item in an admin request.
  *
- * A request about ten topics can fail for two of them, so admin functions return an outcome each and throw only when the
- * request as a whole could not be carried out.
+ * A request for ten topics can fail for two of them, so admin functions return one outcome per item, and throw only if the
+ * whole request fails.
  */
 import { isRetriable as isRetriableCode } from '@jackdaw/protocol';
 import { KafkaError } from '../errors.ts';
 
 export interface Outcome {
   readonly name: string;
-  /** Undefined when the item was done. */
+  /** Undefined on success. */
   readonly error: KafkaError | undefined;
 }
 
@@ -17,7 +17,7 @@ export function outcomeOf(name: string, errorCode: number, errorMessage?: string
   return { name, error: errorCode === 0 ? undefined : new KafkaError(errorCode, errorMessage) };
 }
 
-/** Throws the first retriable error among the codes, so that the request is tried again as a whole. */
+/** Throws the first retriable error among the items, so that the whole request is retried. */
 export function expectNoRetriable(items: readonly { readonly errorCode: number; readonly errorMessage?: string | null }[]): void {
   for (const item of items) {
     if (item.errorCode !== 0 && isRetriableCode(item.errorCode)) throw new KafkaError(item.errorCode, item.errorMessage);

@@ -1,5 +1,5 @@
 /**
- * Quotas of users, clients and addresses.
+ * Admin functions for the client quotas of users, client ids and IP addresses.
  */
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
@@ -8,16 +8,16 @@ import { expectNoRetriable, outcomeOf, type Outcome } from './outcome.ts';
 
 export type QuotaEntityType = 'user' | 'client-id' | 'ip';
 
-/** Whom a quota is for: one of them, or a user's client. A null name is the default for all that have none of their own. */
+/** The subject of a quota: a user, a client id, both, or an IP address. A null name selects the default entity. */
 export type QuotaEntity = Partial<Readonly<Record<QuotaEntityType, string | null>>>;
 
 export interface EntityQuotas {
   readonly entity: QuotaEntity;
-  /** By Kafka's keys: `producer_byte_rate`, … */
+  /** Keyed by Kafka's quota names, such as `producer_byte_rate`. */
   readonly values: Readonly<Record<string, number>>;
 }
 
-/** All quotas, or those whose entity has the given parts. */
+/** Lists the quotas whose entity includes the given components; by default, all quotas. */
 export async function listQuotas(cluster: Cluster, entity: QuotaEntity = {}): Promise<EntityQuotas[]> {
   const components = partsOf(entity).map(({ entityType, entityName }) => ({
     entityType,
@@ -40,7 +40,7 @@ export async function listQuotas(cluster: Cluster, entity: QuotaEntity = {}): Pr
   );
 }
 
-/** Null removes a quota. */
+/** Sets the entity's quotas. A null value removes that quota. */
 export async function alterQuotas(
   cluster: Cluster,
   entity: QuotaEntity,
@@ -60,7 +60,7 @@ export async function alterQuotas(
 
 const words: Readonly<Record<QuotaEntityType, string>> = { user: 'user', 'client-id': 'client', ip: 'address' };
 
-/** As in `user alice, every client`. */
+/** Describes an entity, for example `user alice, every client`. */
 export function quotaEntityText(entity: QuotaEntity): string {
   return partsOf(entity)
     .map(({ entityType, entityName }) =>

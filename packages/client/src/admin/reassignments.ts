@@ -1,5 +1,5 @@
 /**
- * Partitions that get other replicas: begin a move, call it off, see which are under way (KIP-455).
+ * Admin functions to start, cancel and list partition reassignments (KIP-455).
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
@@ -9,18 +9,18 @@ import type { TopicPartition } from '../records.ts';
 import { expectNoRetriable, outcomeOf, type Outcome } from './outcome.ts';
 
 export interface Reassignment extends TopicPartition {
-  /** The brokers that hold the partition afterwards, the preferred leader first; null calls off a move that is under way. */
+  /** The target replicas, preferred leader first. Null cancels an ongoing reassignment. */
   readonly replicas: readonly number[] | null;
 }
 
 export interface ReassignmentOptions {
-  /** False: a move that would change the number of replicas is refused (KIP-860). */
+  /** If false, a reassignment that would change the replication factor is rejected (KIP-860). */
   readonly allowsOtherFactor?: boolean;
 }
 
 export interface PartitionOutcome extends Outcome, TopicPartition {}
 
-/** In the order of `reassignments`. What is answered has begun; `listReassignments` tells when it is over. */
+/** Starts or cancels reassignments and returns one outcome each, in order. Use `listReassignments` to see when they complete. */
 export async function alterReassignments(
   cluster: Cluster,
   reassignments: readonly Reassignment[],
@@ -55,13 +55,13 @@ export async function alterReassignments(
 }
 
 export interface OngoingReassignment extends TopicPartition {
-  /** All that hold the partition now, those that come and those that go included. */
+  /** All current replicas, including those being added and removed. */
   readonly replicas: readonly number[];
   readonly adding: readonly number[];
   readonly removing: readonly number[];
 }
 
-/** Every partition that is on its way to other brokers, by topic and number. */
+/** Lists the ongoing reassignments, sorted by topic and partition. */
 export async function listReassignments(cluster: Cluster): Promise<OngoingReassignment[]> {
   const body = await cluster.retrying(
     async () => {
@@ -79,7 +79,10 @@ export async function listReassignments(cluster: Cluster): Promise<OngoingReassi
   return ongoing.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
 }
 
-/** Of the moves that the balancer may have under way together, the share that producers put up with; null where nobody tells. */
+/**
+ * Returns the fraction of its maximum concurrent reassignments that the balancer currently allows, to protect producer latency.
+ * Null if the controller does not report it.
+ */
 export async function readBalancePace(cluster: Cluster): Promise<number | null> {
   const draft = { topics: [], wantsBalancePace: true };
   const { balancePace } = await cluster.retrying(() => cluster.callController(apis.listPartitionReassignments, draft), {

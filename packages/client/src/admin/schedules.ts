@@ -1,5 +1,5 @@
 /**
- * Records that wait in the schedule topics of a Jackdaw cluster: which, and to deliver or drop some of them now.
+ * Admin functions to list pending scheduled records, and to deliver or drop them early.
  */
 import { ErrorCode, scheduledRecordActions } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
@@ -12,24 +12,26 @@ import { outcomeOf, type Outcome } from './outcome.ts';
 export interface ScheduledRecord extends TopicPartition {
   readonly offset: number;
   readonly dueMs: number;
-  /** Empty: it could not be delivered, and waits for a topic for dead letters. */
+  /** The target topic. Empty if delivery failed and the record is waiting for a dead-letter topic. */
   readonly target: string;
   readonly deliverId: string | null;
-  /** Which retry it will be; 0 in topics without retries. */
+  /** The number of the upcoming retry. 0 in topics that are not retry topics. */
   readonly attempt: number;
-  /** Of key, value and headers. */
+  /** The combined size of the key, value and headers. */
   readonly sizeInBytes: number;
 }
 
 export interface ScheduledRecordsQuestion {
-  /** Left out: all topics. */
+  /** Defaults to all topics. */
   readonly topic?: string;
   readonly limit: number;
-  /** Told of brokers whose records are missing. Without it, one that cannot be asked makes the call fail. */
+  /**
+   * Called for each unreachable broker, whose records are then missing from the list. Without it, such a broker fails the call.
+   */
   readonly onSilent?: OnSilent;
 }
 
-/** Those that are due first, in that order. */
+/** Lists up to `limit` pending records, sorted by due time. */
 export async function listScheduledRecords(
   cluster: Cluster,
   { topic, limit, onSilent }: ScheduledRecordsQuestion,
@@ -84,7 +86,7 @@ export interface ScheduledRecordsChange {
   readonly records: readonly { readonly partition: number; readonly offset: number }[];
 }
 
-/** An outcome for each record, named PARTITION:OFFSET. A record that does not wait is INVALID_RECORD_STATE. */
+/** Returns one outcome per record, named PARTITION:OFFSET. A record that is not pending yields INVALID_RECORD_STATE. */
 export async function alterScheduledRecords(
   cluster: Cluster,
   { action, topic, records }: ScheduledRecordsChange,

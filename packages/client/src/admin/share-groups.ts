@@ -1,5 +1,5 @@
 /**
- * Share groups: their members, and where they start in partitions.
+ * Admin functions to describe share groups, and to read and alter their start offsets.
  */
 import { apis, ErrorCode, isRetriable, type ShareGroupDescribeResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
@@ -13,14 +13,14 @@ export interface ShareGroupDescription extends Omit<GroupDescription, 'type'> {
 }
 
 export interface ShareOffset extends TopicPartition {
-  /** Everything before it is done. Null until the group has read something. */
+  /** The share-partition start offset: all earlier records are finished. Null until the group has fetched from the partition. */
   readonly startOffset: number | null;
   readonly leaderEpoch: number;
-  /** Records that the group has yet to finish; null when unknown. */
+  /** The number of unfinished records, or null if unknown. */
   readonly lag: number | null;
 }
 
-/** Null when there is no such group, or the broker knows none of its kind. */
+/** Returns null if the group does not exist or the broker does not support share groups. */
 export async function describeShareGroup(cluster: Cluster, groupId: string): Promise<ShareGroupDescription | null> {
   try {
     return await atCoordinator(cluster, groupId, async (coordinatorId) => {
@@ -54,7 +54,7 @@ function toMember(member: ShareGroupDescribeResponse['groups'][number]['members'
   return { memberId, clientId, host, groupInstanceId: null, partitions, assigned };
 }
 
-/** Where the group starts; of one without members it can be changed with {@link alterShareOffsets}. */
+/** Fetches the group's start offsets. {@link alterShareOffsets} can change them while the group is empty. */
 export function fetchShareOffsets(cluster: Cluster, groupId: string): Promise<ShareOffset[]> {
   return atCoordinator(cluster, groupId, async (nodeId) => {
     const { groups } = await cluster.callNode(nodeId, apis.describeShareGroupOffsets, { groups: [{ groupId, topics: null }] });
@@ -71,7 +71,7 @@ export function fetchShareOffsets(cluster: Cluster, groupId: string): Promise<Sh
   });
 }
 
-/** Where a group of any kind goes on: what it has committed, or where a share group starts. */
+/** Returns where a group resumes: a consumer group's committed offsets, or a share group's start offsets. */
 export async function fetchPlaces(cluster: Cluster, groupId: string): Promise<(TopicPartition & { readonly offset: number })[]> {
   const committed = await fetchOffsets(cluster, groupId);
   if (committed.length > 0 || (await describeShareGroup(cluster, groupId)) === null) return committed;
@@ -80,7 +80,7 @@ export async function fetchPlaces(cluster: Cluster, groupId: string): Promise<(T
   );
 }
 
-/** An outcome for each partition, named "topic-partition". The group must have no members. */
+/** Sets start offsets and returns one outcome per partition, named "topic-partition". The group must be empty. */
 export function alterShareOffsets(
   cluster: Cluster,
   groupId: string,

@@ -1,5 +1,5 @@
 /**
- * Topics: create, delete, grow, describe, trim.
+ * Admin functions to create, delete and describe topics, add partitions and delete records.
  */
 import { ErrorCode, zeroUuid, type DescribeTopicPartitionsResponse } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
@@ -16,21 +16,21 @@ export interface NewTopic {
   readonly partitions?: number;
   /** −1 or absent: the broker's default. */
   readonly replicationFactor?: number;
-  /** Replicas of each partition in order; takes the place of both counts. */
+  /** The replicas of each partition. Overrides `partitions` and `replicationFactor`. */
   readonly assignments?: readonly (readonly number[])[];
   readonly configs?: ReadonlyMap<string, string> | Readonly<Record<string, string>>;
 }
 
 export interface CreatedTopic extends Outcome {
   readonly topicId: string;
-  /** −1 where the broker does not say. */
+  /** -1 if the broker does not report it. */
   readonly partitions: number;
   readonly replicationFactor: number;
 }
 
 export interface ChangeOptions {
   readonly validateOnly?: boolean;
-  /** How long the broker may take; the default leaves it some of the client's deadline. */
+  /** The timeout that is sent to the broker. Defaults to the client's request timeout. */
   readonly timeoutMs?: number;
 }
 
@@ -103,7 +103,7 @@ export async function deleteTopics(cluster: Cluster, names: readonly string[], o
 
 export interface PartitionIncrease {
   readonly name: string;
-  /** The count after the change. */
+  /** The new total number of partitions. */
   readonly partitions: number;
   /** Replicas of each new partition. */
   readonly assignments?: readonly (readonly number[])[];
@@ -136,12 +136,15 @@ export async function createPartitions(
   );
 }
 
-/** All topics with their partitions, by name; `atController`: as that broker sees them which also tells what is moving. */
+/**
+ * Lists all topics, sorted by name. With `atController` the metadata comes from the broker that also handles
+ * `listReassignments`, so that the two results are consistent.
+ */
 export async function listTopics(
   cluster: Cluster,
   { atController = false }: { readonly atController?: boolean } = {},
 ): Promise<TopicMetadata[]> {
-  // Without a controller nothing moves, and any broker will do.
+  // Without a controller no reassignment makes progress, so any broker will do.
   const fetch = (): Promise<ClusterMetadata> =>
     cluster.fetchMetadata(null, atController && cluster.controllerId >= 0 ? { from: cluster.controllerId } : {});
   const metadata = await cluster.retrying(fetch, { what: 'list topics' });
@@ -149,8 +152,8 @@ export async function listTopics(
 }
 
 /**
- * All topics, from answers that are each read in a few milliseconds: for a client on the event loop of a broker. Kafka before 3.8
- * has only one answer for all.
+ * Lists all topics in small pages, so that a client running inside a broker does not block its event loop. Kafka before 3.8
+ * cannot paginate and returns one response.
  */
 export async function listTopicsInPages(cluster: Cluster): Promise<TopicMetadata[]> {
   return [...(await cluster.retrying(() => describePages(cluster, null), { what: 'list topics' })).values()];
@@ -161,7 +164,7 @@ export interface DescribedTopic extends Outcome {
   readonly topic: TopicMetadata | undefined;
 }
 
-/** The topics in the order asked for; eligible leader replicas are filled in where the broker knows them. */
+/** Returns one result per name, in order. Includes the eligible leader replicas if the broker reports them. */
 export async function describeTopics(cluster: Cluster, names: readonly string[]): Promise<DescribedTopic[]> {
   if (names.length === 0) return [];
   const found = await cluster.retrying(() => describePages(cluster, names), { what: 'describe topics' });
@@ -173,7 +176,7 @@ export async function describeTopics(cluster: Cluster, names: readonly string[])
   });
 }
 
-/** Null: all topics. */
+/** Describes the named topics, or all topics if `names` is null. Falls back to Metadata on older brokers. */
 async function describePages(cluster: Cluster, names: readonly string[] | null): Promise<Map<string, TopicMetadata>> {
   try {
     return await describeWithElr(cluster, names ?? []);
@@ -184,7 +187,7 @@ async function describePages(cluster: Cluster, names: readonly string[] | null):
   }
 }
 
-/** DescribeTopicPartitions, page by page until there is no cursor (KIP-966). Without names: all topics. */
+/** Follows the DescribeTopicPartitions cursor to the last page (KIP-966). An empty list selects all topics. */
 async function describeWithElr(cluster: Cluster, names: readonly string[]): Promise<Map<string, TopicMetadata>> {
   const found = new Map<string, TopicMetadata>();
   const sorted = [...new Set(names)].sort();
@@ -220,7 +223,7 @@ async function describeWithElr(cluster: Cluster, names: readonly string[]): Prom
   return found;
 }
 
-/** Removes records before an offset; −1 as the offset means the high watermark. Returns the new log start offsets. */
+/** Deletes the records before an offset, where -1 means the high watermark. Returns the new log start offsets. */
 export async function deleteRecords(
   cluster: Cluster,
   partitions: readonly (TopicPartition & { readonly beforeOffset: number })[],

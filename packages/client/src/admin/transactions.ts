@@ -1,5 +1,5 @@
 /**
- * Transactions as an operator sees them: who has one open, where, and how one that hangs is ended (KIP-664).
+ * Admin functions to list and describe transactions, and to find and abort hanging ones (KIP-664).
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
@@ -19,13 +19,16 @@ export interface ListedTransaction {
 export interface TransactionFilter {
   readonly states?: readonly string[];
   readonly producerIds?: readonly number[];
-  /** Only transactions that have been open for longer. */
+  /** Selects only transactions that have been open for longer than this. */
   readonly olderThanMs?: number;
-  /** Told of brokers whose transactions are missing. Without it, a broker that cannot be asked makes the call fail. */
+  /**
+   * Called for each unreachable broker, whose transactions are then missing from the list. Without it, such a broker fails the
+   * call.
+   */
   readonly onSilent?: OnSilent;
 }
 
-/** The transactional ids of all coordinators. */
+/** Lists the transactional ids of all coordinators. */
 export async function listTransactions(cluster: Cluster, filter: TransactionFilter = {}): Promise<ListedTransaction[]> {
   await cluster.fetchMetadata([]);
   const draft = {
@@ -51,11 +54,11 @@ export interface TransactionDescription extends ListedTransaction {
   readonly timeoutMs: number;
   /** When the transaction began; undefined while none is open. */
   readonly startedMs: number | undefined;
-  /** Those that are part of it and have no marker yet. */
+  /** The transaction's partitions that have not received a marker yet. */
   readonly partitions: readonly TopicPartition[];
 }
 
-/** Throws TRANSACTIONAL_ID_NOT_FOUND for an id that nobody uses. */
+/** Throws TRANSACTIONAL_ID_NOT_FOUND for an unknown transactional id. */
 export async function describeTransaction(cluster: Cluster, transactionalId: string): Promise<TransactionDescription> {
   return atCoordinator(cluster, transactionalId, async (coordinatorId) => {
     const body = await cluster.callNode(coordinatorId, apis.describeTransactions, { transactionalIds: [transactionalId] });
@@ -75,14 +78,14 @@ export async function describeTransaction(cluster: Cluster, transactionalId: str
   });
 }
 
-/** What the leader of a partition remembers of a producer. */
+/** A producer's state on a partition leader. */
 export interface PartitionProducer extends TopicPartition {
   readonly producerId: number;
   readonly producerEpoch: number;
-  /** Of the last marker; −1 while there was none. */
+  /** The coordinator epoch of the last transaction marker, or -1 if there has been none. */
   readonly coordinatorEpoch: number;
   readonly lastTimestamp: number;
-  /** First offset of its open transaction; undefined while none is open. */
+  /** The first offset of the producer's open transaction, if it has one. */
   readonly transactionStart: number | undefined;
 }
 
@@ -108,12 +111,12 @@ export function describeProducers(cluster: Cluster, topic: string, partition: nu
   );
 }
 
-/** An open transaction in a partition of which no coordinator knows: nobody will end it. */
+/** A transaction that is open on a partition but unknown to every coordinator, so that it will never complete. */
 export interface HangingTransaction extends PartitionProducer {
   readonly transactionStart: number;
 }
 
-/** Looks at every partition of these topics, internal ones included, whose last batch is older than `olderThanMs`. */
+/** Scans these topics for hanging transactions whose producer has been idle for longer than `olderThanMs`. */
 export async function findHangingTransactions(
   cluster: Cluster,
   { topics, olderThanMs }: { readonly topics: readonly string[]; readonly olderThanMs: number },
@@ -129,7 +132,7 @@ export async function findHangingTransactions(
     }
   }
   if (found.length === 0) return found;
-  // Asked after the partitions: a transaction that has ended meanwhile is not among them for long, and one that began is not old.
+  // Query the coordinators after the partitions. Transactions that began in between are not old enough to be candidates.
   const owners = await listTransactions(cluster, { producerIds: [...new Set(found.map(({ producerId }) => producerId))] });
   const known = await Promise.all(owners.map(({ transactionalId }) => describeTransaction(cluster, transactionalId)));
   const isKnown = (one: HangingTransaction): boolean =>
@@ -145,7 +148,7 @@ function isOpen(producer: PartitionProducer): producer is HangingTransaction {
   return producer.transactionStart !== undefined;
 }
 
-/** Writes the marker that a partition has missed. Only for transactions that no coordinator knows. */
+/** Writes the missing abort marker. Use it only for a transaction that no coordinator knows. */
 export function abortHangingTransaction(cluster: Cluster, transaction: HangingTransaction): Promise<void> {
   const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = transaction;
   const marker = {
@@ -153,7 +156,7 @@ export function abortHangingTransaction(cluster: Cluster, transaction: HangingTr
     producerEpoch,
     transactionResult: false,
     topics: [{ name: topic, partitionIndexes: [partition] }],
-    // Not above that of any coordinator, so that a later marker is taken.
+    // Use the partition's own coordinator epoch, so that later markers from the real coordinator are not fenced.
     coordinatorEpoch: Math.max(0, coordinatorEpoch),
   };
   return cluster.retrying(
@@ -166,7 +169,7 @@ export function abortHangingTransaction(cluster: Cluster, transaction: HangingTr
   );
 }
 
-/** Takes the id away from its producer: what it has open is aborted, and whatever it still sends is refused. */
+/** Fences the current producer of a transactional id: its open transaction is aborted and its further requests are rejected. */
 export function fenceProducer(cluster: Cluster, transactionalId: string, transactionTimeoutMs: number): Promise<void> {
   const draft = { transactionalId, transactionTimeoutMs, producerId: -1, producerEpoch: -1 };
   return atCoordinator(cluster, transactionalId, async (nodeId) => {

@@ -1,5 +1,5 @@
 /**
- * Users who log in with SCRAM: who there is, new passwords, and their end. A password leaves this process salted and hashed only.
+ * Admin functions for SCRAM credentials. Passwords are salted and hashed before they are sent.
  */
 import type { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
@@ -9,7 +9,7 @@ import { expectSuccess, KafkaError } from '../errors.ts';
 import { saltedPassword, type ScramMechanism } from '../security/scram.ts';
 import { expectNoRetriable, outcomeOf, type Outcome } from './outcome.ts';
 
-/** Kafka's numbers. */
+/** The mechanism codes of the Kafka protocol. */
 const mechanisms = { 'SCRAM-SHA-256': 1, 'SCRAM-SHA-512': 2 } as const satisfies Record<ScramMechanism, number>;
 
 export type ScramMechanismName = keyof typeof mechanisms;
@@ -17,7 +17,7 @@ export const scramMechanismNames = Object.keys(mechanisms) as readonly ScramMech
 
 export interface User {
   readonly name: string;
-  /** Iterations of each mechanism that the user can log in with. */
+  /** The iteration count for each mechanism that the user has a credential for. */
   readonly mechanisms: Partial<Readonly<Record<ScramMechanismName, number>>>;
 }
 
@@ -28,7 +28,7 @@ export interface NewPassword {
   readonly iterations: number;
 }
 
-/** A user as a cluster stores it: salts and keys, from which the password does not follow. */
+/** A user's stored SCRAM credentials: salts and keys, from which the password cannot be derived. */
 export type StoredUser = ImportUsersRequest['users'][number];
 
 export interface ImportedUser extends Outcome {
@@ -37,15 +37,15 @@ export interface ImportedUser extends Outcome {
 }
 
 export interface ImportOptions {
-  /** Users that exist get the imported passwords. Default false. */
+  /** Whether imported credentials replace those of existing users. Default false. */
   readonly replaces?: boolean;
   readonly validateOnly?: boolean;
 }
 
-/** The records of a request must fit an entry of the quorum's log. */
+/** Limits the size of a request, because its metadata records must fit in one Raft entry. */
 const maxUsersInRequest = 200;
 
-/** All users, or those of the names that there are. */
+/** Lists all users, or those of `names` that exist. */
 export async function listUsers(cluster: Cluster, names?: readonly string[]): Promise<User[]> {
   const users = names === undefined ? null : [...new Set(names)].map((name) => ({ name }));
   return cluster.retrying(
@@ -62,7 +62,7 @@ export async function listUsers(cluster: Cluster, names?: readonly string[]): Pr
   );
 }
 
-/** Makes the user, or gives the user another password. Kafka changes one mechanism in a request, so there is one for each. */
+/** Creates the user or changes its password. Kafka allows one mechanism per user in a request, so this sends one request each. */
 export async function setPassword(cluster: Cluster, name: string, given: NewPassword): Promise<void> {
   for (const mechanism of given.mechanisms) {
     const { password, iterations } = given;
@@ -74,7 +74,7 @@ export async function setPassword(cluster: Cluster, name: string, given: NewPass
   }
 }
 
-/** The user cannot log in any more; open connections go on. */
+/** Deletes the user's credentials. Connections that are already authenticated stay open. */
 export async function deleteUser(cluster: Cluster, { name, mechanisms: known }: User): Promise<Outcome> {
   let outcome = outcomeOf(name, ErrorCode.RESOURCE_NOT_FOUND, `there is no user ${name}`);
   for (const mechanism of Object.keys(known) as ScramMechanismName[]) {
@@ -85,7 +85,7 @@ export async function deleteUser(cluster: Cluster, { name, mechanisms: known }: 
   return outcome;
 }
 
-/** Takes over the users of another cluster. Only Jackdaw can. */
+/** Imports the stored credentials of another cluster. Jackdaw only. */
 export async function importUsers(
   cluster: Cluster,
   users: readonly StoredUser[],

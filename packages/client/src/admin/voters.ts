@@ -1,7 +1,8 @@
 /**
- * Who votes in the metadata quorum: changes of it, one voter at a time (KIP-853).
+ * Admin functions to add and remove metadata quorum voters, one at a time (KIP-853).
  *
- * They are asked for once. A change whose answer is lost may have been made, and the quorum's description says so.
+ * These requests are not retried. If a response is lost the change may still have been applied; `describeQuorum` shows whether
+ * it was.
  */
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
@@ -9,25 +10,25 @@ import { expectSuccess } from '../errors.ts';
 
 export interface VoterIdentity {
   readonly nodeId: number;
-  /** As `describeQuorum` has it. */
+  /** The directory id that `describeQuorum` reports. */
   readonly directoryId: string;
 }
 
 export interface NewVoter extends VoterIdentity {
-  /** Where the other voters reach it. */
+  /** The endpoints at which the other voters reach this node. */
   readonly listeners: readonly { readonly name: string; readonly host: string; readonly port: number }[];
 }
 
-/** Resolves once the node votes. Throws the broker's error, which says what stands against it. */
+/** Resolves once the node is a voter. Throws the broker's error otherwise. */
 export async function addVoter(cluster: Cluster, { nodeId: voterId, directoryId, listeners }: NewVoter): Promise<void> {
-  // The quorum gives up first, and says why.
+  // Let the broker time out before the client does, so that the error carries the reason.
   const timeoutMs = Math.ceil(cluster.options.requestTimeoutMs * 0.9);
   const identity = { clusterId: cluster.clusterId, voterId, voterDirectoryId: directoryId, listeners: [...listeners] };
   const { errorCode, errorMessage } = await cluster.callAny(apis.addRaftVoter, { ...identity, timeoutMs });
   expectSuccess(errorCode, errorMessage);
 }
 
-/** Resolves once the quorum does without the node. */
+/** Resolves once the node is no longer a voter. */
 export async function removeVoter(cluster: Cluster, { nodeId: voterId, directoryId }: VoterIdentity): Promise<void> {
   const identity = { clusterId: cluster.clusterId, voterId, voterDirectoryId: directoryId };
   const { errorCode, errorMessage } = await cluster.callAny(apis.removeRaftVoter, identity);
@@ -35,8 +36,8 @@ export async function removeVoter(cluster: Cluster, { nodeId: voterId, directory
 }
 
 /**
- * What the loss of a single voter would do; null when the quorum goes on without any one of them. One voter is all that a
- * cluster of one node can have.
+ * Returns a warning if losing one voter would stop the quorum, or null otherwise. A single-node cluster gets no warning,
+ * because it cannot have more voters.
  */
 export function quorumRisk(voters: readonly number[], nodeCount: number): string | null {
   if (voters.length === 0 || voters.length > 2 || nodeCount < 2) return null;
