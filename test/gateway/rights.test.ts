@@ -112,10 +112,7 @@ test('consumers belong to their user, and to groups that the user may join', asy
   assert.equal(await anna.refusal('POST', `${base}/subscription`, { body: '{"topics":["salaries"]}', type }), '403 40301');
   assert.equal((await anna.ask('POST', `${base}/subscription`, { body: '{"topics":["orders"]}', type })).status, 204);
   assert.equal((await anna.ask('GET', `${base}/records`)).status, 200);
-  assert.equal((await make('theirs')).status, 200);
-  const theirs = '/consumers/theirs/instances/a';
-  assert.equal((await anna.ask('POST', `${theirs}/subscription`, { body: '{"topics":["orders"]}', type })).status, 204);
-  assert.equal(await anna.refusal('GET', `${theirs}/records`), '403 40301');
+  assert.equal(await anna.refusal('POST', '/consumers/theirs', { body: '{"name":"a"}', type }), '403 40301');
   await setPassword(await cluster.client(), 'anna', { password: 'new', mechanisms: ['SCRAM-SHA-256'], iterations: 4_096 });
   const again = HttpClient.of(cluster, 1, 'anna:new');
   await cluster.waitFor('the new password is known', async () => (await again.ask('GET', '/topics')).status === 200);

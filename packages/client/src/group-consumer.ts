@@ -127,6 +127,11 @@ export class GroupConsumer {
     this.#consumer.seek(topic, partition, offset);
   }
 
+  /** Offset of the next record that `poll` will return, or undefined while the start is not known yet. */
+  position(topic: string, partition: number): number | undefined {
+    return this.#consumer.position(topic, partition);
+  }
+
   /** Makes a waiting `poll` return. */
   interrupt(): void {
     this.#consumer.interrupt();

@@ -13,16 +13,22 @@ import {
   expectOwnPage,
   findRoute,
   notFound,
+  ownerOf,
   problemOf,
   readJson,
+  RequestScopes,
+  setErrorHeaders,
+  unavailable,
   UserClients,
   writeJson,
+  writeJsonText,
   type ClusterState,
+  type RequestScope,
 } from '@jackdaw/http';
 import { ClusterStats } from './stats/cluster-stats.ts';
 import { PartitionCounts } from './stats/partition-counts.ts';
 import type { ClusterChange, ConsoleHost, ConsoleUser, QuorumState } from './host.ts';
-import { isAnswered, type Call, type Parts, type Route } from './http/call.ts';
+import { isAnswered, type Call, type Parts } from './http/call.ts';
 import { EventStreams } from './http/event-streams.ts';
 import { expectWrite } from './http/guards.ts';
 import { Pages, pagesDirectory } from './http/pages.ts';
@@ -36,6 +42,8 @@ import { takeOverMissed, type SeenEvents } from './timeline/missed-events.ts';
 import { Timeline } from './timeline/timeline.ts';
 
 const apiPrefix = '/api/v1';
+/** For the bodies, records and responses of all requests. */
+const maxConsoleBytes = 32 * 1024 * 1024;
 const named = { name: 'the console', remedy: 'set jackdaw.console.url to its public address' };
 
 /**
@@ -65,15 +73,23 @@ export interface ConsoleOptions {
   readonly pages?: string;
 }
 
+interface ApiRequest {
+  readonly path: string;
+  readonly query: URLSearchParams;
+  readonly onAuthenticated: ((owner: string) => void) | undefined;
+}
+
 export class Console {
   readonly #host: ConsoleHost;
   readonly #parts: Parts;
   readonly #pages: Pages;
+  readonly #scopes: RequestScopes;
   readonly #closed = new AbortController();
 
   constructor(host: ConsoleHost, { pages = pagesDirectory }: ConsoleOptions = {}) {
     this.#host = host;
     this.#pages = new Pages(pages);
+    this.#scopes = new RequestScopes({ name: 'the console', maxBytes: maxConsoleBytes, timers: host.scheduler });
     const changes = new ChangeFeed();
     const counts = new PartitionCounts(host);
     const stats = new ClusterStats({
@@ -92,7 +108,7 @@ export class Console {
         isSecret: (type, key) => host.isSecret(type, key),
         onEvent: (event) => changes.tellEvent(event),
       }),
-      streams: new EventStreams(host.scheduler),
+      streams: new EventStreams(),
       logs: new LogReader(host),
     };
   }
@@ -112,12 +128,12 @@ export class Console {
   }
 
   onChange(change: ClusterChange, cluster: ClusterState): void {
-    const { counts, sessions, streams } = this.#parts;
+    const { counts, sessions } = this.#parts;
     counts.onChange(change);
     const { users } = change.access;
     if (users.size > 0) {
       sessions.endThoseOf(users);
-      streams.endThoseOf(users);
+      this.#scopes.abortUsers(users);
     }
     this.#parts.timeline.onChange(change, cluster);
     this.#parts.changes.tellChange(change);
@@ -132,16 +148,19 @@ export class Console {
     this.#parts.timeline.onQuorum(quorum);
   }
 
-  async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  /** `onAuthenticated` is called with the owner of the request's memory and connection. */
+  async handle(request: IncomingMessage, response: ServerResponse, onAuthenticated?: (owner: string) => void): Promise<void> {
     response.setHeader('content-security-policy', contentPolicy());
     response.setHeader('x-content-type-options', 'nosniff');
     response.setHeader('referrer-policy', 'no-referrer');
     response.setHeader('cross-origin-resource-policy', 'same-origin');
     try {
       expectOwnHost(request, this.#host.settings, named);
+      if (request.url?.startsWith('/') === false) throw notFound('there is no such page');
       const url = new URL(`http://console${request.url ?? '/'}`);
       const path = this.#pathOf(url);
-      if (path === '/api' || path.startsWith('/api/')) await this.#answer(request, response, { path, query: url.searchParams });
+      if (path === '/api' || path.startsWith('/api/'))
+        await this.#answer(request, response, { path, query: url.searchParams, onAuthenticated });
       else await this.#servePage(path, request, response);
     } catch (error) {
       this.#refuse(request, response, error);
@@ -150,8 +169,8 @@ export class Console {
 
   close(): void {
     this.#closed.abort();
-    const { streams, clients, stats } = this.#parts;
-    streams.close();
+    const { clients, stats } = this.#parts;
+    this.#scopes.abortAll(unavailable('the broker is stopping'));
     clients.close();
     stats.close();
   }
@@ -183,31 +202,31 @@ export class Console {
     return urls.flatMap((url) => (/^https?:/.test(url) && URL.canParse(url) ? [new URL(url).origin] : []));
   }
 
-  async #answer(
-    request: IncomingMessage,
-    response: ServerResponse,
-    { path, query }: { readonly path: string; readonly query: URLSearchParams },
-  ): Promise<void> {
+  async #answer(request: IncomingMessage, response: ServerResponse, { path, query, onAuthenticated }: ApiRequest): Promise<void> {
     if (!path.startsWith(`${apiPrefix}/`)) throw notFound(`the API is below ${apiPrefix}`);
     expectOwnPage(request, this.#host.settings);
     const { route, name } = findRoute(routes, request.method ?? '', path.slice(apiPrefix.length));
     const isRead = route.method === 'GET' || route.path === '/session';
     if (route.method !== 'GET') expectWrite(request, { ...this.#host.settings, ...(isRead && { isReadOnly: false }) });
-    const call = this.#callOf(route, request, response);
-    const body = route.method === 'GET' ? undefined : await readJson(request);
-    // The name by which the broker tells who has held up its event loop.
-    const work = `${route.method} ${apiPrefix}${route.path}`;
-    const answer = await during(work, () => route.answer({ ...call, name, query, body }));
-    if (answer !== isAnswered) writeJson(request, response, { status: 200, body: answer });
-    settleWork(work);
-  }
-
-  #callOf(route: Route, request: IncomingMessage, response: ServerResponse): Omit<Call, 'name' | 'query' | 'body'> {
     const found = this.#parts.sessions.userOf(request);
     if (found === null && route.isOpen !== true) throw new ApiError(401, 'LOGIN_REQUIRED', 'log in first: POST /api/v1/session');
     const user = found ?? { principal: nobody, address: addressOf(request) };
+    onAuthenticated?.(ownerOf(user));
+    await this.#scopes.run({ request, response }, user, async (scope) => {
+      const body = route.method === 'GET' ? undefined : await readJson(scope);
+      // The name by which the broker tells who has held up its event loop.
+      const work = `${route.method} ${apiPrefix}${route.path}`;
+      const answer = await during(work, () => route.answer({ ...this.#callOf(scope, user), name, query, body }));
+      if (answer !== isAnswered) writeJsonText(scope, JSON.stringify(answer));
+      settleWork(work);
+    });
+  }
+
+  #callOf(scope: RequestScope, user: ConsoleUser): Omit<Call, 'name' | 'query' | 'body'> {
+    const { request, response } = scope;
     const rights = rightsOf(this.#host, user);
-    return { ...this.#parts, user, rights, request, response, ask: (question) => this.#parts.clients.with(user, question) };
+    const ask: Call['ask'] = (question) => this.#parts.clients.with(user, question);
+    return { ...this.#parts, user, rights, request, response, scope, ask };
   }
 
   #refuse(request: IncomingMessage, response: ServerResponse, error: unknown): void {
@@ -217,6 +236,7 @@ export class Console {
       response.destroy();
       return;
     }
+    setErrorHeaders(response, error);
     // What is left of a body is not waited for.
     if (!request.complete) response.shouldKeepAlive = false;
     const unknown = {

@@ -126,7 +126,7 @@ export interface ConsoleHost {
    * Looks through records in a thread of its own (`Scanner`), so that the broker goes on meanwhile. Rejects with an ApiError when
    * the records are damaged, or take too long.
    */
-  scan(request: ScanRequest): Promise<ScannedPart[]>;
+  scan(request: ScanRequest, owner: string): Promise<ScannedPart[]>;
   /** Null where the broker serves no schema registry. */
   readonly schemas: SchemaAccess | null;
   /** Opens the way to a broker's stats, this one's included. */

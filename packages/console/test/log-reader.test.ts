@@ -18,10 +18,21 @@ const cluster = {
   },
 } as unknown as Cluster;
 
-function step(contains: string, signal: AbortSignal): Step {
+function step(contains: string, signal: AbortSignal, owner = 'anna'): Step {
   const wanted = [{ partition: 0, from: 0, to: 9, offset: 0 }];
   const terms = { contains, where: '' };
-  return { topic: 't', wanted, terms, isBackward: false, form: 'message', limit: 1, maxText: 1, isCommittedOnly: false, signal };
+  return {
+    topic: 't',
+    wanted,
+    terms,
+    isBackward: false,
+    form: 'message',
+    limit: 1,
+    maxText: 1,
+    isCommittedOnly: false,
+    signal,
+    owner,
+  };
 }
 
 test('four steps are taken at once, the others follow in turn, and none for whoever is gone', async () => {
@@ -52,4 +63,18 @@ test('four steps are taken at once, the others follow in turn, and none for whoe
     outcomes.map(({ status }) => status === 'fulfilled'),
     [true, true, true, true, false, true, true],
   );
+});
+
+test('users take turns, however many steps one of them has queued', async () => {
+  const begun: string[] = [];
+  const scan = async (_request: ScanRequest, owner: string): Promise<[]> => {
+    begun.push(owner);
+    await new Promise(setImmediate);
+    return [];
+  };
+  const logs = new LogReader({ scan });
+  const { signal } = new AbortController();
+  const owners = [...Array.from({ length: 20 }, () => 'anna'), 'ben'];
+  await Promise.all(owners.map((owner) => logs.take(cluster, step('', signal, owner))));
+  assert.equal(begun.indexOf('ben'), 5);
 });

@@ -6,13 +6,20 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { during, settleWork } from '@jackdaw/base';
-import { UserClients } from '@jackdaw/http';
+import {
+  RequestScopes,
+  setErrorHeaders,
+  StreamSlots,
+  unavailable,
+  UserClients,
+  type Exchange,
+  type HttpUser,
+  type RequestScope,
+} from '@jackdaw/http';
 import { consumerRoutes } from './consume/consumer-routes.ts';
 import { Consumers } from './consume/consumers.ts';
-import { EventStreams } from './events/event-streams.ts';
 import { eventRoutes } from './events/follow.ts';
 import type { GatewayHost } from './host.ts';
-import { Bodies } from './http/bodies.ts';
 import { isAnswered, type Answer, type Call, type Parts, type Route } from './http/call.ts';
 import { answerType, plainJson } from './http/media-types.ts';
 import { findRoute } from './http/paths.ts';
@@ -20,6 +27,7 @@ import { refusalOf, restCodes, RestError, statusOf } from './http/rest-error.ts'
 import { produceRoutes } from './produce/produce-records.ts';
 import { isEndlessPath, streamRoutes } from './produce/produce-stream.ts';
 import { Producers } from './produce/producers.ts';
+import { PrefetchBuffers } from './records/prefetch-buffers.ts';
 import { partitionReadRoutes } from './records/read-partition.ts';
 import { RecordDecoder } from './records/record-decoder.ts';
 import { SchemaCodecs } from './records/schema-codecs.ts';
@@ -39,21 +47,31 @@ const routes: readonly Route[] = [
 const firstParts: ReadonlySet<string> = new Set(['topics', 'brokers', 'consumers', 'v3']);
 /** After a refusal, the client may still be sending its body. Closing the connection at once could lose the answer. */
 const lingerMs = 1_000;
+/** For the bodies, records and responses of all requests. */
+const maxGatewayBytes = 64 * 1024 * 1024;
+const maxStreams = 200;
 
 export class Gateway {
   readonly #host: GatewayHost;
   readonly #parts: Parts;
+  readonly #scopes: RequestScopes;
+  /** Counts changes of users' credentials. */
+  #credentialChanges = 0;
 
   constructor(host: GatewayHost) {
     this.#host = host;
+    this.#scopes = new RequestScopes({ name: 'the HTTP gateway', maxBytes: maxGatewayBytes, timers: host.scheduler });
     const clients = new UserClients(host, 'jackdaw-http');
+    const decoder = new RecordDecoder(host);
+    const prefetch = new PrefetchBuffers(decoder);
     this.#parts = {
-      ...{ host, clients },
-      bodies: new Bodies(host.scheduler),
+      host,
+      clients,
+      decoder,
+      prefetch,
       producers: new Producers(),
-      consumers: new Consumers(host, clients),
-      streams: new EventStreams(),
-      decoder: new RecordDecoder(host),
+      consumers: new Consumers(host, clients, prefetch),
+      streams: new StreamSlots(maxStreams),
       schemas: new SchemaCodecs(host),
     };
   }
@@ -71,14 +89,19 @@ export class Gateway {
     const path = pathOf(request.url ?? '');
     const contentType = path.startsWith('/v3') ? plainJson : answerType(request);
     try {
-      const user = await this.#host.userOf(request);
+      const user = await this.#authenticate(request);
       const { route, parameters } = findRoute(routes, request.method ?? '', path);
-      const call = this.#callOf(request, response, { user, parameters });
-      // For the log of what has held up the event loop.
-      const work = `${route.method} ${route.path} of the HTTP gateway`;
-      const answer = await during(work, () => route.answer(call));
-      if (answer !== isAnswered) this.#write(request, response, { contentType, ...answer });
-      settleWork(work);
+      await this.#scopes.run({ request, response }, user, async (scope) => {
+        const call = this.#callOf(scope, { user, parameters });
+        // For the log of what has held up the event loop.
+        const work = `${route.method} ${route.path} of the HTTP gateway`;
+        const answer = await during(work, () => route.answer(call));
+        if (answer !== isAnswered) {
+          scope.reserveResponse(Buffer.byteLength(answer.text));
+          this.#write(request, response, { contentType, ...answer });
+        } else if (!response.writableEnded) this.#end(scope);
+        settleWork(work);
+      });
     } catch (error) {
       this.#refuse(request, response, { error, contentType });
     }
@@ -86,34 +109,46 @@ export class Gateway {
 
   /** What is open now. */
   stats(): { readonly eventStreams: number; readonly consumers: number } {
-    return { eventStreams: this.#parts.streams.size, consumers: this.#parts.consumers.size };
+    return { eventStreams: this.#parts.streams.used, consumers: this.#parts.consumers.size };
   }
 
-  /** Ends streams and consumers of users with a new password, or who were deleted. */
+  /** Ends the requests, streams and consumers of users who were deleted or have a new password. */
   endThoseOf(names: ReadonlySet<string>): void {
-    this.#parts.streams.endThoseOf(names);
+    this.#credentialChanges++;
+    this.#scopes.abortUsers(names);
     this.#parts.consumers.endThoseOf(names);
   }
 
   close(): void {
-    this.#parts.streams.close();
+    this.#scopes.abortAll(unavailable('the broker is stopping'));
     this.#parts.consumers.close();
     this.#parts.clients.close();
-    this.#host.close();
   }
 
-  #callOf(request: IncomingMessage, response: ServerResponse, { user, parameters }: Pick<Call, 'user' | 'parameters'>): Call {
+  /** A password that was correct when its check began may be revoked by the time the check ends. */
+  async #authenticate(request: IncomingMessage): Promise<HttpUser> {
+    for (;;) {
+      const changes = this.#credentialChanges;
+      const user = await this.#host.userOf(request);
+      if (changes === this.#credentialChanges) return user;
+    }
+  }
+
+  #callOf(scope: RequestScope, { user, parameters }: Pick<Call, 'user' | 'parameters'>): Call {
+    const { request, response, signal } = scope;
     const url = `http://gateway${request.url ?? '/'}`;
     if (!URL.canParse(url)) throw new RestError(restCodes.badRequest, 'the path of the request is not valid');
-    const gone = new AbortController();
-    response.on('close', () => gone.abort());
     return {
       ...this.#parts,
-      ...{ user, parameters, request, response },
+      user,
+      parameters,
+      request,
+      response,
+      scope,
+      signal,
       may: this.#host.mayDo(user),
       schemas: this.#parts.schemas.forUser(user),
       query: new URL(url).searchParams,
-      signal: gone.signal,
       ask: (question) => this.#parts.clients.with(user, question),
     };
   }
@@ -130,6 +165,7 @@ export class Gateway {
       response.destroy();
       return;
     }
+    setErrorHeaders(response, error);
     const { code, message } = refusal ?? { code: 500, message: 'internal error; see the log of the broker' };
     this.#write(request, response, { status: statusOf(code), text: JSON.stringify({ error_code: code, message }), contentType });
   }
@@ -149,8 +185,20 @@ export class Gateway {
       return;
     }
     response.write(bytes);
+    this.#end({ request, response });
+  }
+
+  /** Ends the response. If the client is still sending, the connection is closed once it has had time to read the response. */
+  #end({ request, response }: Exchange): void {
+    if (request.complete || response.destroyed) {
+      response.end();
+      return;
+    }
     request.resume();
-    const timer = this.#host.scheduler.setTimer(lingerMs, () => response.end());
+    const timer = this.#host.scheduler.setTimer(lingerMs, () => {
+      response.end();
+      request.socket.destroySoon();
+    });
     request.on('end', () => {
       timer.cancel();
       response.end();

@@ -11,6 +11,12 @@ import type { ConversionTask, Converted } from './records/data-conversion.ts';
 /** Not written to the audit log. What the user then does is checked again, and logged, by the broker that handles it. */
 export type MayDo = (operation: 'CREATE' | 'DESCRIBE' | 'READ' | 'WRITE', topic: string) => boolean;
 
+export interface Action {
+  readonly operation: 'DESCRIBE' | 'READ' | 'WRITE';
+  readonly resourceType: 'TOPIC' | 'GROUP';
+  readonly name: string;
+}
+
 /** The schema registry of this cluster. A lookup rejects with an `ApiError` of status 403 if the user may not read the schema. */
 export interface SchemaSource {
   /** Null: nobody has registered it. */
@@ -45,6 +51,8 @@ export interface GatewayHost extends ClientsHost {
    */
   topicPattern(text: string): { readonly matches: (topic: string) => boolean } | { readonly error: string };
   mayDo(user: HttpUser): MayDo;
+  /** For a check that decides a request: a denial is written to the audit log and counted. */
+  authorize(user: HttpUser, action: Action): boolean;
   /** Throws an error that `problemOf` knows if the request is refused. */
   userOf(request: IncomingMessage): Promise<HttpUser>;
   /**
@@ -53,13 +61,13 @@ export interface GatewayHost extends ClientsHost {
    */
   decodeLarge(batch: LargeBatch): Promise<DecodedPart>;
   /** Runs `DataConverter` in a separate thread. */
-  convertLarge(task: ConversionTask): Promise<Converted>;
+  convertLarge(task: ConversionTask, owner: string): Promise<Converted>;
   onError(error: unknown): void;
-  /** The gateway has ended. */
-  close(): void;
 }
 
 export interface LargeBatch {
+  /** Whose share of the thread is used. */
+  readonly owner: string;
   readonly topic: string;
   readonly partition: number;
   /** One whole batch. */

@@ -17,6 +17,8 @@ function compact(bytes: Uint8Array): string | null {
   }
 }
 
+const unlimited = { reserve: () => undefined, release: () => undefined };
+
 test('values keep their digits and lose their spaces', () => {
   const text = '{ "id" : 12345678901234567890, "price": 1.10, "name": "a \\" b\\\\", "list": [ 1 , 2 ] }';
   assert.equal(compact(Buffer.from(text)), '{"id":12345678901234567890,"price":1.10,"name":"a \\" b\\\\","list":[1,2]}');
@@ -112,7 +114,7 @@ test('a stream of objects is cut at the same places however it arrives', () => {
       (list, size) => {
         const texts = list.map((value) => JSON.stringify(value));
         const bytes = Buffer.from(texts.join(' \n'));
-        const stream = new JsonStream(1_000_000);
+        const stream = new JsonStream(1_000_000, unlimited);
         const found: string[] = [];
         for (let at = 0; at < bytes.length; at += size) {
           for (const object of stream.push(bytes.subarray(at, at + size))) found.push(object.toString());
@@ -125,16 +127,16 @@ test('a stream of objects is cut at the same places however it arrives', () => {
 });
 
 test('a stream refuses what is no object, what is too large, and an end in the middle', () => {
-  assert.throws(() => [...new JsonStream(100).push(Buffer.from('[{}]'))], { code: 400 });
-  assert.throws(() => [...new JsonStream(10).push(Buffer.from('{"a":"0123456789"}'))], { code: 413 });
-  const kept = new JsonStream(10);
+  assert.throws(() => [...new JsonStream(100, unlimited).push(Buffer.from('[{}]'))], { code: 400 });
+  assert.throws(() => [...new JsonStream(10, unlimited).push(Buffer.from('{"a":"0123456789"}'))], { code: 413 });
+  const kept = new JsonStream(10, unlimited);
   assert.throws(
     () => {
       for (let i = 0; i < 20; i++) for (const _object of kept.push(Buffer.from('{"'))) assert.fail('nothing has ended');
     },
     { code: 413 },
   );
-  const cut = new JsonStream(100);
+  const cut = new JsonStream(100, unlimited);
   assert.deepEqual([...cut.push(Buffer.from('{"a":'))], []);
   assert.throws(() => cut.expectEnd(), { code: 400 });
 });

@@ -1,8 +1,8 @@
 /**
  * Server-sent events: one answer that goes on. What a browser does not take in time is left out, never queued without end.
  */
-import type { ServerResponse } from 'node:http';
-import { setRepeating, type Timers } from '@jackdaw/base';
+import { setRepeating } from '@jackdaw/base';
+import type { RequestScope } from './request-scope.ts';
 
 export interface EventStream {
   /** False: the browser is behind, and the event was left out. */
@@ -15,8 +15,12 @@ export interface EventStream {
 /** Proxies end connections on which nothing moves; many after a minute. */
 const keepAliveMs = 20_000;
 const maxQueuedBytes = 4 * 1024 * 1024;
+/** What Node allocates for a write that waits for the socket. */
+const writeOverheadBytes = 256;
 
-export function openEventStream(response: ServerResponse, timers: Timers): EventStream {
+/** The stream ends when the scope is aborted. The response to HEAD ends at once. */
+export function openEventStream(scope: RequestScope): EventStream {
+  const { request, response, timers } = scope;
   response.writeHead(200, {
     'content-type': 'text/event-stream; charset=utf-8',
     'cache-control': 'no-store',
@@ -24,19 +28,40 @@ export function openEventStream(response: ServerResponse, timers: Timers): Event
   });
   response.write('retry: 1000\n\n');
   const timer = setRepeating(timers, keepAliveMs, () => void response.write(':\n\n'));
-  response.on('close', () => timer.cancel());
+  const end = (): void => {
+    timer.cancel();
+    response.end();
+  };
+  scope.onAbort(end);
+  if (request.method === 'HEAD') end();
   const sendText = (event: string, json: string): boolean => {
-    // What is told between the end and the close would be an error that ends the broker.
+    // A write after the end would be an uncaught error.
     if (response.writableLength > maxQueuedBytes || response.writableEnded || response.destroyed) return false;
-    response.write(`event: ${event}\ndata: ${json}\n\n`);
+    const bytes = Buffer.from(`event: ${event}\ndata: ${json}\n\n`);
+    const cost = bytes.length + writeOverheadBytes;
+    if (!scope.tryReserve(cost)) return false;
+    response.write(bytes, () => scope.release(cost));
     return true;
   };
-  return {
-    sendText,
-    send: (event, data) => sendText(event, JSON.stringify(data)),
-    end: () => {
-      timer.cancel();
-      response.end();
-    },
-  };
+  return { sendText, send: (event, data) => sendText(event, JSON.stringify(data)), end };
+}
+
+/** Resolves when the client can take more. Rejects if there is no memory for the text, or the scope is aborted. */
+export async function writeAndDrain(scope: RequestScope, text: string): Promise<void> {
+  const { response, signal } = scope;
+  const size = Buffer.byteLength(text);
+  scope.reserve(size);
+  if (!response.writableEnded && !response.write(Buffer.from(text))) {
+    await new Promise<void>((resolve) => {
+      const settle = (): void => {
+        response.off('drain', settle);
+        signal.removeEventListener('abort', settle);
+        resolve();
+      };
+      response.on('drain', settle);
+      signal.addEventListener('abort', settle);
+    });
+  }
+  scope.release(size);
+  signal.throwIfAborted();
 }

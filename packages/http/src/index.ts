@@ -1,8 +1,9 @@
 /**
  * What the HTTP applications of a broker share. Each of them brings its routes and says who may call them.
  */
+export { BodyBuffer, bodyTimeoutMs, chunksOf, expectIdentityEncoding, readBody } from './body.ts';
 export type { BrokerState, ClusterState, PartitionState, TopicState } from './cluster-state.ts';
-export { openEventStream, type EventStream } from './event-stream.ts';
+export { openEventStream, writeAndDrain, type EventStream } from './event-stream.ts';
 export {
   fieldsOf,
   isOn,
@@ -19,6 +20,8 @@ export {
 export { expectOwnHost, expectOwnPage, isPrivateName, type NamedApplication, type OwnNames } from './guards.ts';
 export { readJson, writeJson, writeJsonText } from './json.ts';
 export { pageOf, type Columns } from './listing.ts';
-export { ApiError, badRequest, notFound, problemOf } from './problem.ts';
+export { ApiError, badRequest, methodNotAllowed, notFound, problemOf, setErrorHeaders, unavailable } from './problem.ts';
+export { onClosed, ownerOf, RequestScopes, type Exchange, type RequestScope } from './request-scope.ts';
 export { decodedPart, findRoute, parametersIn, type Method, type RoutePattern } from './router.ts';
+export { StreamSlots } from './stream-slots.ts';
 export { UserClients, type ClientsHost, type HttpUser } from './user-clients.ts';

@@ -2,32 +2,45 @@
  * JSON in and out, within limits.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ApiError, badRequest } from './problem.ts';
+import { readBody } from './body.ts';
+import { badRequest } from './problem.ts';
+import type { RequestScope } from './request-scope.ts';
 
 /** A record of a megabyte in base64, with headers; nothing else comes near it. */
-const maxBodyBytes = 2 * 1024 * 1024;
+const maxJsonBodyBytes = 2 * 1024 * 1024;
+/** `JSON.parse` cannot be interrupted, and its time and memory depend on the number of values more than on their size. */
+const maxJsonValues = 200_000;
+const bytesPerValue = 64;
 
 /** Undefined without a body. */
-export async function readJson(request: IncomingMessage): Promise<unknown> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > maxBodyBytes) {
-      throw new ApiError(
-        413,
-        'BAD_REQUEST',
-        `the body has more than ${maxBodyBytes} bytes; use a Kafka client for records like that`,
-      );
-    }
-    chunks.push(chunk);
+export async function readJson(scope: RequestScope, maxBytes = maxJsonBodyBytes): Promise<unknown> {
+  const bytes = await readBody(scope, maxBytes);
+  if (bytes.length === 0) return undefined;
+  const values = countValues(bytes);
+  if (values > maxJsonValues) {
+    throw badRequest(`the body has ${values} JSON values, and ${maxJsonValues} are allowed; send less in each request`);
   }
-  if (size === 0) return undefined;
+  scope.reserve(bytes.length + values * bytesPerValue);
   try {
-    return JSON.parse(Buffer.concat(chunks).toString()) as unknown;
+    return JSON.parse(bytes.toString()) as unknown;
   } catch {
     throw badRequest('the body is not JSON');
   }
+}
+
+const [quote, backslash, comma, openBrace, openBracket] = Buffer.from('"\\,{[');
+
+/** An upper bound: every value but the outermost follows a comma or an opening bracket. */
+function countValues(bytes: Buffer): number {
+  let count = 1;
+  let isInString = false;
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at];
+    if (byte === quote) isInString = !isInString;
+    else if (isInString) at += byte === backslash ? 1 : 0;
+    else if (byte === comma || byte === openBrace || byte === openBracket) count++;
+  }
+  return count;
 }
 
 export function writeJson(
@@ -35,16 +48,21 @@ export function writeJson(
   response: ServerResponse,
   { status, body }: { readonly status: number; readonly body: unknown },
 ): void {
-  writeJsonText(request, response, { status, json: JSON.stringify(body) });
+  writeBytes(request, response, { status, bytes: Buffer.from(`${JSON.stringify(body)}\n`) });
 }
 
-/** For what is JSON already. */
-export function writeJsonText(
+/** For a response that may be large: its size is reserved until the client has read it. */
+export function writeJsonText(scope: RequestScope, json: string): void {
+  const bytes = Buffer.from(`${json}\n`);
+  scope.reserveResponse(bytes.length);
+  writeBytes(scope.request, scope.response, { status: 200, bytes });
+}
+
+function writeBytes(
   request: IncomingMessage,
   response: ServerResponse,
-  { status, json }: { readonly status: number; readonly json: string },
+  { status, bytes }: { readonly status: number; readonly bytes: Buffer },
 ): void {
-  const bytes = Buffer.from(`${json}\n`);
   response.writeHead(status, {
     'content-type': 'application/json; charset=utf-8',
     'content-length': bytes.length,

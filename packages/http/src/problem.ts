@@ -1,6 +1,7 @@
 /**
  * Errors as the API tells them: a status, a code and a sentence.
  */
+import type { ServerResponse } from 'node:http';
 import { ConnectionError, KafkaError, TimeoutError, UnsupportedError } from '@jackdaw/client';
 
 interface Problem {
@@ -12,11 +13,18 @@ export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly status: number;
   readonly code: string;
+  /** Response headers that belong to this error, such as `Allow`. */
+  readonly headers = new Map<string, string>();
 
   constructor(status: number, code: string, message: string) {
     super(message);
     this.status = status;
     this.code = code;
+  }
+
+  withHeader(name: string, value: string): this {
+    this.headers.set(name, value);
+    return this;
   }
 }
 
@@ -26,6 +34,21 @@ export function badRequest(message: string): ApiError {
 
 export function notFound(message: string): ApiError {
   return new ApiError(404, 'NOT_FOUND', message);
+}
+
+/** A limit that all clients share is reached. The same request may succeed later. */
+export function unavailable(message: string, code = 'BROKER_NOT_AVAILABLE'): ApiError {
+  return new ApiError(503, code, message).withHeader('retry-after', '1');
+}
+
+/** `served` are the methods of the path's routes. Every GET route also serves HEAD. */
+export function methodNotAllowed(message: string, served: readonly string[]): ApiError {
+  const allowed = new Set(served.flatMap((method) => (method === 'GET' ? ['GET', 'HEAD'] : [method])));
+  return new ApiError(405, 'BAD_REQUEST', message).withHeader('allow', [...allowed].join(', '));
+}
+
+export function setErrorHeaders(response: ServerResponse, error: unknown): void {
+  if (error instanceof ApiError) for (const [name, value] of error.headers) response.setHeader(name, value);
 }
 
 /** Null for what is a defect of the server. */

@@ -1,7 +1,7 @@
 /**
  * Finds the route of a path in a table, and the names in the path.
  */
-import { ApiError, badRequest, notFound } from './problem.ts';
+import { badRequest, methodNotAllowed, notFound } from './problem.ts';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
@@ -23,8 +23,8 @@ export function findRoute<Route extends RoutePattern>(routes: readonly Route[], 
   const route = matching.find((one) => one.method === method || (method === 'HEAD' && one.method === 'GET'));
   if (route !== undefined) return { route, name: decodedPart(parametersIn(route.path.split('/'), parts)?.['name'] ?? '') };
   if (matching.length === 0) throw notFound(`there is nothing at ${path.slice(0, 200)}; docs/http-api.md lists the paths`);
-  const methods = matching.map((one) => one.method).join(', ');
-  throw new ApiError(405, 'BAD_REQUEST', `${method} is not served here, only ${methods}`);
+  const methods = matching.map((one) => one.method);
+  throw methodNotAllowed(`${method} is not served here, only ${methods.join(', ')}`, methods);
 }
 
 /** The parts of a path at the places where the pattern has `:name`; null: the path does not match. */

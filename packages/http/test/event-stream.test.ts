@@ -4,15 +4,19 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { openEventStream } from '../src/event-stream.ts';
+import { newScopes, userNamed } from './scopes.ts';
 
 test('an event after the end is left out', async () => {
   const faults: unknown[] = [];
-  const server = createServer((_request, response) => {
+  const server = createServer((request, response) => {
     response.on('error', (error) => faults.push(error));
-    const stream = openEventStream(response, { setTimer: () => ({ cancel: () => undefined }) });
-    assert.equal(stream.send('overview', 1), true);
-    stream.end();
-    assert.equal(stream.send('overview', 2), false);
+    void newScopes().run({ request, response }, userNamed('anna'), (scope) => {
+      const stream = openEventStream(scope);
+      assert.equal(stream.send('overview', 1), true);
+      stream.end();
+      assert.equal(stream.send('overview', 2), false);
+      return Promise.resolve();
+    });
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;

@@ -8,6 +8,7 @@ import { fieldsOf, textOf, textsOf, wholesOf } from '../src/fields.ts';
 import { readJson, writeJson } from '../src/json.ts';
 import { problemOf } from '../src/problem.ts';
 import { findRoute } from '../src/router.ts';
+import { newScopes, userNamed } from './scopes.ts';
 
 const routes = [
   { method: 'GET', path: '/topics' },
@@ -48,10 +49,12 @@ test('errors of the cluster keep their names, and get a status that fits', () =>
 
 async function echo(context: TestContext): Promise<string> {
   const server = createServer((request, response) => {
-    readJson(request).then(
-      (body) => writeJson(request, response, { status: 200, body: body === undefined ? 'nothing' : body }),
-      (error: unknown) => writeJson(request, response, problemOf(error) ?? { status: 500, body: null }),
-    );
+    newScopes()
+      .run({ request, response }, userNamed('anna'), readJson)
+      .then(
+        (body) => writeJson(request, response, { status: 200, body: body === undefined ? 'nothing' : body }),
+        (error: unknown) => writeJson(request, response, problemOf(error) ?? { status: 500, body: null }),
+      );
   });
   context.after(() => server.close());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -70,4 +73,14 @@ test('a body is JSON of at most two megabytes, or there is none', async (context
   const [status, text] = await send(`"${'x'.repeat(2 * 1024 * 1024)}"`);
   assert.equal(status, 413);
   assert.match(text, /more than 2097152 bytes/);
+});
+
+test('a body with too many JSON values is rejected before it is parsed', async (context) => {
+  const url = await echo(context);
+  const many = await fetch(url, { method: 'POST', body: `[${'[],'.repeat(300_000)}0]` });
+  assert.equal(many.status, 400);
+  assert.match(await many.text(), /600002 JSON values, and 200000 are allowed/);
+  const quoted = await fetch(url, { method: 'POST', body: JSON.stringify('"[],'.repeat(300_000)) });
+  assert.equal(quoted.status, 200);
+  await quoted.text();
 });

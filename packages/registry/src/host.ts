@@ -32,7 +32,7 @@ export interface RegistryHost extends EventLoop {
   /** The limit of `RegistryState.sizeBytes`. If left out, there is none. */
   readonly maxSizeBytes?: number;
   /** Does long work in another thread. If left out, the work is done on the event loop. */
-  work?(work: SchemaWork): Promise<WorkResult>;
+  work?(work: SchemaWork, caller: Caller): Promise<WorkResult>;
   onError(error: unknown): void;
 }
 

@@ -5,7 +5,17 @@
 import { hash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { during } from '@jackdaw/base';
-import { ApiError, badRequest, notFound, parametersIn, problemOf, readJson } from '@jackdaw/http';
+import {
+  ApiError,
+  badRequest,
+  methodNotAllowed,
+  notFound,
+  parametersIn,
+  problemOf,
+  readJson,
+  setErrorHeaders,
+  type RequestScope,
+} from '@jackdaw/http';
 import {
   defaultContext,
   errorCodes,
@@ -60,6 +70,8 @@ const patterns = routes.map((route) => ({ route, pattern: route.path.slice(1).sp
 
 /** For all work in the other thread that one request needs. */
 const maxWorkMs = 10_000;
+/** A page of 1,000 schemas could have a gigabyte. */
+const maxListLength = 24 * 1024 * 1024;
 const registryJson = 'application/vnd.schemaregistry.v1+json';
 /** Of a request. Other types are refused, because a page of another site may send them without a preflight request. */
 const jsonTypes = /^(application\/(vnd\.schemaregistry(\.v1)?\+json|json|octet-stream))?\s*(;|$)/i;
@@ -77,24 +89,26 @@ export class SchemaRegistry {
     this.#log = new SchemaLog(host, () => new RegistryState({ ...used, md5 }));
   }
 
-  /** `identify` throws an `ApiError` if the request is refused. */
-  async handle(request: IncomingMessage, response: ServerResponse, identify: () => Promise<Caller>): Promise<void> {
-    let answer: RegistryAnswer;
+  /** `authenticate` calls `serve` with the caller and the request's scope, or rejects with an `ApiError`. */
+  async handle(
+    request: IncomingMessage,
+    response: ServerResponse,
+    authenticate: (serve: (caller: Caller, scope: RequestScope) => Promise<void>) => Promise<void>,
+  ): Promise<void> {
     try {
-      const caller = await identify();
-      const { method = 'GET', url = '/' } = request;
-      const hasBody = method === 'POST' || method === 'PUT';
-      if (hasBody) expectJson(request);
-      const asked = { method: method === 'HEAD' ? 'GET' : method, url, body: hasBody ? await readJson(request) : undefined };
-      answer = await this.#answer(asked, caller, { mayForward: true });
+      await authenticate(async (caller, scope) => {
+        const { method = 'GET', url = '/' } = request;
+        const hasBody = method === 'POST' || method === 'PUT';
+        if (hasBody) expectJson(request);
+        const asked = { method: method === 'HEAD' ? 'GET' : method, url, body: hasBody ? await readJson(scope) : undefined };
+        const answer = await this.#answer(asked, caller, { mayForward: true });
+        scope.reserveResponse(Buffer.byteLength(answer.text));
+        writeAnswer(request, response, answer);
+      });
     } catch (error) {
-      answer = this.#refusal(error);
+      setErrorHeaders(response, error);
+      writeAnswer(request, response, this.#refusal(error));
     }
-    // The rest of an unread body is not waited for.
-    if (!request.complete) response.shouldKeepAlive = false;
-    const text = Buffer.from(answer.text);
-    response.writeHead(answer.status, { 'content-type': answerType(request), 'content-length': text.length });
-    response.end(request.method === 'HEAD' ? undefined : text);
   }
 
   /** Answers a request that another broker has forwarded to this one, the leader of the topic. */
@@ -180,7 +194,7 @@ export class SchemaRegistry {
     const { parts, context } = parsePath(pathname);
     const { route, parameters } = findRoute(request.method, parts);
     const call: Call = { parameters, query, context, caller, body: request.body };
-    if ('read' in route) return answerOf(await audited(caller, () => this.#withWork(() => this.#read(route, call))));
+    if ('read' in route) return answerOf(await audited(caller, () => this.#withWork(caller, () => this.#read(route, call))));
     const forward = async (): Promise<RegistryAnswer> => {
       if (mayForward) await this.#host.prepareWrite();
       if (mayForward && this.#host.leadership() !== null) return this.#host.forward(request, caller);
@@ -188,12 +202,12 @@ export class SchemaRegistry {
     };
     return audited(caller, () => {
       expectMay(call, route.needs, scopeOf(subjectOf(call)));
-      return this.#withWork(() => this.#write(route, call, forward));
+      return this.#withWork(caller, () => this.#write(route, call, forward));
     });
   }
 
   /** Tries again after each piece of work that another thread has done for it. */
-  async #withWork<Answer>(attempt: () => Promise<Answer>): Promise<Answer> {
+  async #withWork<Answer>(caller: Caller, attempt: () => Promise<Answer>): Promise<Answer> {
     const endMs = this.#host.clock.monotonicMs() + maxWorkMs;
     for (;;) {
       try {
@@ -203,7 +217,7 @@ export class SchemaRegistry {
         if (this.#host.clock.monotonicMs() > endMs) {
           throw new RegistryError(errorCodes.timeout, `The comparison takes more than ${maxWorkMs} ms`);
         }
-        this.#deferred.add(error.key, await this.#host.work(error.work));
+        this.#deferred.add(error.key, await this.#host.work(error.work, caller));
       }
     }
   }
@@ -256,7 +270,8 @@ export class SchemaRegistry {
     if (error instanceof RegistryError) return refusal(Math.floor(error.code / 100), error.code, error.message);
     const problem = problemOf(error);
     // Only a body with a schema can be so large.
-    if (problem?.status === 413) return refusal(422, errorCodes.schemaTooLarge, 'The schema is too large');
+    if (problem?.status === 413)
+      return refusal(422, errorCodes.schemaTooLarge, `The schema is too large: ${problem.body.error.message.split(';', 1)[0]}`);
     if (problem !== null) return refusal(problem.status, problem.status, problem.body.error.message);
     this.#host.onError(error);
     return refusal(500, errorCodes.store, 'internal error; see the log of the broker');
@@ -280,8 +295,9 @@ function findRoute(method: string, parts: readonly string[]): { readonly route: 
   // Newer clients first ask for associations between topics and subjects. After this answer they use the topic's name.
   if (found.length === 0) throw notFound('HTTP 404 Not Found');
   const served = found.find(({ route }) => route.method === method);
-  if (served === undefined) throw new ApiError(405, 'BAD_REQUEST', 'HTTP 405 Method Not Allowed');
-  return served;
+  if (served !== undefined) return served;
+  const methods = found.map(({ route }) => route.method);
+  throw methodNotAllowed('HTTP 405 Method Not Allowed', methods);
 }
 
 /** For the log of what has held up the event loop. */
@@ -301,7 +317,28 @@ function answerType({ headers }: IncomingMessage): string {
   return accepted.includes('application/json') && !accepted.includes('schemaregistry') ? 'application/json' : registryJson;
 }
 
+function writeAnswer(request: IncomingMessage, response: ServerResponse, { status, text }: RegistryAnswer): void {
+  // The rest of an unread body is not waited for.
+  if (!request.complete) response.shouldKeepAlive = false;
+  const bytes = Buffer.from(text);
+  response.writeHead(status, { 'content-type': answerType(request), 'content-length': bytes.length });
+  response.end(request.method === 'HEAD' ? undefined : bytes);
+}
+
+/** A lower bound for the length as JSON, found without building the text. */
+function lengthOf(value: unknown): number {
+  if (typeof value === 'string') return value.length + 2;
+  if (typeof value !== 'object' || value === null) return 1;
+  return (Array.isArray(value) ? value : Object.values(value)).reduce((sum: number, item) => sum + lengthOf(item), 2);
+}
+
 function answerOf(body: unknown): RegistryAnswer {
+  const length = Array.isArray(body) ? lengthOf(body) : 0;
+  if (length > maxListLength) {
+    throw badRequest(
+      `The list has ${length} characters, and ${maxListLength} are allowed; read it in parts with offset and limit`,
+    );
+  }
   return { status: 200, text: body instanceof PlainText ? body.text : JSON.stringify(body) };
 }
 

@@ -4,6 +4,8 @@
  */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import type { Timers } from '@jackdaw/base';
+import { RequestScopes } from '@jackdaw/http';
 import type { RegistryRecord } from '@jackdaw/schemas';
 import type { Caller, RegistryHost } from '../src/host.ts';
 import { SchemaRegistry } from '../src/schema-registry.ts';
@@ -15,6 +17,14 @@ export interface Answer {
   readonly type: string | null;
   readonly body: unknown;
 }
+
+const timers: Timers = {
+  setTimer: (delayMs, callback) => {
+    const timeout = setTimeout(callback, delayMs);
+    return { cancel: () => clearTimeout(timeout) };
+  },
+};
+const user = { principal: { type: 'User', name: 'anna', isTokenAuthenticated: false }, address: '127.0.0.1' };
 
 export class MemoryBrokers {
   records: RegistryRecord[] = [];
@@ -94,8 +104,12 @@ export class MemoryBrokers {
 
   async #add(index: number): Promise<void> {
     const registry = new SchemaRegistry(this.#hostOf(index), { formats: [wordFormat] });
+    const scopes = new RequestScopes({ name: 'the schema registry', maxBytes: 32 * 1024 * 1024, timers });
     const server = createServer(
-      (request, response) => void registry.handle(request, response, () => Promise.resolve(this.caller)),
+      (request, response) =>
+        void registry.handle(request, response, (serve) =>
+          scopes.run({ request, response }, user, (scope) => serve(this.caller, scope)),
+        ),
     );
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     this.#registries.push(registry);

@@ -3,8 +3,9 @@
  * one schema can be read with another. The only entrance of the package.
  */
 export type { Imports, ParsedSchema, SchemaFormat, SchemaType } from './format.ts';
-export { dataCodecOf, schemaIdOf, type DataCodec, type StoredSchema } from './data/data-codec.ts';
-export { exactJsonText, parseExactJson } from './data/exact-json.ts';
+export { dataCodecOf, schemaIdOf, schemaLengthOf, type DataCodec, type StoredSchema } from './data/data-codec.ts';
+export { NotQuickError, type Effort } from './data/data-limits.ts';
+export { exactJsonText, limitedJsonText, parseExactJson } from './data/exact-json.ts';
 export { InvalidDataError } from './data/invalid-data-error.ts';
 export { avroFormat, storedAvroFormat } from './avro/avro-format.ts';
 export { InvalidSchemaError } from './invalid-schema-error.ts';

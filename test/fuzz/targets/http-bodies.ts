@@ -10,6 +10,8 @@ import type * as RecordRequests from '../../../packages/gateway/src/produce/reco
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
 
+const unlimited = { reserve: () => undefined, release: () => undefined };
+
 const { compactSteps } = await internal<typeof JsonCheck>('gateway/json/json-check');
 const { JsonStream } = await internal<typeof JsonStreams>('gateway/json/json-stream');
 const { offsetsIn, positionText } = await internal<typeof Positions>('gateway/events/positions');
@@ -76,7 +78,7 @@ export const httpTargets: readonly Target[] = [
     run: async (input) => {
       const bytes = Buffer.from(input);
       const cut = (size: number): string[] => {
-        const stream = new JsonStream(1_000_000);
+        const stream = new JsonStream(1_000_000, unlimited);
         const objects: string[] = [];
         for (let at = 0; at < bytes.length; at += size) {
           for (const object of stream.push(bytes.subarray(at, at + size))) objects.push(object.toString('latin1'));
@@ -87,7 +89,7 @@ export const httpTargets: readonly Target[] = [
         expect(isDeepStrictEqual(cut(bytes.length + 1), cut(3)), 'objects are cut elsewhere when they come in pieces');
       });
       const asRequest = await orRefused(async () => {
-        const { records } = await recordRequestOf(bytes, slices);
+        const { records } = await recordRequestOf(bytes, slices, unlimited);
         expect(records.length > 0, 'a request without records');
       });
       return asRequest === 'accepted' ? asRequest : whole;

@@ -5,30 +5,34 @@
  * The registry may have to read `_schemas` first, so this happens before the request proceeds; what is found waits beside the
  * records until they are to be appended.
  */
+import { Slices, utf8Decode } from '@jackdaw/base';
 import type { TopicConfig } from '@jackdaw/metadata';
 import {
-  batchSizeInBytes,
   CorruptCompressedError,
   CorruptRecordError,
   DecompressedTooLargeError,
-  decodeRecords,
-  eachBatch,
   ErrorCode,
   maxRecordErrors,
-  type DecodedRecord,
+  readVarint,
+  RecordCursor,
+  uncompressedRecords,
   type ProduceRequest,
   type RecordError,
 } from '@jackdaw/protocol';
 import { findTopic } from '../replica/topic-lookup.ts';
 import type { BrokerServices } from './broker-services.ts';
 
-type Broker = Pick<BrokerServices, 'image' | 'topicConfigs' | 'registry' | 'codecs'>;
+type Broker = Pick<BrokerServices, 'image' | 'topicConfigs' | 'registry' | 'codecs' | 'clock' | 'scheduler'>;
 
 export interface SchemaRefusal {
   readonly errorCode: number;
   readonly message: string;
   readonly recordErrors: readonly RecordError[];
 }
+
+/** Each unknown id costs a request to the leader of `_schemas`. The first one is enough to reject the batch. */
+const maxUnknownSchemas = 10;
+const recordsPerClockCheck = 256;
 
 /** By the records of a partition in a request; without an entry, nothing is wrong. */
 const refusals = new WeakMap<Uint8Array, SchemaRefusal>();
@@ -66,27 +70,38 @@ interface CheckedTopic {
 async function checkRecords(broker: Broker, data: Uint8Array, { topic, config }: CheckedTopic): Promise<void> {
   try {
     const registry = await broker.registry.get();
-    const records = recordsIn(broker, data, config);
+    const slices = new Slices('schema ids of produced records', broker);
+    const parts = partsChecked(topic, config).map((part) => ({ ...part, isKnown: new Map<number | string, boolean>() }));
     const errors: RecordError[] = [];
-    for (const part of partsChecked(topic, config)) {
-      const named = records.map((record) => (record[part.name] === null ? null : schemaNamedBy(record, part.name)));
-      const unknown = new Set<number | string>();
-      for (const schema of new Set(named)) {
-        if (schema !== null && schema !== '' && !(await registry.isRegistered(schema, part.isMeant))) unknown.add(schema);
+    let unknownSchemas = 0;
+    let batchIndex = -1;
+    for (const cursor of recordsIn(broker, data, config)) {
+      if (++batchIndex % recordsPerClockCheck === 0 || cursor.headersCount > recordsPerClockCheck) {
+        if (slices.isOver) await new Promise<void>(slices.next);
       }
-      for (const [batchIndex, schema] of named.entries()) {
-        if (errors.length >= maxRecordErrors) break;
-        if (schema === '')
-          errors.push({ batchIndex, message: `the ${part.name} does not begin with a zero byte and a schema id` });
-        else if (schema !== null && unknown.has(schema)) {
-          const message = `the ${part.name} has the schema ${schema}, which is not registered for ${topic}-${part.name}`;
-          errors.push({ batchIndex, message });
+      for (const { name, isMeant, isKnown } of parts) {
+        const schema = schemaNamedBy(cursor, name);
+        if (schema === '') errors.push({ batchIndex, message: `the ${name} does not begin with a zero byte and a schema id` });
+        if (schema === '' || schema === null) continue;
+        if (!isKnown.has(schema)) {
+          isKnown.set(schema, await registry.isRegistered(schema, isMeant));
+          if (isKnown.get(schema) === false) unknownSchemas++;
         }
+        if (isKnown.get(schema) === true) continue;
+        errors.push({
+          batchIndex,
+          message: `the ${name} has the schema ${schema}, which is not registered for ${topic}-${name}`,
+        });
       }
+      if (errors.length >= maxRecordErrors || unknownSchemas >= maxUnknownSchemas) break;
     }
     const [first] = errors;
     if (first === undefined) return;
-    refusals.set(data, { errorCode: ErrorCode.INVALID_RECORD, message: first.message, recordErrors: errors });
+    refusals.set(data, {
+      errorCode: ErrorCode.INVALID_RECORD,
+      message: first.message,
+      recordErrors: errors.slice(0, maxRecordErrors),
+    });
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     const message = `the schemas of the records cannot be checked: ${reason}`;
@@ -113,30 +128,50 @@ function partsChecked(topic: string, config: TopicConfig): CheckedPart[] {
   ];
 }
 
-/** None where they cannot be read: that is found, and told better, when they are to be appended. */
-function recordsIn({ codecs }: Broker, records: Uint8Array, config: TopicConfig): DecodedRecord[] {
+/**
+ * Yields one cursor, advanced to each record of the first batch. It ends early at bytes that cannot be read: the validation
+ * before the append rejects those with a better error, and also rejects a second batch.
+ */
+function* recordsIn({ codecs }: Broker, records: Uint8Array, config: TopicConfig): Generator<RecordCursor, void> {
   const limits = { maxDecompressedBytes: config.maxDecompressedMessageBytes };
   try {
-    return [...eachBatch(records)].flatMap((position) => {
-      return decodeRecords(records.subarray(position, position + batchSizeInBytes(records, position)), codecs, limits);
-    });
+    const cursor = new RecordCursor(uncompressedRecords(records, codecs, limits));
+    while (!cursor.isAtEnd()) {
+      cursor.advance();
+      yield cursor;
+    }
   } catch (error) {
     const isUnreadable = [CorruptRecordError, CorruptCompressedError, DecompressedTooLargeError, RangeError].some(
       (one) => error instanceof one,
     );
-    if (isUnreadable) return [];
-    throw error;
+    if (!isUnreadable) throw error;
   }
 }
 
-/** An id, or a guid as the newest serializers put it into a header; empty: neither. */
-function schemaNamedBy(record: DecodedRecord, part: 'key' | 'value'): number | string {
-  const header = record.headers.find(({ key }) => key === `__${part}_schema_id`)?.value ?? null;
+/** An id, or a GUID from the header that the newest serializers write. Empty if there is neither; null if the data is null. */
+function schemaNamedBy(cursor: RecordCursor, part: 'key' | 'value'): number | string | null {
+  const data = cursor[part]();
+  if (data === null) return null;
+  const header = headerValue(cursor, part === 'key' ? '__key_schema_id' : '__value_schema_id');
   if (header !== null && header.length === 17 && header[0] === 1) {
     const hex = Buffer.from(header.subarray(1)).toString('hex');
     return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
   }
-  const data = record[part];
-  if (data === null || data.length < 5 || data[0] !== 0) return '';
+  if (data.length < 5 || data[0] !== 0) return '';
   return new DataView(data.buffer, data.byteOffset, data.byteLength).getInt32(1);
+}
+
+/** The first header with this ASCII name. Creates no objects for the others, of which a record can have millions. */
+function headerValue({ bytes, headersCount, headersPosition, recordEnd }: RecordCursor, name: string): Uint8Array | null {
+  const reader = { bytes, position: headersPosition, end: recordEnd };
+  for (let index = 0; index < headersCount; index++) {
+    const keyLength = readVarint(reader);
+    const isWanted =
+      keyLength === name.length && utf8Decode(bytes.subarray(reader.position, reader.position + keyLength)) === name;
+    reader.position += keyLength;
+    const valueLength = readVarint(reader);
+    if (isWanted) return valueLength < 0 ? null : bytes.subarray(reader.position, reader.position + valueLength);
+    reader.position += Math.max(valueLength, 0);
+  }
+  return null;
 }

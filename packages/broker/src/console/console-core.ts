@@ -21,6 +21,7 @@ import { principalMapping } from '../security/principal-mapping.ts';
 import { ClientLinks } from './client-links.ts';
 import { consoleHostOf, type ShownNode } from './console-host.ts';
 import { ConsoleLogins } from './console-logins.ts';
+import { newConversionThread, type ConversionThread } from './conversion-thread.ts';
 import { StatsLinks } from './stats-links.ts';
 import { countersOf } from './own-stats.ts';
 import { ScanThread } from './scan-thread.ts';
@@ -46,6 +47,8 @@ const maxQueuedResponseBytes = 16 * 1024 * 1024;
 export class ConsoleCore {
   /** Null where there is no admin port, or no console on it. */
   readonly console: Console | null;
+  /** Shared with the HTTP gateway. */
+  readonly conversions: ConversionThread;
   readonly #options: ConsoleCoreOptions;
   readonly #history = new HistoryRing();
   readonly #clients: ClientLinks;
@@ -82,6 +85,7 @@ export class ConsoleCore {
     };
     this.#stats = new StatsLinks({ ...links, timers: platform.scheduler, sources });
     this.#scans = new ScanThread({ clock: platform.clock, timers: platform.scheduler });
+    this.conversions = newConversionThread(platform.clock, platform.scheduler);
     const isOn = config.admin !== null && config.roles.broker && config.view.string('jackdaw.console') !== 'off';
     this.console = isOn ? this.#newConsole() : null;
     this.#timer = isOn ? setRepeating(platform.scheduler, historyStepMs, () => this.#noteHistory()) : null;
@@ -112,7 +116,7 @@ export class ConsoleCore {
       maxConnections,
       // It has a page for whatever nobody else takes.
       takes: () => true,
-      handle: (request, response) => console.handle(request, response),
+      handle: (request, response, onAuthenticated) => console.handle(request, response, onAuthenticated),
       onListening: (port) => {
         this.#adminPort = port;
       },
@@ -125,6 +129,7 @@ export class ConsoleCore {
     this.#clients.close();
     this.#stats.close();
     this.#scans.close();
+    this.conversions.close();
   }
 
   #newConsole(): Console {
@@ -149,6 +154,7 @@ export class ConsoleCore {
       clients: this.#clients,
       stats: this.#stats,
       scans: this.#scans,
+      conversions: this.conversions,
       logins,
       onError,
     };

@@ -18,6 +18,7 @@ import type { ClientLinks } from './client-links.ts';
 import type { ConsoleLogins } from './console-logins.ts';
 import { consoleSchemas } from './console-schemas.ts';
 import type { StatsLinks } from './stats-links.ts';
+import type { ConversionThread } from './conversion-thread.ts';
 import type { ScanThread } from './scan-thread.ts';
 
 /** The node below the broker, as far as the console shows it. */
@@ -37,6 +38,7 @@ export interface ConsoleHostParts {
   readonly stats: StatsLinks;
   readonly logins: ConsoleLogins;
   readonly scans: ScanThread;
+  readonly conversions: ConversionThread;
   readonly onError: (error: unknown) => void;
 }
 
@@ -85,8 +87,8 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
     userOfCertificate: (certificate, address) => parts.logins.userOfCertificate(certificate, address),
     connect: (brokerId, user) => parts.clients.connect(brokerId, user),
     brokerAt: brokerOfLink,
-    scan: (request) => parts.scans.scan(request),
-    schemas: config.api === null ? null : consoleSchemas(services),
+    scan: (request, owner) => parts.scans.scan(request, owner),
+    schemas: config.api === null ? null : consoleSchemas(services, parts.conversions),
     statsOf: (brokerId) => parts.stats.sourceOf(brokerId),
     onError: parts.onError,
   };

@@ -3,20 +3,20 @@
  * console's user.
  */
 import type { ConsoleUser, SchemaAccess } from '@jackdaw/console';
-import { ApiError } from '@jackdaw/http';
-import type { DataCodec, StoredSchema } from '@jackdaw/schemas';
+import { ApiError, ownerOf } from '@jackdaw/http';
+import type { StoredSchema } from '@jackdaw/schemas';
 import type { BrokerServices } from '../api/broker-services.ts';
+import type { ConversionThread } from './conversion-thread.ts';
 
 type Broker = Pick<BrokerServices, 'registry' | 'clock' | 'access'>;
 
 /** Lookups are repeated after this time, or when an ACL changes. Misses are cached too: numeric keys look like schema ids. */
 const recheckMs = 5_000;
-/** Building a codec takes milliseconds. */
 const maxCacheEntries = 200;
 
-export function consoleSchemas(broker: Broker): SchemaAccess {
+export function consoleSchemas(broker: Broker, conversions: ConversionThread): SchemaAccess {
   const { registry } = broker;
-  const codecs = new Codecs(broker);
+  const codecs = new Codecs(broker, conversions);
   return {
     ask: async (request, user) => (await registry.get()).answer(request, registry.callerOf(user)),
     decode: (bytes, user) => codecs.decode(bytes, user),
@@ -25,48 +25,50 @@ export function consoleSchemas(broker: Broker): SchemaAccess {
 
 interface CacheEntry {
   /** Null: the schema does not exist, or the user may not read it. */
-  readonly codec: DataCodec | null;
+  readonly schema: StoredSchema | null;
   readonly expiresMs: number;
   readonly aclVersion: number;
 }
 
 class Codecs {
   readonly #broker: Broker;
+  readonly #conversions: ConversionThread;
   /** By user and schema id, oldest first. */
   readonly #cache = new Map<string, CacheEntry>();
 
-  constructor(broker: Broker) {
+  constructor(broker: Broker, conversions: ConversionThread) {
+    this.#conversions = conversions;
     this.#broker = broker;
   }
 
   async decode(bytes: Uint8Array, user: ConsoleUser): Promise<{ schemaId: number; json: string } | null> {
     // Loaded with the first record that may have a schema.
-    const { exactJsonText, schemaIdOf } = await import('@jackdaw/schemas');
+    const { schemaIdOf } = await import('@jackdaw/schemas');
     const schemaId = schemaIdOf(bytes);
     if (schemaId === null) return null;
     try {
-      const codec = await this.#codecOf(schemaId, user);
-      return codec === null ? null : { schemaId, json: exactJsonText(codec.decode(bytes)) };
+      const schema = await this.#schemaOf(schemaId, user);
+      if (schema === null) return null;
+      const { bytes: json } = await this.#conversions.run({ schema, to: 'read', bytes }, ownerOf(user));
+      return json === null ? null : { schemaId, json: Buffer.from(json).toString() };
     } catch {
       // Bytes may look like a record with a schema, and the registry may be out of reach: the page shows them as they are.
       return null;
     }
   }
 
-  async #codecOf(id: number, user: ConsoleUser): Promise<DataCodec | null> {
+  async #schemaOf(id: number, user: ConsoleUser): Promise<StoredSchema | null> {
     const key = JSON.stringify([user.principal.type, user.principal.name, user.address, id]);
     const nowMs = this.#broker.clock.monotonicMs();
     const { aclVersion } = this.#broker.access;
     const known = this.#cache.get(key);
-    if (known !== undefined && known.expiresMs > nowMs && known.aclVersion === aclVersion) return known.codec;
+    if (known !== undefined && known.expiresMs > nowMs && known.aclVersion === aclVersion) return known.schema;
     const schema = await this.#readableSchema(id, user);
-    const { dataCodecOf } = await import('@jackdaw/schemas');
-    const codec = schema === null ? null : dataCodecOf(schema);
     this.#cache.delete(key);
-    this.#cache.set(key, { codec, expiresMs: nowMs + recheckMs, aclVersion });
+    this.#cache.set(key, { schema, expiresMs: nowMs + recheckMs, aclVersion });
     const oldest = this.#cache.keys().next().value;
     if (this.#cache.size > maxCacheEntries && oldest !== undefined) this.#cache.delete(oldest);
-    return codec;
+    return schema;
   }
 
   /** A denial is not audited: the user has not asked for the schema, and the bytes may only look like a schema id. */

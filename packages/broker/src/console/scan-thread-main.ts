@@ -3,6 +3,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { MessageChannel, parentPort } from 'node:worker_threads';
+import { gunzipSync } from 'node:zlib';
+import { codecGzip, type Codecs } from '@jackdaw/protocol';
 import { Scanner, type ScannedPart, type ScanRequest } from '@jackdaw/console';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
@@ -16,7 +18,7 @@ export interface ScanAnswer {
 }
 
 installNodeRsCrc32c();
-const scanner = new Scanner(nodeCodecs, release);
+const scanner = new Scanner({ ...nodeCodecs, decompress }, release);
 const { port1: nowhere, port2: closed } = new MessageChannel();
 closed.close();
 /** The collector finds smaller ones in time. */
@@ -28,6 +30,18 @@ parentPort?.on('message', (request: ScanRequest) => {
   parentPort?.postMessage({ ...answer, busyMs: processorMs() - beganMs } satisfies ScanAnswer);
   for (const { bytes } of request.parts) release(bytes);
 });
+
+/** Inflates a large gzip batch into one buffer of its declared size. Joining chunks would need twice the memory. */
+function decompress(...[codec, bytes, maxBytes]: Parameters<Codecs['decompress']>): Uint8Array {
+  const declaredBytes = codec === codecGzip && bytes.length > 4 ? Buffer.from(bytes.subarray(-4)).readUInt32LE() : 0;
+  if (declaredBytes < largeBytes || declaredBytes > maxBytes) return nodeCodecs.decompress(codec, bytes, maxBytes);
+  try {
+    return gunzipSync(bytes, { maxOutputLength: declaredBytes, chunkSize: declaredBytes + 1 });
+  } catch {
+    // The size is that of the last of several gzip members, or the data is damaged.
+    return nodeCodecs.decompress(codec, bytes, maxBytes);
+  }
+}
 
 /**
  * Frees bytes at once: what is handed over to nobody is gone. The collector would let 60 MB of them come together, and the memory

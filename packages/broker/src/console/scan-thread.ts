@@ -2,8 +2,8 @@
  * The thread in which the console looks through records: inflating a batch and comparing a hundred thousand records takes longer
  * than the event loop may stand still, which clients, the quorum and the other brokers wait for.
  *
- * One thread serves everybody, a request after the other, and rests after each: searches get a quarter of a core, whatever people
- * look for.
+ * One thread serves all users, who share its time equally. It rests after each request, so searches get at most a quarter of a
+ * core.
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import type { ScannedPart, ScanRequest } from '@jackdaw/console';
@@ -22,15 +22,16 @@ const program = new URL('../../scan-thread.cjs', import.meta.url);
 /** After work for so long it rests three times as long. */
 const restFactor = 3;
 const defaultTimeoutMs = 10_000;
-/** For the text of records; their bytes are not part of it. */
-const maxHeapMb = 256;
 
 export class ScanThread {
   readonly #thread: TaskThread<ScanRequest, ScanAnswer>;
 
   constructor({ timeoutMs = defaultTimeoutMs, clock, timers }: ScanThreadOptions) {
     this.#thread = new TaskThread({
-      ...{ clock, timers, program, timeoutMs, maxHeapMb },
+      clock,
+      timers,
+      program,
+      timeoutMs,
       pack: withOwnBytes,
       restMs: ({ busyMs }) => busyMs * restFactor,
       tooLong: (request) => tooLong(request, timeoutMs),
@@ -39,8 +40,8 @@ export class ScanThread {
     });
   }
 
-  async scan(request: ScanRequest): Promise<ScannedPart[]> {
-    const { parts, error } = await this.#thread.run(request);
+  async scan(request: ScanRequest, owner: string): Promise<ScannedPart[]> {
+    const { parts, error } = await this.#thread.run(request, owner);
     if (error !== null) throw new ApiError(500, 'CORRUPT_MESSAGE', error);
     return parts;
   }

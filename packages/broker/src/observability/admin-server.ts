@@ -12,9 +12,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { HttpConnections } from '../net/http-connections.ts';
 import { closed, listening, newHttpServer } from '../net/http-port.ts';
 import type { HttpTls } from '../security/broker-security.ts';
-import { ApplicationConnections } from './application-connections.ts';
 import { bytesOf, type PagePiece } from './page-stream.ts';
 
 /** What keeps a broker from being ready or started; nothing when `isOk`. */
@@ -50,7 +50,8 @@ export interface HttpApplication {
   readonly name: string;
   readonly maxConnections: number;
   takes(path: string): boolean;
-  handle(request: IncomingMessage, response: ServerResponse): Promise<void>;
+  /** Calls `onAuthenticated` with the user whose share of the connections this one counts against. */
+  handle(request: IncomingMessage, response: ServerResponse, onAuthenticated: (owner: string) => void): Promise<void>;
   /** The port is bound. */
   onListening(port: number): void;
 }
@@ -64,7 +65,7 @@ export interface AdminServer {
 }
 
 /** Scrapers and probes are few; more connections than this are refused. */
-const maxConnections = 64;
+const maxProbeConnections = 64;
 /** A request line with its headers, where browsers come: cookies of other programs on the same machine are among them. */
 const maxApplicationHeaderBytes = 32 * 1024;
 /** A request line with its headers. */
@@ -95,7 +96,12 @@ const routes: ReadonlyMap<string, Route> = new Map<string, Route>([
 export async function startAdminServer(options: AdminServerOptions): Promise<AdminServer> {
   const { requestTimeoutMs = defaultRequestTimeoutMs } = options;
   const { applications = [] } = options;
-  const connections = new ApplicationConnections(maxConnections);
+  // A connection counts as a probe's until its first request for an application.
+  const probes = new HttpConnections(maxProbeConnections);
+  const hosted = applications.map((application) => ({
+    application,
+    connections: new HttpConnections(application.maxConnections),
+  }));
   const server = newHttpServer(
     options.tls ?? null,
     {
@@ -107,19 +113,20 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
       connectionsCheckingInterval: timeoutCheckMs,
     },
     (request, response) => {
-      const application = isMachinePath(request) ? undefined : applications.find((one) => one.takes(pathOf(request)));
+      const target = isMachinePath(request) ? undefined : hosted.find(({ application }) => application.takes(pathOf(request)));
       const answering =
-        application === undefined
+        target === undefined
           ? during(workOf(request), () => handleRequest(options, request, response))
-          : handOver(application, connections, { request, response });
+          : handOver(target, probes, { request, response });
       answering.catch((error: unknown) => {
         options.onError(error);
         response.destroy();
       });
     },
   );
-  server.maxConnections = applications.reduce((sum, one) => sum + one.maxConnections, maxConnections);
-  server.on('connection', (socket) => connections.admit(socket));
+  server.on('connection', (socket) => {
+    if (!probes.tryAdd(socket)) socket.destroy();
+  });
   await listening(server, options);
   const { port } = server.address() as AddressInfo;
   for (const application of applications) application.onListening(port);
@@ -127,16 +134,19 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
 }
 
 async function handOver(
-  application: HttpApplication,
-  connections: ApplicationConnections,
+  { application, connections }: { readonly application: HttpApplication; readonly connections: HttpConnections },
+  probes: HttpConnections,
   { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
 ): Promise<void> {
-  if (connections.take(request.socket, application)) await application.handle(request, response);
-  else {
+  const { socket } = request;
+  if (connections.has(socket) || connections.tryAdd(socket)) {
+    probes.remove(socket);
+    await application.handle(request, response, (owner) => connections.assign(socket, owner));
+  } else {
     response.shouldKeepAlive = false;
     const error = `${application.name} has ${application.maxConnections} connections, its most`;
     const { status, contentType, body } = json(503, { error });
-    response.writeHead(status, { 'content-type': contentType }).end(body);
+    response.writeHead(status, { 'content-type': contentType, 'retry-after': '1' }).end(body);
   }
 }
 

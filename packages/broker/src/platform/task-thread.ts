@@ -1,11 +1,14 @@
 /**
  * A thread beside the event loop for tasks that take longer than clients, the quorum and the other brokers may wait.
  *
- * It takes one task after the other, begins with the first, and ends when there was none for a while. One that hangs or fails is
- * replaced. The simulator has none: what it does would depend on the machine's time.
+ * It runs one task at a time. Users share its time equally (start-time fair queuing), so one user's expensive tasks delay
+ * another user by at most one task. The thread starts with the first task and stops when it is idle. If a task exceeds the time
+ * or memory limit, only that task fails, and the thread is replaced. The simulator has no threads, because their timing is not
+ * deterministic.
  */
 import { Worker } from 'node:worker_threads';
 import type { Clock, Timer, Timers } from '@jackdaw/base';
+import { unavailable } from '@jackdaw/http';
 
 export interface TaskThreadOptions<Task, Answer> {
   readonly clock: Clock;
@@ -14,7 +17,6 @@ export interface TaskThreadOptions<Task, Answer> {
   readonly program: URL;
   /** For one task. */
   readonly timeoutMs: number;
-  readonly maxHeapMb: number;
   /** What is sent for a task, and the memory that goes with it; by default the task itself. */
   readonly pack?: (task: Task) => { readonly message: unknown; readonly transfer: readonly ArrayBuffer[] };
   /** How long the thread rests after an answer, so that others have the processor. */
@@ -26,28 +28,53 @@ export interface TaskThreadOptions<Task, Answer> {
 
 interface Job<Task, Answer> {
   readonly task: Task;
+  readonly account: Account<Task, Answer>;
+  readonly queuedMs: number;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: Error) => void;
 }
 
+interface Account<Task, Answer> {
+  readonly jobs: Job<Task, Answer>[];
+  /** The thread's time that this owner has used, on the scale of `#virtualMs`. The owner with the least runs next. */
+  usedMs: number;
+}
+
 const idleMs = 30_000;
+const maxQueueMs = 30_000;
+const maxThreadHeapBytes = 64 * 1024 * 1024;
+const youngGenerationMb = 6;
+/** A request submits its tasks one by one. The thread waits this long for the next before it turns to a much heavier user. */
+const anticipationMs = 20;
+const heavierByMs = 100;
 
 export class TaskThread<Task, Answer> {
   readonly #options: TaskThreadOptions<Task, Answer>;
-  readonly #queue: Job<Task, Answer>[] = [];
+  readonly #accounts = new Map<string, Account<Task, Answer>>();
+  /** The `usedMs` of the running task's owner when the task began. An owner that was idle starts from here. */
+  #virtualMs = 0;
   #running: Job<Task, Answer> | null = null;
+  #startedMs = 0;
   #worker: Worker | null = null;
+  /** Whether earlier tasks may have filled the worker's caches. */
+  #isWorkerUsed = false;
   #timer: Timer | null = null;
   #restsUntilMs = 0;
+  #anticipated: { readonly account: Account<Task, Answer>; readonly untilMs: number } | null = null;
   #isClosed = false;
 
   constructor(options: TaskThreadOptions<Task, Answer>) {
     this.#options = options;
   }
 
-  run(task: Task): Promise<Answer> {
+  /** `owner` is the principal, or the address of an anonymous client. */
+  run(task: Task, owner: string): Promise<Answer> {
+    if (this.#isClosed) return Promise.reject(this.#options.stopping());
     return new Promise((resolve, reject) => {
-      this.#queue.push({ task, resolve, reject });
+      const account = this.#accounts.get(owner) ?? { jobs: [], usedMs: 0 };
+      this.#accounts.set(owner, account);
+      account.usedMs = Math.max(account.usedMs, this.#virtualMs);
+      account.jobs.push({ task, account, queuedMs: this.#options.clock.monotonicMs(), resolve, reject });
       if (this.#running === null) this.#next();
     });
   }
@@ -55,62 +82,121 @@ export class TaskThread<Task, Answer> {
   close(): void {
     this.#isClosed = true;
     const reason = this.#options.stopping();
-    for (const { reject } of this.#queue.splice(0)) reject(reason);
-    this.#stop(reason);
+    for (const { jobs } of this.#accounts.values()) for (const { reject } of jobs.splice(0)) reject(reason);
+    this.#stopWorker();
+    this.#finish()?.reject(reason);
   }
 
   #next(): void {
-    const { clock, timers, timeoutMs, tooLong, pack } = this.#options;
+    const { clock, timers } = this.#options;
     this.#timer?.cancel();
     if (this.#isClosed) return;
-    if (this.#queue.length === 0) {
-      this.#timer = timers.setTimer(idleMs, () => this.#stop(null));
+    const nowMs = clock.monotonicMs();
+    const account = this.#nextAccount(nowMs);
+    if (account === null) {
+      this.#timer = timers.setTimer(idleMs, () => {
+        this.#stopWorker();
+        this.#accounts.clear();
+      });
       return;
     }
-    const restMs = this.#restsUntilMs - clock.monotonicMs();
-    if (restMs > 0) {
-      this.#timer = timers.setTimer(restMs, () => this.#next());
+    const anticipated = this.#anticipated;
+    const isAnticipating = anticipated !== null && anticipated.account.usedMs + heavierByMs < account.usedMs;
+    const waitMs = Math.max(this.#restsUntilMs, isAnticipating ? anticipated.untilMs : 0) - nowMs;
+    if (waitMs > 0) {
+      this.#timer = timers.setTimer(waitMs, () => this.#next());
       return;
     }
-    const job = this.#queue.shift() as Job<Task, Answer>;
-    this.#running = job;
-    this.#timer = timers.setTimer(timeoutMs, () => this.#stop(tooLong(job.task)));
-    this.#worker ??= this.#start();
-    const { message, transfer } = pack?.(job.task) ?? { message: job.task, transfer: [] };
-    this.#worker.postMessage(message, transfer);
+    this.#virtualMs = account.usedMs;
+    this.#startedMs = nowMs;
+    this.#send(account.jobs.shift() as Job<Task, Answer>);
   }
 
-  #start(): Worker {
-    const { program, maxHeapMb, failed } = this.#options;
+  /** The waiting owner that has used the least time. Also rejects tasks that have waited too long, and forgets idle owners. */
+  #nextAccount(nowMs: number): Account<Task, Answer> | null {
+    let next: Account<Task, Answer> | null = null;
+    for (const [owner, account] of this.#accounts) {
+      const { jobs, usedMs } = account;
+      while (jobs[0] !== undefined && nowMs - jobs[0].queuedMs > maxQueueMs) jobs.shift()?.reject(queueTimeout());
+      if (jobs.length === 0 && usedMs <= this.#virtualMs) this.#accounts.delete(owner);
+      if (jobs.length > 0 && (next === null || usedMs < next.usedMs)) next = account;
+    }
+    return next;
+  }
+
+  #send(job: Job<Task, Answer>): void {
+    const { timers, timeoutMs, tooLong, pack } = this.#options;
+    this.#running = job;
+    this.#timer = timers.setTimer(timeoutMs, () => this.#fail(tooLong(job.task)));
+    try {
+      this.#worker ??= this.#startWorker();
+      const { message, transfer } = pack?.(job.task) ?? { message: job.task, transfer: [] };
+      this.#worker.postMessage(message, transfer);
+    } catch (error) {
+      this.#fail(this.#options.failed(error instanceof Error ? error : new Error(String(error))));
+    }
+  }
+
+  #startWorker(): Worker {
+    const resourceLimits = { maxOldGenerationSizeMb: maxThreadHeapBytes / 2 ** 20, maxYoungGenerationSizeMb: youngGenerationMb };
     // Options of this process are not the thread's: a test runner's would have it load that runner.
-    const worker = new Worker(program, { execArgv: [], env: {}, resourceLimits: { maxOldGenerationSizeMb: maxHeapMb } });
+    const worker = new Worker(this.#options.program, { execArgv: [], env: {}, resourceLimits });
     worker.unref();
     worker.on('message', (answer: Answer) => {
       if (worker === this.#worker) this.#onAnswer(answer);
     });
     worker.on('error', (error) => {
-      if (worker === this.#worker) this.#stop(failed(error));
+      if (worker === this.#worker) this.#onWorkerError(error);
     });
     return worker;
   }
 
   #onAnswer(answer: Answer): void {
-    const job = this.#running;
-    this.#running = null;
-    this.#restsUntilMs = this.#options.clock.monotonicMs() + (this.#options.restMs?.(answer) ?? 0);
+    const { clock, restMs } = this.#options;
+    const job = this.#finish();
+    this.#isWorkerUsed = true;
+    this.#restsUntilMs = clock.monotonicMs() + (restMs?.(answer) ?? 0);
+    this.#anticipated = job === null ? null : { account: job.account, untilMs: clock.monotonicMs() + anticipationMs };
     job?.resolve(answer);
     this.#next();
   }
 
-  /** Ends the thread, and the task that it works on, if there is one. The next task begins another. */
-  #stop(reason: Error | null): void {
+  #onWorkerError(error: Error): void {
+    const isOutOfMemory = 'code' in error && error.code === 'ERR_WORKER_OUT_OF_MEMORY';
+    if (isOutOfMemory && this.#isWorkerUsed) {
+      // What other users' tasks have cached may be the cause, so the task is retried once in a new thread.
+      this.#stopWorker();
+      const job = this.#finish();
+      job?.account.jobs.unshift(job);
+      this.#next();
+      return;
+    }
+    const cause = isOutOfMemory ? new Error(`it needs more than ${maxThreadHeapBytes} bytes of memory`) : error;
+    this.#fail(this.#options.failed(cause));
+  }
+
+  #fail(reason: Error): void {
+    this.#stopWorker();
+    this.#finish()?.reject(reason);
+    this.#next();
+  }
+
+  /** Charges the running task's time to its owner, and returns the task. */
+  #finish(): Job<Task, Answer> | null {
     const job = this.#running;
     this.#running = null;
     this.#timer?.cancel();
+    if (job !== null) job.account.usedMs += this.#options.clock.monotonicMs() - this.#startedMs;
+    return job;
+  }
+
+  #stopWorker(): void {
     void this.#worker?.terminate();
     this.#worker = null;
-    if (job === null || reason === null) return;
-    job.reject(reason);
-    this.#next();
+    this.#isWorkerUsed = false;
   }
+}
+
+function queueTimeout(): Error {
+  return unavailable(`the request waited more than ${maxQueueMs / 1_000} s for a worker thread; retry, or send fewer at a time`);
 }

@@ -3,6 +3,7 @@
  * take 15 MB of memory.
  */
 import type { EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
+import { ownerOf } from '@jackdaw/http';
 import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, errorName, type Codecs, type ReadSchemaLogResponseDraft } from '@jackdaw/protocol';
 import {
@@ -49,7 +50,6 @@ const pauseMs = 50;
 const callTimeoutMs = 30_000;
 /** Of parsing or comparing a schema. */
 const workTimeoutMs = 5_000;
-const workHeapMb = 256;
 const program = new URL('../../schema-thread.cjs', import.meta.url);
 
 export function newRegistry(options: BrokerRegistryOptions): SchemaRegistry {
@@ -71,7 +71,10 @@ class BrokerRegistryHost implements RegistryHost {
     this.clock = options.clock;
     this.scheduler = options.scheduler;
     this.#thread = new TaskThread({
-      ...{ clock: options.clock, timers: options.timers, program, timeoutMs: workTimeoutMs, maxHeapMb: workHeapMb },
+      clock: options.clock,
+      timers: options.timers,
+      program,
+      timeoutMs: workTimeoutMs,
       tooLong: () => new RegistryError(errorCodes.timeout, `The schema takes more than ${workTimeoutMs} ms`),
       failed: ({ message }) => new RegistryError(errorCodes.store, `The schema cannot be worked with: ${message}`),
       stopping: () => new RegistryError(errorCodes.store, 'The broker is stopping'),
@@ -79,8 +82,8 @@ class BrokerRegistryHost implements RegistryHost {
     options.onClose(() => this.#thread.close());
   }
 
-  work(work: SchemaWork): Promise<WorkResult> {
-    return this.#thread.run(work);
+  work(work: SchemaWork, caller: Caller): Promise<WorkResult> {
+    return this.#thread.run(work, ownerOf(this.#options.userOf(caller)));
   }
 
   leadership(): 'here' | 'elsewhere' | null {

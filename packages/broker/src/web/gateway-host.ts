@@ -2,23 +2,14 @@
  * What the HTTP gateway needs of its broker. Loaded only if there is an API port.
  */
 import { compilePattern } from '@jackdaw/coordinator';
-import {
-  Gateway,
-  type ConversionTask,
-  type Converted,
-  type DecodedPart,
-  type GatewayHost,
-  type LargeBatch,
-  type MayDo,
-} from '@jackdaw/gateway';
-import { ApiError } from '@jackdaw/http';
+import { Gateway, type DecodedPart, type GatewayHost, type LargeBatch, type MayDo } from '@jackdaw/gateway';
 import { brokerOfLink, isInternalTopic } from '@jackdaw/metadata';
 import { controllerFor } from '../api/03-metadata.ts';
 import type { BrokerServices } from '../api/broker-services.ts';
 import type { ClientLinks } from '../console/client-links.ts';
+import type { ConversionThread } from '../console/conversion-thread.ts';
 import type { ScanThread } from '../console/scan-thread.ts';
 import type { Platform } from '../platform/platform.ts';
-import { TaskThread } from '../platform/task-thread.ts';
 import { to } from '../security/access-guard.ts';
 import type { WebCallers } from './web-callers.ts';
 
@@ -27,6 +18,7 @@ export interface GatewayParts {
   readonly platform: Platform;
   readonly clients: ClientLinks;
   readonly scans: ScanThread;
+  readonly conversions: ConversionThread;
   readonly callers: WebCallers;
   readonly onError: (error: unknown) => void;
 }
@@ -41,15 +33,11 @@ const needs = {
   READ: to('READ', 'TOPIC'),
   WRITE: to('WRITE', 'TOPIC'),
 };
-const program = new URL('../../data-thread.cjs', import.meta.url);
-const conversionTimeoutMs = 5_000;
-const conversionHeapMb = 256;
 /** Checks without an API are not written to the audit log. */
 const noApi = -1;
 
-function gatewayHostOf({ services, platform, clients, scans, callers, onError }: GatewayParts): GatewayHost {
+function gatewayHostOf({ services, platform, clients, scans, conversions, callers, onError }: GatewayParts): GatewayHost {
   const { config, access, image, registry } = services;
-  const conversions = conversionThread(platform);
   return {
     nodeId: services.nodeId,
     clock: platform.clock,
@@ -69,9 +57,11 @@ function gatewayHostOf({ services, platform, clients, scans, callers, onError }:
       const guard = access.guardFor({ principal, remoteAddress: address }, noApi);
       return (operation, topic) => guard.wouldAllow(needs[operation], topic);
     },
+    authorize: ({ principal, address }, { operation, resourceType, name }) =>
+      access.guardFor({ principal, remoteAddress: address }, 'gateway').allows(to(operation, resourceType), name),
     userOf: (request) => callers.userOf(request),
     decodeLarge: (batch) => decodeLarge(scans, batch),
-    convertLarge: (task) => conversions.run(task),
+    convertLarge: (task, owner) => conversions.run(task, owner),
     schemas: {
       schemaOf: async (id, user) => (await registry.get()).schemaOf(id, registry.callerOf(user)),
       latestOf: async (subject, user) => (await registry.get()).latestOf(subject, registry.callerOf(user)),
@@ -79,20 +69,7 @@ function gatewayHostOf({ services, platform, clients, scans, callers, onError }:
       idFor: async (subject, schema, user) => (await registry.get()).idFor(subject, schema, registry.callerOf(user)),
     },
     onError,
-    close: () => conversions.close(),
   };
-}
-
-function conversionThread({ clock, scheduler: timers }: Platform): TaskThread<ConversionTask, Converted> {
-  const refusal = (problem: string) => new ApiError(503, 'BROKER_NOT_AVAILABLE', problem);
-  return new TaskThread({
-    ...{ clock, timers, program, timeoutMs: conversionTimeoutMs, maxHeapMb: conversionHeapMb },
-    // A copy: the bytes are a part of the request's buffer, and the whole buffer would be sent to the thread.
-    pack: (task) => ({ message: { ...task, bytes: new Uint8Array(task.bytes) }, transfer: [] }),
-    tooLong: ({ schema: { id } }) => refusal(`data of schema ${id} takes more than ${conversionTimeoutMs} ms to convert`),
-    failed: ({ message }) => refusal(`this data cannot be converted: ${message}`),
-    stopping: () => refusal('the broker is stopping'),
-  });
 }
 
 function idOf({ brokerId }: { readonly brokerId: number }): number {
@@ -103,6 +80,6 @@ async function decodeLarge(scans: ScanThread, batch: LargeBatch): Promise<Decode
   const { topic, partition, bytes, from, to, maxRecords: limit, maxText, maxRecordText } = batch;
   const parts = [{ partition, bytes, from, to, offset: from, aborted: null }];
   const whole = { terms: { contains: '', where: '' }, isBackward: false, form: 'line' } as const;
-  const [scanned] = await scans.scan({ topic, parts, ...whole, limit, maxText, maxRecordText });
+  const [scanned] = await scans.scan({ topic, parts, ...whole, limit, maxText, maxRecordText }, batch.owner);
   return { records: scanned?.found ?? [], next: scanned?.from ?? to };
 }

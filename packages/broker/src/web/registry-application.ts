@@ -2,6 +2,8 @@
  * The schema registry on the API port.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Timers } from '@jackdaw/base';
+import { RequestScopes } from '@jackdaw/http';
 import type { RegistryService } from '../registry/registry-service.ts';
 import type { WebCallers } from './web-callers.ts';
 import type { WebApplication } from './web-server.ts';
@@ -11,13 +13,20 @@ const firstParts: ReadonlySet<string> = new Set([
   ...['', 'subjects', 'schemas', 'config', 'mode', 'compatibility', 'contexts', 'associations'],
 ]);
 
-export function registryApplication(service: RegistryService, callers: WebCallers): WebApplication {
+/** For the bodies and responses of all requests. */
+const maxRegistryBytes = 32 * 1024 * 1024;
+
+export function registryApplication(service: RegistryService, callers: WebCallers, timers: Timers): WebApplication {
+  const scopes = new RequestScopes({ name: 'the schema registry', maxBytes: maxRegistryBytes, timers });
   return {
     name: 'registry',
     takes: (path) => firstParts.has(path.split('/', 2)[1] ?? ''),
     handle: async (request: IncomingMessage, response: ServerResponse) => {
       const registry = await service.get();
-      await registry.handle(request, response, async () => service.callerOf(await callers.userOf(request)));
+      await registry.handle(request, response, async (serve) => {
+        const user = await callers.userOf(request);
+        await scopes.run({ request, response }, user, (scope) => serve(service.callerOf(user), scope));
+      });
     },
     close: () => undefined,
   };

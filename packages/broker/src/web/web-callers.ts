@@ -10,7 +10,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TLSSocket } from 'node:tls';
 import type { Clock } from '@jackdaw/base';
 import type { ConsoleUser } from '@jackdaw/console';
-import { ApiError, expectOwnHost, expectOwnPage, isPrivateName } from '@jackdaw/http';
+import { ApiError, expectOwnHost, expectOwnPage, isPrivateName, unavailable } from '@jackdaw/http';
 import type { ConsoleLogins } from '../console/console-logins.ts';
 import { anonymous } from '../security/principal.ts';
 import type { Cors } from './cors.ts';
@@ -23,6 +23,7 @@ export interface WebCallersOptions {
   readonly userOfSession: (request: IncomingMessage) => ConsoleUser | null;
   /** Names that lead to this port. */
   readonly hostNames: () => readonly string[];
+  readonly onAuthenticated: (request: IncomingMessage, user: ConsoleUser) => void;
   readonly cors: Cors;
   readonly clock: Clock;
 }
@@ -74,7 +75,10 @@ export class WebCallers {
     }
     const user = this.#userOfCertificate(request, address) ?? (await this.#userOfPassword(request, address));
     const found = user ?? this.#options.userOfSession(request);
-    if (found !== null) return found;
+    if (found !== null) {
+      this.#options.onAuthenticated(request, found);
+      return found;
+    }
     const response = this.#responses.get(request);
     if (response?.headersSent === false) response.setHeader('www-authenticate', challenge);
     throw new ApiError(401, 'LOGIN_REQUIRED', 'Unauthorized: send the name and password of a user');
@@ -131,7 +135,7 @@ export class WebCallers {
   async #turn(): Promise<void> {
     if (this.#running >= maxChecks) {
       if (this.#waiting.length >= maxWaiting) {
-        throw new ApiError(503, 'BROKER_NOT_AVAILABLE', `more than ${maxWaiting} logins wait for their check; try again`);
+        throw unavailable(`more than ${maxWaiting} logins wait for their check; try again`);
       }
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }

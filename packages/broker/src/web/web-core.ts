@@ -2,11 +2,13 @@
  * Puts the API port together: logins, the schema registry and the HTTP gateway. Without `schema.registry.port` there is none.
  */
 import type { Gateway } from '@jackdaw/gateway';
+import { ownerOf } from '@jackdaw/http';
 import type { BrokerServices } from '../api/broker-services.ts';
 import type { ConsoleCore } from '../console/console-core.ts';
 import { saslGuards } from '../console/console-core.ts';
 import { hostNamesOf } from '../console/console-host.ts';
 import { ConsoleLogins } from '../console/console-logins.ts';
+import { HttpConnections } from '../net/http-connections.ts';
 import type { ClientListeners } from '../net/client-listeners.ts';
 import type { BrokerLog } from '../observability/broker-log.ts';
 import type { WebStats } from '../observability/metric-sources.ts';
@@ -36,6 +38,7 @@ export class WebCore {
   readonly #options: WebCoreOptions;
   readonly #cors: Cors;
   readonly #callers: WebCallers;
+  readonly #connections: HttpConnections;
   #gateway: Gateway | null = null;
   #server: WebServer | null = null;
   #isOpen = false;
@@ -48,6 +51,7 @@ export class WebCore {
       origins: view.list('access.control.allow.origin'),
       methods: view.list('access.control.allow.methods'),
     });
+    this.#connections = new HttpConnections(view.number('schema.registry.max.connections'));
     this.#callers = this.#newCallers();
     let { layers } = view;
     options.metadata.subscribe(({ access: { users } }) => {
@@ -73,13 +77,16 @@ export class WebCore {
   /** Takes the port; callers are told to wait. */
   async start(): Promise<void> {
     const { services, platform, tls, log } = this.#options;
-    const { api, view } = services.config;
+    const { api } = services.config;
     if (api === null) return;
     this.#gateway = await this.#newGateway();
-    const applications = [registryApplication(services.registry, this.#callers), gatewayApplication(this.#gateway)];
+    const applications = [
+      registryApplication(services.registry, this.#callers, platform.scheduler),
+      gatewayApplication(this.#gateway),
+    ];
     const server = await startWebServer({
       ...{ ...api, tls, applications, callers: this.#callers, cors: this.#cors },
-      maxConnections: view.number('schema.registry.max.connections'),
+      connections: this.#connections,
       timers: platform.scheduler,
       isOpen: () => this.#isOpen,
       onError: (error) => log.error(error, 'request to the API port failed'),
@@ -110,9 +117,9 @@ export class WebCore {
   async #newGateway(): Promise<Gateway> {
     const { newGateway } = await import('./gateway-host.ts');
     const { services, platform, console: consoleCore, log } = this.#options;
-    const { clients, scans } = consoleCore;
+    const { clients, scans, conversions } = consoleCore;
     const onError = (error: unknown): void => log.error(error, 'request to the HTTP gateway failed');
-    return newGateway({ ...{ services, platform, clients, scans, onError }, callers: this.#callers });
+    return newGateway({ services, platform, clients, scans, conversions, onError, callers: this.#callers });
   }
 
   #newCallers(): WebCallers {
@@ -131,6 +138,7 @@ export class WebCore {
       }),
       userOfSession: (request) => consoleCore.console?.userOfSession(request) ?? null,
       hostNames: () => [...hostNamesOf(services.config.listeners), ...view.list('schema.registry.names')],
+      onAuthenticated: ({ socket }, user) => this.#connections.assign(socket, ownerOf(user)),
       cors: this.#cors,
       clock: platform.clock,
     });

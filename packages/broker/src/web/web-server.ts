@@ -5,7 +5,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Timers } from '@jackdaw/base';
-import { writeJson } from '@jackdaw/http';
+import { bodyTimeoutMs, writeJson } from '@jackdaw/http';
+import type { HttpConnections } from '../net/http-connections.ts';
 import { closed, listening, newHttpServer } from '../net/http-port.ts';
 import type { HttpTls } from '../security/broker-security.ts';
 import type { HttpRequestStats } from '../observability/metric-sources.ts';
@@ -29,7 +30,7 @@ export interface WebServerOptions {
   /** 0 takes a free port. */
   readonly port: number;
   readonly tls: HttpTls | null;
-  readonly maxConnections: number;
+  readonly connections: HttpConnections;
   readonly applications: readonly WebApplication[];
   readonly callers: WebCallers;
   readonly cors: Cors;
@@ -50,7 +51,8 @@ export interface WebServer {
 /** Of the request line and all headers, which can include a long access token. */
 const maxHeaderBytes = 32 * 1024;
 const headersTimeoutMs = 10_000;
-const bodyTimeoutMs = 30_000;
+/** Handlers that read a body answer 408 after {@link bodyTimeoutMs}. This closes connections whose body nobody reads. */
+const unreadBodyTimeoutMs = bodyTimeoutMs + 15_000;
 /** Longer than that of most proxies: these would otherwise send requests on connections that are being closed. */
 const keepAliveTimeoutMs = 75_000;
 const timeoutCheckMs = 1_000;
@@ -78,7 +80,9 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
       });
     },
   );
-  server.maxConnections = options.maxConnections;
+  server.on('connection', (socket) => {
+    if (!options.connections.tryAdd(socket)) socket.destroy();
+  });
   await listening(server, options);
   const { port } = server.address() as AddressInfo;
   return {
@@ -126,7 +130,7 @@ function refuse(
 
 function limitBody(timers: Timers, request: IncomingMessage): void {
   // The timer also runs for requests without a body, whose response may take longer; `complete` tells them apart.
-  const timer = timers.setTimer(bodyTimeoutMs, () => {
+  const timer = timers.setTimer(unreadBodyTimeoutMs, () => {
     if (!request.complete) request.destroy(new Error('the body took too long'));
   });
   request.once('close', () => timer.cancel());

@@ -33,7 +33,7 @@ function threadWith(context: TestContext, timers: Timers): ScanThread {
 }
 
 async function offsetsFor(thread: ScanThread, contains: string): Promise<number[] | undefined> {
-  return (await thread.scan(request(contains)))[0]?.found.map(({ offset }) => offset);
+  return (await thread.scan(request(contains), 'anna'))[0]?.found.map(({ offset }) => offset);
 }
 
 test('several people search at once, and each finds what he looks for', async (context) => {
@@ -50,7 +50,10 @@ test('damaged records are an error for those who read them, and others go on', a
   const thread = threadWith(context, systemPlatform.scheduler);
   const damaged = batch.slice();
   damaged[damaged.length - 9] = (damaged[damaged.length - 9] as number) ^ 1;
-  const [refused, answered] = await Promise.allSettled([thread.scan(request('7', damaged)), offsetsFor(thread, 'record 77')]);
+  const [refused, answered] = await Promise.allSettled([
+    thread.scan(request('7', damaged), 'anna'),
+    offsetsFor(thread, 'record 77'),
+  ]);
   assert.match(refused.status === 'rejected' ? String(refused.reason) : '', /t-0: a batch at offset 0 fails its checksum/);
   assert.deepEqual(answered.status === 'fulfilled' && answered.value, [77, 770, 771, 772, 773, 774, 775, 776, 777, 778]);
 });
@@ -66,7 +69,7 @@ test('what takes too long is ended, and the next search has a new thread', async
     },
   };
   const thread = threadWith(context, timers);
-  const late = thread.scan(request('1'));
+  const late = thread.scan(request('1'), 'anna');
   const next = offsetsFor(thread, 'record 500');
   due[0]?.();
   await assert.rejects(late, /a batch of t took more than 10000 ms to look through/);
@@ -75,7 +78,7 @@ test('what takes too long is ended, and the next search has a new thread', async
 
 test('a broker that stops ends what is under way', async (context) => {
   const thread = threadWith(context, systemPlatform.scheduler);
-  const searches = [thread.scan(request('1')), thread.scan(request('2'))];
+  const searches = [thread.scan(request('1'), 'anna'), thread.scan(request('2'), 'anna')];
   thread.close();
   for (const search of searches) await assert.rejects(search, /the broker is stopping/);
 });

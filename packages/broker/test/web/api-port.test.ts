@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import type { ConsoleUser } from '@jackdaw/console';
 import { problemOf, writeJson } from '@jackdaw/http';
+import { HttpConnections } from '../../src/net/http-connections.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { Cors, type CorsSettings } from '../../src/web/cors.ts';
 import { WebCallers, type WebCallersOptions } from '../../src/web/web-callers.ts';
@@ -28,6 +29,7 @@ const { clock, scheduler: timers } = systemPlatform;
 async function start(context: TestContext, options: Options = {}): Promise<WebServer> {
   const cors = new Cors({ origins: [], methods: ['GET', 'POST'], ...options.cors });
   const callers = new WebCallers({
+    onAuthenticated: () => undefined,
     hasUsers: false,
     logins: { logIn: () => Promise.resolve(null), userOfCertificate: () => null },
     userOfSession: () => null,
@@ -36,7 +38,7 @@ async function start(context: TestContext, options: Options = {}): Promise<WebSe
     ...options.callers,
   });
   const server = await startWebServer({
-    ...{ host: '127.0.0.1', port: 0, tls: null, maxConnections: 100, callers, cors, timers },
+    ...{ host: '127.0.0.1', port: 0, tls: null, connections: new HttpConnections(100), callers, cors, timers },
     applications: [
       {
         name: 'the application',
@@ -146,6 +148,7 @@ test('a password in each request is checked once, until it changes', async (cont
 test('a new password counts at once, and the old one no more', async () => {
   const users = logins();
   const callers = new WebCallers({
+    onAuthenticated: () => undefined,
     ...{ hasUsers: true, logins: users, userOfSession: () => null, hostNames: () => [], clock },
     cors: new Cors({ origins: [], methods: [] }),
   });
@@ -213,7 +216,7 @@ test('a body must arrive in time, and an answer may take longer', async (context
 });
 
 test('connections and headers have limits', async (context) => {
-  const server = await start(context, { server: { maxConnections: 1 } });
+  const server = await start(context, { server: { connections: new HttpConnections(1) } });
   const first = connect(server.port, '127.0.0.1');
   await new Promise((resolve) => first.once('connect', resolve));
   await assert.rejects(ask(server));

@@ -3,7 +3,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cluster } from '@jackdaw/client';
-import type { RoutePattern, UserClients } from '@jackdaw/http';
+import type { RequestScope, RoutePattern, UserClients } from '@jackdaw/http';
 import type { ClusterStats } from '../stats/cluster-stats.ts';
 import type { PartitionCounts } from '../stats/partition-counts.ts';
 import type { ConsoleHost, ConsoleUser } from '../host.ts';
@@ -39,6 +39,7 @@ export interface Call extends Parts {
   readonly body: unknown;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
+  readonly scope: RequestScope;
   /** The cluster, asked as this user. */
   readonly ask: <T>(question: (cluster: Cluster) => Promise<T>) => Promise<T>;
 }

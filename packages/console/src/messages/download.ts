@@ -1,12 +1,12 @@
 /**
  * Whole records as lines of JSON, as far as the log goes now; as fast as the browser takes them.
  */
-import { once } from 'node:events';
-import type { ServerResponse } from 'node:http';
 import type { Cluster } from '@jackdaw/client';
+import { writeAndDrain, type RequestScope } from '@jackdaw/http';
 import { unreadFirst, type LogReader } from './log-reader.ts';
 import type { Positions, Stretch } from './positions.ts';
 import type { RecordQuery } from './query.ts';
+import type { FoundRecord } from './scan.ts';
 
 export interface DownloadRequest {
   readonly topic: string;
@@ -14,35 +14,47 @@ export interface DownloadRequest {
   readonly positions: Positions;
   /** Infinite: all. */
   readonly limit: number;
-  readonly response: ServerResponse;
-  readonly signal: AbortSignal;
+  readonly scope: RequestScope;
 }
 
 /** Characters that are ready and not sent yet. */
 const maxText = 1024 * 1024;
+/** Characters of one record as JSON. */
+const maxDownloadedRecordText = 12 * 1024 * 1024;
 
 export async function download(cluster: Cluster, logs: LogReader, request: DownloadRequest): Promise<void> {
-  const { topic, query, positions, limit, response, signal } = request;
+  const { topic, query, positions, limit, scope } = request;
+  const { response, signal, owner } = scope;
   const { terms, isCommittedOnly } = query;
   response.writeHead(200, {
     'content-type': 'application/x-ndjson; charset=utf-8',
     'content-disposition': `attachment; filename="${topic}.ndjson"`,
     'cache-control': 'no-store',
   });
-  const step = { topic, terms, isCommittedOnly, isBackward: false, form: 'line', maxText, signal } as const;
+  const step = { topic, terms, isCommittedOnly, isBackward: false, form: 'line', maxText, signal, owner } as const;
   let open: readonly Stretch[] = positions.stretches;
-  let left = limit;
-  while (left > 0 && !response.destroyed) {
+  let left = scope.request.method === 'HEAD' ? 0 : limit;
+  while (left > 0) {
     const wanted = open.filter(({ from, to }) => from < to).map((stretch) => ({ ...stretch, offset: stretch.from }));
     if (wanted.length === 0) break;
-    const parts = await logs.take(cluster, { ...step, wanted, limit: Math.min(left, Number.MAX_SAFE_INTEGER) });
-    open = unreadFirst(parts);
-    for (const { found } of parts) {
-      const lines = found.slice(0, left);
-      left -= lines.length;
-      const hasRoom = lines.length === 0 || response.write(lines.map(({ json }) => `${json}\n`).join(''));
-      if (!hasRoom && !response.destroyed) await Promise.race([once(response, 'drain'), once(response, 'close')]);
-    }
+    const parts = await logs.take(cluster, {
+      ...step,
+      wanted,
+      maxRecordText: maxDownloadedRecordText,
+      limit: Math.min(left, Number.MAX_SAFE_INTEGER),
+    });
+    open = unreadFirst(parts).map(({ partition, from, to }) => ({ partition, from, to }));
+    const lines = parts.flatMap(({ partition, found }) => found.map((record) => lineOf(topic, partition, record))).slice(0, left);
+    left -= lines.length;
+    // Only the text is kept while the client is slow.
+    parts.length = 0;
+    if (lines.length > 0) await writeAndDrain(scope, lines.splice(0).join(''));
   }
   response.end();
+}
+
+function lineOf(topic: string, partition: number, { offset, timestamp, json }: FoundRecord): string {
+  if (json !== '') return `${json}\n`;
+  const error = `the record has more than ${maxDownloadedRecordText} characters as JSON, or too many headers; use a Kafka client`;
+  return `${JSON.stringify({ topic, partition, offset, timestamp, error })}\n`;
 }

@@ -1,7 +1,7 @@
 /**
  * Reads stretches of a topic's partitions and has them looked through: one step of a page, a download or a tail.
  *
- * Whoever searches takes a step at a time, and a few steps are taken at once, in the order in which they were asked for. So many
+ * Whoever searches takes a step at a time, and a few steps are taken at once, and users take turns. So many
  * people can search, the memory for it has a limit, and a search ends with its step when nobody waits for it any more.
  */
 import { fetchBatches, listOffsets, type Cluster, type FetchedStretch } from '@jackdaw/client';
@@ -24,6 +24,8 @@ export interface SteppedPart extends ScannedPart {
 export interface Step extends Omit<ScanRequest, 'parts'> {
   readonly wanted: readonly WantedStretch[];
   readonly isCommittedOnly: boolean;
+  /** The user whose turn this step takes. */
+  readonly owner: string;
   /** Aborted when nobody waits for it. */
   readonly signal: AbortSignal;
 }
@@ -34,7 +36,8 @@ const maxSteps = 4;
 
 export class LogReader {
   readonly #host: Pick<ConsoleHost, 'scan'>;
-  readonly #waiting: (() => void)[] = [];
+  /** By owner, in the order of their turns. */
+  readonly #waiting = new Map<string, (() => void)[]>();
   #steps = 0;
 
   constructor(host: Pick<ConsoleHost, 'scan'>) {
@@ -43,19 +46,34 @@ export class LogReader {
 
   /** In the order of the stretches. An answer may have no room for some: they are to come first the next time. */
   async take(cluster: Cluster, step: Step): Promise<SteppedPart[]> {
-    if (this.#steps >= maxSteps) await new Promise<void>((resolve) => void this.#waiting.push(resolve));
-    else this.#steps++;
+    if (this.#steps >= maxSteps) {
+      const waiting = this.#waiting.get(step.owner) ?? [];
+      this.#waiting.set(step.owner, waiting);
+      await new Promise<void>((resolve) => void waiting.push(resolve));
+    } else this.#steps++;
     try {
-      if (step.signal.aborted) throw new ApiError(503, 'CANCELLED', 'nobody waits for the answer any more');
+      if (step.signal.aborted) {
+        const reason: unknown = step.signal.reason;
+        throw reason instanceof ApiError ? reason : new ApiError(503, 'CANCELLED', 'nobody waits for the answer any more');
+      }
       return await this.#look(cluster, step);
     } finally {
-      const next = this.#waiting.shift();
+      const next = this.#takeWaiting();
       if (next === undefined) this.#steps--;
       else next();
     }
   }
 
-  async #look(cluster: Cluster, { wanted, isCommittedOnly, signal: _signal, ...request }: Step): Promise<SteppedPart[]> {
+  #takeWaiting(): (() => void) | undefined {
+    for (const [owner, waiting] of this.#waiting) {
+      this.#waiting.delete(owner);
+      if (waiting.length > 1) this.#waiting.set(owner, waiting);
+      return waiting.shift();
+    }
+    return undefined;
+  }
+
+  async #look(cluster: Cluster, { wanted, isCommittedOnly, owner, signal: _signal, ...request }: Step): Promise<SteppedPart[]> {
     const { topic, isBackward } = request;
     const isolationLevel = isCommittedOnly ? 'read_committed' : 'read_uncommitted';
     const fetched = await fetchBatches(cluster, { topic, from: wanted, isolationLevel, maxBytes });
@@ -63,7 +81,7 @@ export class LogReader {
       const { kind, bytes, aborted } = fetched[i] as FetchedStretch;
       return kind === 'data' ? [{ ...stretch, bytes, aborted }] : [];
     });
-    const scanned = withData.length === 0 ? [] : await this.#host.scan({ ...request, parts: withData });
+    const scanned = withData.length === 0 ? [] : await this.#host.scan({ ...request, parts: withData }, owner);
     const byPartition = new Map(scanned.map((part) => [part.partition, part]));
     const within = fetched.some(({ kind }) => kind === 'outside') ? await boundsOf(cluster, topic, wanted) : null;
     return wanted.map((stretch, i): SteppedPart => {
@@ -76,6 +94,11 @@ export class LogReader {
       return { ...untouched, ...(isBackward ? { to: Math.max(from, Math.min(to, offset)) } : { from: to }) };
     });
   }
+}
+
+/** The characters that a step has found, which its caller holds until they are sent. */
+export function foundLengthOf(parts: readonly Pick<ScannedPart, 'found'>[]): number {
+  return parts.reduce((sum, { found }) => found.reduce((length, { json }) => length + json.length, sum), 0);
 }
 
 /** For the next step: those first for which the answer had no room. */

@@ -6,7 +6,8 @@
  */
 import type { Clock } from '@jackdaw/base';
 import type { Cluster, SearchTerms } from '@jackdaw/client';
-import type { LogReader, WantedStretch } from './log-reader.ts';
+import type { RequestScope } from '@jackdaw/http';
+import { foundLengthOf, type LogReader, type WantedStretch } from './log-reader.ts';
 import { cursorOf, type Positions, type Stretch } from './positions.ts';
 import type { FoundRecord, ScannedPart } from './scan.ts';
 
@@ -17,7 +18,7 @@ export interface PageRequest {
   readonly terms: SearchTerms;
   readonly limit: number;
   readonly clock: Clock;
-  readonly signal: AbortSignal;
+  readonly scope: RequestScope;
 }
 
 /** `MessagePage`, with its messages as JSON. */
@@ -59,6 +60,7 @@ export async function readPage(cluster: Cluster, logs: LogReader, request: PageR
     if (open.length === 0) break;
     open.sort((a, b) => a.served - b.served);
     const parts = await logs.take(cluster, { ...stepOf(request), wanted: open.map((lane) => wantedOf(lane, isBackward)) });
+    request.scope.reserve(foundLengthOf(parts));
     for (const [i, lane] of open.entries()) {
       const part = parts[i] as ScannedPart;
       scanned += part.scanned;
@@ -74,14 +76,15 @@ export async function readPage(cluster: Cluster, logs: LogReader, request: PageR
   return { messages: page.messages, scanned, next: cursorOf({ isBackward, stretches: page.rest }) };
 }
 
-function stepOf({ topic, positions, isCommittedOnly, terms, limit, signal }: PageRequest) {
+function stepOf({ topic, positions, isCommittedOnly, terms, limit, scope }: PageRequest) {
   return {
     topic,
     isBackward: positions.isBackward,
     isCommittedOnly,
     terms,
     limit,
-    signal,
+    signal: scope.signal,
+    owner: scope.owner,
     form: 'message',
     maxText: maxPageText,
   } as const;

@@ -6,7 +6,6 @@
  */
 import {
   eachFetchedBatch,
-  maxDecompressedBytes,
   recordData,
   recordSearch,
   type AbortedTransaction,
@@ -40,7 +39,7 @@ export interface ScanRequest {
   readonly form: 'message' | 'line';
   /** Records of each part that are wanted. */
   readonly limit: number;
-  /** Characters of all parts together; each may have one record more. */
+  /** Characters of all parts together. Beyond it, each further part gets one record, up to `maxExtraText` in total. */
   readonly maxText: number;
   /** Characters of one record. Of a longer one, only the place is told, and its text is empty. */
   readonly maxRecordText?: number;
@@ -72,6 +71,14 @@ export interface ScannedPart {
 
 /** Inflated batches that are kept: the next page of messages often begins in the batch in which the last one ended. */
 const maxKeptBytes = 8 * 1024 * 1024;
+/** The default of `max.decompressed.message.bytes`. */
+const maxScannedBatchBytes = 100 * 1024 * 1024;
+/** A scan ends after the batch with which it has inflated this much, so that other users get their turn. */
+const maxInflatedPerScan = 32 * 1024 * 1024;
+/** A filter sees this much of a key, of a value and of all headers. It needs them as text, which must fit the thread's heap. */
+const maxSearchedBytes = 4 * 1024 * 1024;
+const maxScannedHeaders = 10_000;
+const maxExtraText = 2 * 1024 * 1024;
 
 interface Batch {
   readonly header: FetchedBatch['header'];
@@ -101,7 +108,7 @@ export class Scanner {
   /** Throws CorruptRecordError or a codec's error. */
   scan(request: ScanRequest): ScannedPart[] {
     const search = recordSearch(request.terms);
-    const room = { text: request.maxText };
+    const room = { text: request.maxText, inflatedBytes: maxInflatedPerScan };
     return request.parts.map((part) => this.#scanPart(part, { request, search, room }));
   }
 
@@ -112,16 +119,19 @@ export class Scanner {
       ...{ partition: part.partition, found: [] as FoundRecord[], matched: 0, scanned: 0 },
       ...{ from: part.from, to: part.to, missingFrom: null, bytesPerOffset },
     };
+    // Without `bytesPerOffset`, the part comes first in the next step.
+    if (isExhausted(scan)) return { ...result, bytesPerOffset: 0 };
     if (isBackward && !isWhole) return { ...result, missingFrom: end };
     for (const { header, isHidden } of isBackward ? batches.reverse() : batches) {
       if (!isHidden) {
         const batch = { header, records: this.#recordsOf(part, topic, header) };
+        scan.room.inflatedBytes -= batch.records.length;
         const next = lookThrough(batch, { ...scan, part }, result);
         if (next !== null) return { ...result, ...(isBackward ? { to: next + 1 } : { from: next }) };
       }
       if (isBackward) result.to = Math.max(part.from, Math.min(result.to, header.baseOffset));
       else result.from = Math.min(part.to, header.lastOffset + 1);
-      if (result.found.length >= limit && !isCounting) return result;
+      if ((result.found.length >= limit && !isCounting) || isExhausted(scan)) return result;
     }
     // Where compaction has left no batch there is nothing to look at.
     if (isBackward) result.to = Math.max(part.from, Math.min(result.to, part.offset));
@@ -131,20 +141,21 @@ export class Scanner {
 
   #recordsOf({ partition, bytes }: ScanPart, topic: string, header: Batch['header']): Buffer {
     const batch = bytes.subarray(header.position, header.position + header.sizeInBytes);
-    const limits = { maxDecompressedBytes };
+    const limits = { maxDecompressedBytes: maxScannedBatchBytes };
     if (header.codec === 0) return bufferOf(uncompressedRecords(batch, this.#codecs, limits));
     const key = JSON.stringify([topic, partition, header.baseOffset, header.crc, header.sizeInBytes]);
     const known = this.#inflated.get(key);
-    const records = known ?? bufferOf(uncompressedRecords(batch, this.#codecs, limits));
-    if (known === undefined) this.#inflatedBytes += records.length;
-    this.#inflated.delete(key);
-    this.#inflated.set(key, records);
-    for (const [oldest, unused] of this.#inflated) {
-      if (this.#inflatedBytes <= maxKeptBytes || oldest === key) break;
+    // Before inflating, so that two huge batches are never in memory together.
+    for (const [oldest, unused] of known === undefined ? this.#inflated : []) {
+      if (this.#inflatedBytes <= maxKeptBytes) break;
       this.#inflated.delete(oldest);
       this.#inflatedBytes -= unused.length;
       this.#release(unused);
     }
+    const records = known ?? bufferOf(uncompressedRecords(batch, this.#codecs, limits));
+    if (known === undefined) this.#inflatedBytes += records.length;
+    this.#inflated.delete(key);
+    this.#inflated.set(key, records);
     return records;
   }
 }
@@ -152,8 +163,12 @@ export class Scanner {
 interface Scan {
   readonly request: ScanRequest;
   readonly search: RecordSearch | null;
-  /** Characters that are left. */
-  readonly room: { text: number };
+  /** What this scan may still produce, in characters, and inflate. */
+  readonly room: { text: number; inflatedBytes: number };
+}
+
+function isExhausted({ room }: Scan): boolean {
+  return room.inflatedBytes <= 0 || room.text < -maxExtraText;
 }
 
 interface Batches {
@@ -197,15 +212,35 @@ function lookThrough(
       result.scanned += isBackward ? scanned - place.ordinal - 1 : place.ordinal;
       return place.offset;
     }
-    const record = recordAt(batch, place.start, { topic: request.topic, partition: part.partition });
-    const json = JSON.stringify(request.form === 'message' ? shownMessage(record) : recordData(record));
-    const isTooLong = json.length > (request.maxRecordText ?? Number.POSITIVE_INFINITY);
-    room.text -= isTooLong ? 0 : json.length;
-    result.found.push({ offset: record.offset, timestamp: record.timestamp, json: isTooLong ? '' : json });
+    const { record, cursor } = recordAt(batch, place.start, { topic: request.topic, partition: part.partition });
+    const json = request.form === 'message' ? JSON.stringify(shownMessage(record)) : lineOf(record, cursor, request);
+    room.text -= json.length;
+    result.found.push({ offset: record.offset, timestamp: record.timestamp, json });
   }
   result.scanned += scanned;
   result.matched += matched;
   return null;
+}
+
+/** Empty if the record is too large. Its length is checked first, because a huge string would end the whole process. */
+function lineOf(record: ConsumedRecord, cursor: RecordCursor, { maxRecordText = Infinity }: ScanRequest): string {
+  const { bytes, recordStart, recordEnd } = cursor;
+  if (!hasReadableHeaders(cursor) || recordEnd - recordStart > maxRecordText) return '';
+  const mayBeTooLong = 6 * (recordEnd - recordStart) > maxRecordText;
+  if (mayBeTooLong && escapedLengthOf(bytes.subarray(recordStart, recordEnd)) > maxRecordText) return '';
+  const json = JSON.stringify(recordData(record));
+  return json.length > maxRecordText ? '' : json;
+}
+
+/** An upper bound for the length of the bytes as a JSON string. */
+function escapedLengthOf(bytes: Uint8Array): number {
+  let length = bytes.length;
+  for (const byte of bytes) length += byte < 0x20 ? 5 : byte === 0x22 || byte === 0x5c ? 1 : 0;
+  return length;
+}
+
+function hasReadableHeaders({ headersCount, headersPosition, recordEnd }: RecordCursor): boolean {
+  return headersCount <= maxScannedHeaders && recordEnd - headersPosition <= maxSearchedBytes;
 }
 
 interface Matches {
@@ -251,24 +286,35 @@ function matchesIn(
 }
 
 function searched(cursor: RecordCursor): Pick<ConsumedRecord, 'key' | 'value' | 'headers'> {
-  return { key: cursor.key(), value: cursor.value(), headers: readHeaders(cursor) };
+  return {
+    key: cursor.key()?.subarray(0, maxSearchedBytes) ?? null,
+    value: cursor.value()?.subarray(0, maxSearchedBytes) ?? null,
+    headers: headersOf(cursor),
+  };
+}
+
+function headersOf(cursor: RecordCursor): ConsumedRecord['headers'] {
+  return hasReadableHeaders(cursor) ? readHeaders(cursor) : [];
 }
 
 function recordAt(
   { header, records }: Batch,
   start: number,
   place: { readonly topic: string; readonly partition: number },
-): ConsumedRecord {
+): { readonly record: ConsumedRecord; readonly cursor: RecordCursor } {
   const cursor = new RecordCursor(records, start);
   cursor.advance();
   const isTimeOfLog = header.timestampType === 'LogAppendTime';
-  return {
+  const record = {
     ...place,
     offset: header.baseOffset + cursor.offsetDelta,
     timestamp: isTimeOfLog ? header.maxTimestamp : header.baseTimestamp + cursor.timestampDelta,
     ...{ timestampType: header.timestampType, leaderEpoch: header.leaderEpoch },
-    ...searched(cursor),
+    key: cursor.key(),
+    value: cursor.value(),
+    headers: headersOf(cursor),
   };
+  return { record, cursor };
 }
 
 function bufferOf(bytes: Uint8Array): Buffer {

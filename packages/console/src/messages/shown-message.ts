@@ -13,7 +13,9 @@ export function shownMessage({ partition, offset, timestamp, key, value, headers
     ...{ partition, offset, timestamp },
     key: shownBytes(key, maxHeaderBytes),
     value: shownBytes(value, maxValueBytes),
-    headers: headers.slice(0, maxHeaders).map((header) => ({ key: header.key, value: shownBytes(header.value, maxHeaderBytes) })),
+    headers: headers
+      .slice(0, maxHeaders)
+      .map((header) => ({ key: header.key.slice(0, maxHeaderBytes), value: shownBytes(header.value, maxHeaderBytes) })),
   };
 }
 

@@ -3,9 +3,9 @@
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import { sleepUnlessAborted, type Cluster } from '@jackdaw/client';
-import type { EventStream } from '@jackdaw/http';
+import type { EventStream, RequestScope } from '@jackdaw/http';
 import type { TailProgress } from '../contract.ts';
-import { unreadFirst, type LogReader } from './log-reader.ts';
+import { foundLengthOf, unreadFirst, type LogReader } from './log-reader.ts';
 import { firstPositions } from './positions.ts';
 import type { RecordQuery } from './query.ts';
 
@@ -15,8 +15,7 @@ export interface TailRequest {
   readonly stream: EventStream;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Aborted when the page is gone. */
-  readonly signal: AbortSignal;
+  readonly scope: RequestScope;
   /** A message as the page gets it. */
   readonly shown: (json: string) => Promise<string>;
 }
@@ -31,7 +30,8 @@ const maxBehind = 100_000;
 
 /** Resolves when the page is gone. */
 export async function tail(cluster: Cluster, logs: LogReader, request: TailRequest): Promise<void> {
-  const { topic, query, stream, clock, timers, signal, shown } = request;
+  const { topic, query, stream, clock, timers, scope, shown } = request;
+  const { signal, owner } = scope;
   const { terms, isCommittedOnly } = query;
   const step = { topic, terms, isCommittedOnly, isBackward: false, form: 'message', maxText, isCounting: true, signal } as const;
   const { stretches } = await firstPositions(cluster, topic, query);
@@ -41,16 +41,19 @@ export async function tail(cluster: Cluster, logs: LogReader, request: TailReque
   stream.send('progress', progress);
   while (!signal.aborted) {
     const wanted = places.map(({ partition, from }) => ({ partition, from, offset: from, to: Number.POSITIVE_INFINITY }));
-    const parts = await logs.take(cluster, { ...step, wanted, limit: maxPerSecond - second.sent });
+    const parts = await logs.take(cluster, { ...step, owner, wanted, limit: maxPerSecond - second.sent });
+    const foundLength = foundLengthOf(parts);
+    scope.reserve(foundLength);
     for (const { found, matched, scanned } of parts) {
       let sent = 0;
       for (const { json } of found) {
-        if (second.sent >= maxPerSecond || !stream.sendText('message', await shown(json))) continue;
+        if (signal.aborted || second.sent >= maxPerSecond || !stream.sendText('message', await shown(json))) continue;
         second.sent++;
         sent++;
       }
       progress = { scanned: progress.scanned + scanned, skipped: progress.skipped + matched - sent };
     }
+    scope.release(foundLength);
     const isBehind = parts.some(({ from, end }) => end > from);
     places = unreadFirst(parts).map(({ partition, from, end }) => {
       if (end - from <= maxBehind) return { partition, from };

@@ -22,7 +22,8 @@ export const eventRoutes: readonly Route[] = [
       const topics = (call.query.get('topics') ?? '').split(',').filter((name) => name !== '');
       if (topics.length > maxTopics) throw badRequest(`topics names ${topics.length} topics; a page can follow ${maxTopics}`);
       const feed = new PageFeed(call, new Set(topics.filter((name) => call.rights.on('TOPIC', name, 'DESCRIBE'))));
-      feed.begin(call.streams.open(call.response, call.user, () => feed.close()));
+      feed.begin(call.streams.open(call.scope));
+      call.scope.onAbort(() => feed.close());
       return isAnswered;
     },
   },

@@ -14,6 +14,9 @@ import { withSchemas } from '../schemas/decoded-messages.ts';
 import { topicOf } from './topics.ts';
 
 const maxPage = 500;
+/** Once decoding has added this much to a page, or taken this long, the remaining messages are shown as bytes. */
+const maxDecodedPageLength = 4 * 1024 * 1024;
+const maxDecodeMs = 10_000;
 
 export const messageRoutes: readonly Route[] = [
   { method: 'GET', path: '/topics/:name/messages', answer: pageOfMessages },
@@ -23,7 +26,7 @@ export const messageRoutes: readonly Route[] = [
     method: 'GET',
     path: '/topics/:name/download',
     answer: async (call) => {
-      const { ask, query, response, logs } = call;
+      const { ask, query, scope, logs } = call;
       const { name: topic } = topicOf(call, call.name);
       const wanted = recordQueryOf(query);
       const limit = wholeIn(query, 'limit', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: Number.POSITIVE_INFINITY });
@@ -31,7 +34,7 @@ export const messageRoutes: readonly Route[] = [
       const from = wanted.from === 'latest' ? 'earliest' : wanted.from;
       await ask(async (cluster) => {
         const positions = await firstPositions(cluster, topic, { ...wanted, from });
-        await download(cluster, logs, { topic, query: wanted, positions, limit, response, signal: goneOf(call) });
+        await download(cluster, logs, { topic, query: wanted, positions, limit, scope });
       });
       return isAnswered;
     },
@@ -39,46 +42,47 @@ export const messageRoutes: readonly Route[] = [
 ];
 
 async function pageOfMessages(call: Call): Promise<typeof isAnswered> {
-  const { ask, query, host, logs, request, response } = call;
+  const { ask, query, host, logs, scope } = call;
   const { name: topic } = topicOf(call, call.name);
   const wanted = recordQueryOf(query);
   const limit = wholeIn(query, 'limit', { min: 1, max: maxPage, fallback: 50 });
   const cursor = query.get('cursor') ?? '';
-  const signal = goneOf(call);
   const { messages, scanned, next } = await ask(async (cluster) => {
     const positions = cursor === '' ? await firstPositions(cluster, topic, wanted) : positionsOfCursor(cursor);
-    return await readPage(cluster, logs, { ...wanted, topic, positions, limit, clock: host.clock, signal });
+    return await readPage(cluster, logs, { ...wanted, topic, positions, limit, clock: host.clock, scope });
   });
   const shown: string[] = [];
   const slices = new Slices('messages with schemas', { clock: host.clock, scheduler: host.scheduler });
+  const deadlineMs = host.clock.monotonicMs() + maxDecodeMs;
+  let decodedLength = 0;
   for (const message of messages) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    shown.push(await withSchemas(host.schemas, message, call.user));
+    const mayDecode = decodedLength < maxDecodedPageLength && host.clock.monotonicMs() < deadlineMs;
+    const json = mayDecode ? await withSchemas(host.schemas, message, call.user) : message;
+    const growth = Math.max(0, json.length - message.length);
+    scope.reserve(growth);
+    decodedLength += growth;
+    shown.push(json);
   }
-  writeJsonText(request, response, {
-    status: 200,
-    json: `{"messages":[${shown.join(',')}],"scanned":${scanned},"next":${JSON.stringify(next)}}`,
-  });
+  writeJsonText(scope, `{"messages":[${shown.join(',')}],"scanned":${scanned},"next":${JSON.stringify(next)}}`);
   return isAnswered;
 }
 
-/** Aborted when the browser has what it asked for, or has gone. */
-function goneOf({ response }: Call): AbortSignal {
-  const gone = new AbortController();
-  response.on('close', () => gone.abort());
-  return gone.signal;
-}
-
 function follow(call: Call): typeof isAnswered {
-  const { ask, query, host, streams, response, user, logs } = call;
+  const { ask, query, host, streams, request, scope, user, logs } = call;
   const { name: topic } = topicOf(call, call.name);
   const wanted = recordQueryOf(query);
-  const gone = new AbortController();
-  const stream = streams.open(response, user, () => gone.abort());
+  const stream = streams.open(scope);
+  if (request.method === 'HEAD') return isAnswered;
   const { clock, scheduler: timers } = host;
   const following = ask((cluster) =>
     tail(cluster, logs, {
-      ...{ topic, query: wanted, stream, clock, timers, signal: gone.signal },
+      topic,
+      query: wanted,
+      stream,
+      clock,
+      timers,
+      scope,
       shown: (json) => withSchemas(host.schemas, json, user),
     }),
   );

@@ -10,10 +10,12 @@ import {
   type OffsetToCommit,
   type TopicPartition,
 } from '@jackdaw/client';
-import type { HttpUser } from '@jackdaw/http';
+import { ownerOf, type HttpUser, type RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
 import type { DataFormat } from '../records/data-formats.ts';
+import type { PrefetchBuffer, PrefetchBuffers } from '../records/prefetch-buffers.ts';
+import { retainedBytesOf } from '../records/record-decoder.ts';
 import { memberOf, readerOf, type RecordSource, type SourceOptions } from './record-source.ts';
 
 export interface InstanceOptions {
@@ -36,13 +38,21 @@ export interface Subscription {
 export interface ReadLimits {
   readonly timeoutMs: number;
   readonly maxBytes: number;
-  readonly signal: AbortSignal;
+  readonly scope: RequestScope;
+}
+
+export interface InstanceContext {
+  readonly host: GatewayHost;
+  readonly cluster: Cluster;
+  readonly prefetch: PrefetchBuffers;
 }
 
 /** After this time at the latest, a member of a group notices that its client has hung up. */
 const pollMs = 1_000;
 /** Between two searches for new topics that fit a pattern. */
 const patternMs = 5_000;
+/** `max_bytes` counts only keys and values. This also counts headers and objects, so it limits a read of empty records. */
+const maxReadBytes = 8 * 1024 * 1024;
 
 export class ConsumerInstance {
   readonly options: InstanceOptions;
@@ -52,13 +62,22 @@ export class ConsumerInstance {
   #uses = 0;
   #last: Promise<unknown> = Promise.resolve();
   readonly #host: GatewayHost;
+  readonly #buffer: PrefetchBuffer;
+  readonly #sourceOptions: SourceOptions;
+  #isClosed = false;
   #source: RecordSource | null = null;
   #subscription: Subscription | null = null;
   /** Topics of which `#source` reads. */
   #topics: readonly string[] = [];
   #matchedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(host: GatewayHost, cluster: Cluster, options: InstanceOptions) {
+  constructor({ host, cluster, prefetch }: InstanceContext, options: InstanceOptions) {
+    this.#buffer = prefetch.open({
+      owner: ownerOf(options.user),
+      isIdle: () => !this.isBusy,
+      onEvicted: () => this.#dropPrefetched(),
+    });
+    this.#sourceOptions = { ...options.source, decode: this.#buffer.decode };
     this.#host = host;
     this.cluster = cluster;
     this.options = options;
@@ -80,7 +99,10 @@ export class ConsumerInstance {
   /** Calls when all earlier calls are done. */
   async inTurn<T>(call: () => Promise<T>): Promise<T> {
     this.#uses++;
-    const turn = this.#last.then(call);
+    const turn = this.#last.then(() => {
+      this.#expectOpen();
+      return call();
+    });
     this.#last = turn.catch(() => undefined);
     try {
       return await turn;
@@ -105,7 +127,8 @@ export class ConsumerInstance {
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
     if (this.#subscription !== null) throw exclusive();
     await this.#drop();
-    if (partitions.length > 0) this.#source = await readerOf(this.cluster, partitions, this.options.source);
+    if (partitions.length > 0) this.#source = await readerOf(this.cluster, partitions, this.#sourceOptions);
+    if (this.#isClosed) await this.#drop();
   }
 
   /** Throws a RestError when the partition is not assigned. */
@@ -113,6 +136,7 @@ export class ConsumerInstance {
     try {
       if (this.#source === null) throw new RangeError(`${topic}-${partition} is not assigned`);
       this.#source.seek(topic, partition, offset);
+      this.#buffer.discard({ topic, partition });
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       const remedy = 'a consumer that has subscribed gets partitions with its first reads';
@@ -132,7 +156,8 @@ export class ConsumerInstance {
     for (const { error } of outcomes) if (error !== undefined) throw error;
   }
 
-  async read({ timeoutMs, maxBytes, signal }: ReadLimits): Promise<ConsumedRecord[]> {
+  async read({ timeoutMs, maxBytes, scope }: ReadLimits): Promise<ConsumedRecord[]> {
+    const { signal } = scope;
     const endMs = this.#host.clock.monotonicMs() + timeoutMs;
     const source = await this.#sourceFor();
     const taken: ConsumedRecord[] = [];
@@ -140,19 +165,26 @@ export class ConsumerInstance {
     signal.addEventListener('abort', stop);
     try {
       let bytes = 0;
-      while (!signal.aborted && (taken.length === 0 || bytes < Math.min(this.options.minBytes, maxBytes))) {
+      let retainedBytes = 0;
+      while (taken.length === 0 || (bytes < Math.min(this.options.minBytes, maxBytes) && retainedBytes < maxReadBytes)) {
+        signal.throwIfAborted();
+        // The poll of a closed consumer returns at once, so this loop would never yield to the event loop.
+        this.#expectOpen();
         const restMs = endMs - this.#host.clock.monotonicMs();
         if (restMs < 0) break;
         const records = await source.poll(Math.min(restMs, pollMs));
-        const fitting = countWithin(records, maxBytes - bytes, taken.length === 0);
-        this.giveBack(records.slice(fitting));
-        for (const record of records.slice(0, fitting)) {
-          taken.push(record);
-          bytes += sizeOf(record);
-        }
-        if (fitting < records.length) break;
+        this.#buffer.onDelivered(records);
+        const fitting = records.slice(0, countWithin(records, maxBytes - bytes, taken.length === 0));
+        this.giveBack(records.slice(fitting.length));
+        taken.push(...fitting);
+        const fittingBytes = fitting.reduce((sum, record) => sum + retainedBytesOf(record), 0);
+        scope.reserve(fittingBytes);
+        retainedBytes += fittingBytes;
+        bytes += fitting.reduce((sum, record) => sum + sizeOf(record), 0);
+        if (fitting.length < records.length) break;
       }
     } catch (error) {
+      this.giveBack(taken);
       // A member that the group has refused is of no more use. The next read joins with a new one.
       if (error instanceof KafkaError && this.#subscription !== null) await this.#drop();
       throw error;
@@ -171,12 +203,26 @@ export class ConsumerInstance {
     }
     const held = new Set(this.assignment.map(({ topic, partition }) => `${topic}/${partition}`));
     // Partitions that another member has by now are left out: it reads from the last commit.
-    for (const [key, { topic, partition, offset }] of first) if (held.has(key)) this.#source?.seek(topic, partition, offset);
+    for (const [key, record] of first) if (held.has(key)) this.seek(record, record.offset);
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#buffer.close();
     this.#source?.interrupt();
     await this.#drop();
+  }
+
+  #expectOpen(): void {
+    if (this.#isClosed) throw new RestError(restCodes.consumerNotFound, 'Consumer instance not found; it was deleted');
+  }
+
+  /** Seeking to the current position drops the records that were fetched ahead. The next read fetches them again. */
+  #dropPrefetched(): void {
+    for (const { topic, partition } of this.assignment) {
+      const offset = this.#source?.position(topic, partition);
+      if (offset !== undefined) this.#source?.seek(topic, partition, offset);
+    }
   }
 
   async #sourceFor(): Promise<RecordSource> {
@@ -190,8 +236,9 @@ export class ConsumerInstance {
     const topics = await this.#topicsOf(this.#subscription);
     if (this.#source !== null && topics.join() === this.#topics.join()) return this.#source;
     await this.#drop();
+    this.#expectOpen();
     this.#topics = topics;
-    this.#source = memberOf(this.cluster, topics, this.options.source);
+    this.#source = memberOf(this.cluster, topics, this.#sourceOptions);
     return this.#source;
   }
 
@@ -214,6 +261,7 @@ export class ConsumerInstance {
     const source = this.#source;
     this.#source = null;
     this.#topics = [];
+    this.#buffer.clear();
     await source?.close();
   }
 }

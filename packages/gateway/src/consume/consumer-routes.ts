@@ -3,9 +3,11 @@
  */
 import { fetchOffsets, listOffsets, type OffsetToCommit, type TopicPartition } from '@jackdaw/client';
 import { fieldsOf, optionalText, textOf, wholeIn, wholeOf, type Fields } from '@jackdaw/http';
+import { expectTopicAcl, groupDenial } from '../http/authorization.ts';
 import { baseUrlOf } from '../http/base-url.ts';
+import { readFields } from '../http/bodies.ts';
 import { isAnswered, noContent, ok, type Answer, type Call, type Route } from '../http/call.ts';
-import { wantedFormat } from '../http/media-types.ts';
+import { mediaTypeOf, wantedFormat } from '../http/media-types.ts';
 import { timeOf } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { maxAnswerBytes, maxTimeoutMs } from '../records/read-partition.ts';
@@ -46,8 +48,8 @@ export const consumerRoutes: readonly Route[] = [
 
 async function create(call: Call): Promise<Answer> {
   const { group = '' } = call.parameters;
-  const options = instanceOptionsOf(call, await call.bodies.readFields(call.request));
-  await call.consumers.create(options);
+  const options = instanceOptionsOf(call, await readFields(call));
+  await call.consumers.create(options, call.scope);
   const path = `/consumers/${encodeURIComponent(group)}/instances/${encodeURIComponent(options.name)}`;
   return ok({ instance_id: options.name, base_uri: `${baseUrlOf(call)}${path}` });
 }
@@ -60,7 +62,7 @@ function instanceOf({ consumers, parameters, user }: Call): ConsumerInstance {
 function inTurn(change: (call: Call, instance: ConsumerInstance, fields: Fields) => Promise<void>): Route['answer'] {
   return async (call) => {
     const instance = instanceOf(call);
-    const fields = await call.bodies.readFields(call.request);
+    const fields = await readFields(call);
     await instance.inTurn(() => change(call, instance, fields));
     return noContent;
   };
@@ -68,7 +70,7 @@ function inTurn(change: (call: Call, instance: ConsumerInstance, fields: Fields)
 
 async function subscribe(call: Call): Promise<Answer> {
   const instance = instanceOf(call);
-  const subscription = subscriptionOf(call, await call.bodies.readFields(call.request));
+  const subscription = subscriptionOf(call, await readFields(call));
   for (const topic of subscription.topics) {
     // The broker refuses those who may not see the topic, and writes that to the audit log.
     if (!call.may('DESCRIBE', topic)) await call.ask((cluster) => cluster.topic(topic, { isFresh: true }));
@@ -91,7 +93,7 @@ function subscriptionOf({ host }: Call, fields: Fields): Subscription {
 }
 
 async function readRecords(call: Call): Promise<Answer | typeof isAnswered> {
-  const { query, request, signal } = call;
+  const { query, request, response, scope } = call;
   const instance = instanceOf(call);
   const { format, timeoutMs: usualMs } = instance.options;
   if ((wantedFormat(request) ?? format) !== format) {
@@ -100,24 +102,32 @@ async function readRecords(call: Call): Promise<Answer | typeof isAnswered> {
   }
   const timeoutMs = wholeIn(query, 'timeout', { min: 0, max: maxTimeoutMs, fallback: usualMs });
   const maxBytes = Math.min(maxAnswerBytes, wholeIn(query, 'max_bytes', { min: 1, max: maxOffset, fallback: maxAnswerBytes }));
+  const denial = groupDenial(call.host, instance.options);
+  if (denial !== null) throw denial;
+  // HEAD must not change anything (RFC 9110, section 9.2.1), and a read advances the consumer's position.
+  if (request.method === 'HEAD') {
+    response.writeHead(200, { 'content-type': mediaTypeOf(format), 'cache-control': 'no-store' });
+    return isAnswered;
+  }
   return instance.inTurn(async () => {
-    const records = await instance.read({ timeoutMs, maxBytes, signal });
+    const records = await instance.read({ timeoutMs, maxBytes, scope });
     try {
-      const answer = await rowsOf(call, records, format);
-      if (!signal.aborted) return answer;
+      // The records may have been fetched ahead, before the ACL was removed.
+      for (const topic of new Set(records.map((record) => record.topic))) expectTopicAcl(call, 'READ', topic);
+      const { answer, count } = await rowsOf(call, records, format);
+      instance.giveBack(records.slice(count));
+      return answer;
     } catch (error) {
       instance.giveBack(records);
       throw error;
     }
-    instance.giveBack(records);
-    return isAnswered;
   });
 }
 
 /** Commits everything that was read, or the records that the body names. */
 async function commit(call: Call): Promise<Answer> {
   const instance = instanceOf(call);
-  const { offsets } = await call.bodies.readFields(call.request);
+  const { offsets } = await readFields(call);
   const places = offsets === undefined || offsets === null ? null : listIn(offsets, 'offsets').map(commitOf);
   await instance.inTurn(() => instance.commit(places));
   return ok([]);
@@ -133,7 +143,7 @@ function commitOf(fields: Fields): OffsetToCommit {
 /** For the partitions in the body, or for all that the consumer has. */
 async function describeCommitted(call: Call): Promise<Answer> {
   const instance = instanceOf(call);
-  const fields = await call.bodies.readFields(call.request);
+  const fields = await readFields(call);
   const partitions = fields['partitions'] === undefined ? instance.assignment : partitionsIn(fields);
   if (partitions.length === 0) return ok({ offsets: [] });
   const found = await fetchOffsets(instance.cluster, instance.options.group, partitions);

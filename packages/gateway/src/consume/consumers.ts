@@ -1,33 +1,39 @@
 /**
  * The consumers that clients have created on this broker, by group and name. A consumer is deleted after five minutes without a
- * request, and when its user gets a new password.
+ * request, and when its user is deleted, gets a new password or loses the ACL on the group. One user may create all consumers,
+ * but when the limit is reached, a user below an equal share displaces the newest consumer of the user with the most.
  */
-import { setRepeating, type Timer } from '@jackdaw/base';
+import { FairBudget, setRepeating, type Timer } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';
-import type { HttpUser, UserClients } from '@jackdaw/http';
+import { ownerOf, unavailable, type HttpUser, type RequestScope, type UserClients } from '@jackdaw/http';
+import { groupDenial } from '../http/authorization.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
+import type { PrefetchBuffers } from '../records/prefetch-buffers.ts';
 import { ConsumerInstance, type InstanceOptions } from './consumer-instance.ts';
 
-/** Each may hold a megabyte of records from each broker, and has connections of its own. */
+/** Each has connections of its own. */
 export const maxConsumers = 100;
 export const idleMs = 5 * 60_000;
-const checkMs = 10_000;
+const checkMs = 2_000;
 
 interface Entry {
   readonly instance: ConsumerInstance;
-  /** Returns its Kafka client. */
+  /** Returns its Kafka client and its slot. */
   readonly release: () => void;
 }
 
 export class Consumers {
   readonly #host: GatewayHost;
   readonly #clients: UserClients;
+  readonly #prefetch: PrefetchBuffers;
+  readonly #slots = new FairBudget(maxConsumers);
   /** Null while it is being made. */
   readonly #entries = new Map<string, Entry | null>();
   #timer: Timer | null = null;
 
-  constructor(host: GatewayHost, clients: UserClients) {
+  constructor(host: GatewayHost, clients: UserClients, prefetch: PrefetchBuffers) {
+    this.#prefetch = prefetch;
     this.#host = host;
     this.#clients = clients;
   }
@@ -36,25 +42,38 @@ export class Consumers {
     return this.#entries.size;
   }
 
-  async create(options: InstanceOptions): Promise<void> {
+  async create(options: InstanceOptions, scope: RequestScope): Promise<void> {
+    // First, so that a user without the ACL cannot find out which consumers exist.
+    const denial = groupDenial(this.#host, options);
+    if (denial !== null) throw denial;
     const key = keyOf(options);
     if (this.#entries.has(key)) {
       const message = 'Consumer with specified consumer ID already exists in the specified consumer group.';
       throw new RestError(restCodes.consumerExists, message);
     }
-    if (this.#entries.size >= maxConsumers) {
-      const remedy = 'delete some, or use another broker';
-      throw new RestError(restCodes.busy, `this broker has ${maxConsumers} consumers over HTTP, the most it allows; ${remedy}`);
-    }
+    const owner = ownerOf(options.user);
+    const slot = this.#slots.open(owner, () => this.#deleteWhere((instance) => instance.options === options));
+    if (!slot.tryGrow(1)) throw this.#tooMany(owner);
     this.#entries.set(key, null);
     try {
-      const { cluster, release } = await this.#borrow(options.user);
-      this.#entries.set(key, { instance: new ConsumerInstance(this.#host, cluster, options), release });
+      const { cluster, release: releaseClient } = await this.#borrow(options.user);
+      const release = (): void => {
+        releaseClient();
+        slot.release();
+      };
+      if (scope.signal.aborted || slot.amount === 0) {
+        release();
+        scope.signal.throwIfAborted();
+        throw this.#tooMany(owner);
+      }
+      const instance = new ConsumerInstance({ host: this.#host, cluster, prefetch: this.#prefetch }, options);
+      this.#entries.set(key, { instance, release });
     } catch (error) {
+      slot.release();
       this.#entries.delete(key);
       throw error;
     }
-    this.#timer ??= setRepeating(this.#host.scheduler, checkMs, () => this.#dropIdle());
+    this.#timer ??= setRepeating(this.#host.scheduler, checkMs, () => this.#deleteExpired());
   }
 
   /** Throws when there is none, or when it belongs to another user. */
@@ -90,9 +109,15 @@ export class Consumers {
     this.#deleteWhere(() => true);
   }
 
-  #dropIdle(): void {
+  #tooMany(owner: string): Error {
+    const usage = `${maxConsumers} consumers over HTTP, the most it allows, and ${owner} has ${this.#slots.usedBy(owner)}`;
+    return unavailable(`this broker has ${usage}; delete some, or use another broker`);
+  }
+
+  #deleteExpired(): void {
     const now = this.#host.clock.monotonicMs();
     this.#deleteWhere(({ usedMs, isBusy }) => !isBusy && now - usedMs >= idleMs);
+    this.#deleteWhere(({ options }) => groupDenial(this.#host, options) !== null);
   }
 
   #deleteWhere(isOver: (instance: ConsumerInstance) => boolean): void {

@@ -19,7 +19,7 @@ const known = new Set([
   ...['id', 'name', 'format', 'auto.offset.reset', 'auto.commit.enable', 'fetch.min.bytes', 'consumer.request.timeout.ms'],
 ]);
 
-export function instanceOptionsOf({ parameters, user, host, decoder }: Call, fields: Fields): InstanceOptions {
+export function instanceOptionsOf({ parameters, user, host }: Call, fields: Fields): InstanceOptions {
   const { group = '' } = parameters;
   const unknown = Object.keys(fields).find((name) => !known.has(name));
   if (unknown !== undefined) throw invalid(`${JSON.stringify(unknown.slice(0, 60))} is none of ${[...known].join(', ')}`);
@@ -34,7 +34,8 @@ export function instanceOptionsOf({ parameters, user, host, decoder }: Call, fie
       groupId: group,
       autoCommit: choice(fields, 'auto.commit.enable', ['true', 'false']) === 'true',
       autoOffsetReset: choice(fields, 'auto.offset.reset', ['latest', 'earliest', 'none']),
-      ...{ maxBytes, maxPartitionBytes, decode: decoder.decode },
+      maxBytes,
+      maxPartitionBytes,
     },
   };
 }

@@ -20,6 +20,8 @@ export interface RecordSource {
   poll(timeoutMs: number): Promise<ConsumedRecord[]>;
   /** Throws a RangeError when the partition is not assigned. */
   seek(topic: string, partition: number, offset: number): void;
+  /** Undefined while the start is not known yet. */
+  position(topic: string, partition: number): number | undefined;
   /** Commits everything that `poll` has returned, except for records that `seek` has gone back to. */
   commit(): Promise<void>;
   interrupt(): void;
@@ -79,6 +81,10 @@ class PartitionReader implements RecordSource {
 
   seek(topic: string, partition: number, offset: number): void {
     this.#consumer.seek(topic, partition, offset);
+  }
+
+  position(topic: string, partition: number): number | undefined {
+    return this.#consumer.position(topic, partition);
   }
 
   async commit(): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import type { Slices } from '@jackdaw/base';
 import { bytesData, type ConsumedRecord } from '@jackdaw/client';
+import { ApiError } from '@jackdaw/http';
 import { RestError } from '../http/rest-error.ts';
 import { base64Of } from '../json/json-text.ts';
 import { decodeData, type DataFormat } from '../records/data-formats.ts';
@@ -36,7 +37,8 @@ async function dataText(
   try {
     return `"${name}":${await decodeData(format, bytes, { what: `this ${name}`, slices, schemas })}`;
   } catch (error) {
-    if (!(error instanceof RestError)) throw error;
+    const isTooExpensive = error instanceof ApiError && error.code === 'CONVERSION_FAILED';
+    if (!(error instanceof RestError) && !isTooExpensive) throw error;
     return `"${name}":${JSON.stringify(bytesData(bytes))},"${name}_error":${JSON.stringify(error.message)}`;
   }
 }

@@ -6,8 +6,10 @@
  */
 import { Slices } from '@jackdaw/base';
 import { Consumer, fetchBatches, isRetriable, KafkaError, listOffsets, TimeoutError, type Cluster } from '@jackdaw/client';
-import type { TopicState } from '@jackdaw/http';
+import { ApiError, writeAndDrain, type TopicState } from '@jackdaw/http';
+import { expectTopicAcl } from '../http/authorization.ts';
 import { isAnswered, type Call, type Route } from '../http/call.ts';
+import { refusalOf } from '../http/rest-error.ts';
 import { topicOf } from '../topics/find-topic.ts';
 import { eventQueryOf, type EventQuery } from './event-query.ts';
 import { eventText } from './event-text.ts';
@@ -25,12 +27,12 @@ const maxWriteLength = 64 * 1024;
 export const eventRoutes: readonly Route[] = [{ method: 'GET', path: '/topics/:topic/events', answer: follow }];
 
 async function follow(call: Call): Promise<typeof isAnswered> {
-  const { request, response, streams, user, ask, host } = call;
+  const { request, response, streams, scope, ask, host } = call;
   const topic = await topicOf(call);
   const query = eventQueryOf(call.query, request, topic);
   await ask(async (cluster) => {
     await expectReadable(call, cluster, topic);
-    streams.add(response, user);
+    if (request.method !== 'HEAD') streams.take(scope);
     // After any other status a browser does not reconnect, so temporary errors must not cause one.
     response.writeHead(200, {
       'content-type': 'text/event-stream; charset=utf-8',
@@ -41,15 +43,22 @@ async function follow(call: Call): Promise<typeof isAnswered> {
     request.resume();
     response.write('retry: 1000\n\n');
     if (request.method === 'HEAD') return;
+    scope.keepChecking(() => expectTopicAcl(call, 'READ', topic.name));
     try {
       await new Following(call, cluster, { topic, query }).run();
     } catch (error) {
       // The client reconnects, and then gets the error as a status.
-      if (!isRetriable(error) && !(error instanceof KafkaError) && !(error instanceof TimeoutError)) host.onError(error);
+      if (error instanceof ApiError) writeReason(call, error);
+      else if (!isRetriable(error) && !(error instanceof KafkaError) && !(error instanceof TimeoutError)) host.onError(error);
     }
   });
-  response.end();
   return isAnswered;
+}
+
+/** A comment, because a browser reconnects by itself. It tells a person with curl why the stream has ended. */
+function writeReason({ response }: Call, error: ApiError): void {
+  if (response.destroyed || response.writableEnded) return;
+  response.write(`: ${JSON.stringify({ error_code: refusalOf(error)?.code, message: error.message })}\n\n`);
 }
 
 /** Before the stream begins, the broker refuses those who may not read, and writes that to the audit log. */
@@ -74,13 +83,14 @@ class Following {
     for (const [partition, offset] of query.after ?? []) this.#offsets.set(partition, offset);
   }
 
-  /** Resolves when the client has hung up, or the topic was deleted. */
+  /** Resolves when the topic was deleted. Rejects when the request is aborted. */
   async run(): Promise<void> {
-    const { signal, decoder } = this.#call;
+    const { signal, scope, prefetch } = this.#call;
     const { isolationLevel } = this.#query;
     await this.#findStarts(this.#query.after === null ? this.#query.from : 'earliest');
     const limits = { maxBytes, maxPartitionBytes, maxWaitMs };
-    const decode = decoder.decode;
+    const buffer = prefetch.open({ owner: scope.owner, isIdle: () => false, onEvicted: (reason) => scope.abort(reason) });
+    const { decode } = buffer;
     const consumer = new Consumer(this.#cluster, { ...limits, isolationLevel, autoOffsetReset: 'earliest', decode });
     const stop = (): void => consumer.interrupt();
     signal.addEventListener('abort', stop);
@@ -88,7 +98,8 @@ class Following {
       this.#assign(consumer);
       // So that a page knows the position even if the connection breaks before the first record.
       await this.#writePosition();
-      while (!signal.aborted && this.#isThere) {
+      while (this.#isThere) {
+        signal.throwIfAborted();
         if (this.#isGrown) {
           await this.#findStarts('earliest');
           this.#assign(consumer);
@@ -96,9 +107,11 @@ class Following {
         const records = await consumer.poll(heartbeatMs);
         if (records.length === 0) await this.#writePosition();
         else await this.#tell(records);
+        buffer.onDelivered(records);
       }
     } finally {
       signal.removeEventListener('abort', stop);
+      buffer.close();
       await consumer.close();
     }
   }
@@ -144,12 +157,13 @@ class Following {
 
   async #tell(records: Awaited<ReturnType<Consumer['poll']>>): Promise<void> {
     const { host, schemas, signal } = this.#call;
+    expectTopicAcl(this.#call, 'READ', this.#topic.name);
     const slices = new Slices('records as events', host);
     const formats = { key: this.#query.key, value: this.#query.value, schemas };
     let text = '';
     for (const record of records) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      if (signal.aborted) return;
+      signal.throwIfAborted();
       this.#offsets.set(record.partition, record.offset + 1);
       text += await eventText(record, this.#position, { ...formats, slices });
       if (text.length < maxWriteLength) continue;
@@ -164,16 +178,7 @@ class Following {
     await this.#write(`event: position\nid: ${this.#position}\ndata: {}\n\n`);
   }
 
-  /** Resolves when the client can take more, or has hung up. */
   async #write(text: string): Promise<void> {
-    const { response, signal } = this.#call;
-    if (signal.aborted || response.writableEnded || response.write(text)) return;
-    await new Promise<void>((resolve) => {
-      const settle = (): void => {
-        response.off('drain', settle).off('close', settle);
-        resolve();
-      };
-      response.on('drain', settle).on('close', settle);
-    });
+    await writeAndDrain(this.#call.scope, text);
   }
 }

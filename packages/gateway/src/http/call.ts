@@ -3,23 +3,22 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cluster } from '@jackdaw/client';
-import type { HttpUser, UserClients } from '@jackdaw/http';
+import type { HttpUser, RequestScope, StreamSlots, UserClients } from '@jackdaw/http';
 import type { Consumers } from '../consume/consumers.ts';
-import type { EventStreams } from '../events/event-streams.ts';
 import type { GatewayHost, MayDo } from '../host.ts';
 import type { Producers } from '../produce/producers.ts';
+import type { PrefetchBuffers } from '../records/prefetch-buffers.ts';
 import type { RecordDecoder } from '../records/record-decoder.ts';
 import type { SchemaCodecs } from '../records/schema-codecs.ts';
-import type { Bodies } from './bodies.ts';
 
 /** What all routes share. */
 export interface Parts {
   readonly host: GatewayHost;
   readonly clients: UserClients;
-  readonly bodies: Bodies;
   readonly producers: Producers;
   readonly consumers: Consumers;
-  readonly streams: EventStreams;
+  readonly streams: StreamSlots;
+  readonly prefetch: PrefetchBuffers;
   readonly decoder: RecordDecoder;
   readonly schemas: SchemaCodecs;
 }
@@ -32,7 +31,8 @@ export interface Call extends Parts {
   readonly query: URLSearchParams;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** Aborted when the answer is complete, or the client has hung up. */
+  readonly scope: RequestScope;
+  /** The signal of `scope`. */
   readonly signal: AbortSignal;
   /** Calls with a Kafka client that acts as this user. */
   readonly ask: <T>(question: (cluster: Cluster) => Promise<T>) => Promise<T>;

@@ -1,7 +1,7 @@
 /**
  * Finds the route of a path, and the names in the path. A slash at the end is ignored.
  */
-import { decodedPart, parametersIn } from '@jackdaw/http';
+import { decodedPart, methodNotAllowed, parametersIn } from '@jackdaw/http';
 import type { Route } from './call.ts';
 import { RestError } from './rest-error.ts';
 
@@ -20,6 +20,6 @@ export function findRoute(routes: readonly Route[], method: string, pathname: st
   const served = found.find(({ route }) => route.method === (method === 'HEAD' ? 'GET' : method));
   if (served !== undefined) return served;
   if (found.length === 0) throw new RestError(404, `there is nothing at ${pathname.slice(0, 200)}`);
-  const methods = [...new Set(found.map(({ route }) => route.method))].join(', ');
-  throw new RestError(405, `${method} is not served here, only ${methods}`);
+  const methods = [...new Set(found.map(({ route }) => route.method))];
+  throw methodNotAllowed(`${method} is not served here, only ${methods.join(', ')}`, methods);
 }

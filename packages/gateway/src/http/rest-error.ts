@@ -13,7 +13,6 @@ export const restCodes = {
   topicNotFound: 40401,
   partitionNotFound: 40402,
   consumerNotFound: 40403,
-  timedOut: 408,
   formatMismatch: 40601,
   alreadySubscribed: 40901,
   consumerExists: 40902,
@@ -31,7 +30,6 @@ export const restCodes = {
   tooMany: 429,
   kafka: 50002,
   retriableKafka: 50003,
-  busy: 503,
 } as const;
 
 export interface Refusal {
@@ -56,7 +54,9 @@ export function statusOf(code: number): number {
 /** Null for unexpected errors, which are to be logged. */
 export function refusalOf(error: unknown): Refusal | null {
   if (error instanceof RestError) return { code: error.code, message: error.message };
-  if (error instanceof ApiError) return { code: error.status, message: error.message };
+  if (error instanceof ApiError) {
+    return { code: error.code.endsWith('_AUTHORIZATION_FAILED') ? restCodes.forbidden : error.status, message: error.message };
+  }
   if (error instanceof KafkaError) return { code: codeOfKafka(error), message: error.message };
   if (error instanceof TimeoutError || error instanceof ConnectionError) {
     return { code: restCodes.retriableKafka, message: error.message };

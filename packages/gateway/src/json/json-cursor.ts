@@ -17,6 +17,8 @@ const closeBracket = 0x5d;
 
 /** Enough for a megabyte in base64. A value is scanned without a pause. */
 const maxValueBytes = 2 * 1024 * 1024;
+/** The API's objects have a few fields, but a body could repeat one a million times. */
+const maxMembers = 100;
 
 export class JsonCursor {
   readonly #bytes: Buffer;
@@ -30,7 +32,9 @@ export class JsonCursor {
   *members(what: string): Generator<string, void> {
     this.#expectByte(openBrace, `${what} must be a JSON object`);
     if (this.#takes(closeBrace)) return;
+    let count = 0;
     do {
+      if (++count > maxMembers) throw new RestError(restCodes.badRequest, `${what} has more than ${maxMembers} fields`);
       this.#skipSpace();
       if (this.#bytes[this.#at] !== quote) throw notJson(this.#at);
       const name = textIn(this.value());

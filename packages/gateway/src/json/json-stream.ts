@@ -2,6 +2,7 @@
  * Splits a stream of JSON objects, with or without white space between them. An object that is not complete is kept, up to a
  * limit.
  */
+import { BodyBuffer, type RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { isSpace } from './json-cursor.ts';
 
@@ -13,13 +14,13 @@ const closeBrace = 0x7d;
 export class JsonStream {
   readonly #maxBytes: number;
   /** The beginning of an object. */
-  #kept: Buffer[] = [];
-  #keptBytes = 0;
+  readonly #kept: BodyBuffer;
   #depth = 0;
   #isInString = false;
   #isEscaped = false;
 
-  constructor(maxBytes: number) {
+  constructor(maxBytes: number, scope: Pick<RequestScope, 'reserve' | 'release'>) {
+    this.#kept = new BodyBuffer(scope, maxBytes);
     this.#maxBytes = maxBytes;
   }
 
@@ -58,20 +59,20 @@ export class JsonStream {
 
   #take(last: Buffer): Buffer {
     this.#expectRoom(last);
-    const whole = this.#kept.length === 0 ? last : Buffer.concat([...this.#kept, last]);
-    this.#kept = [];
-    this.#keptBytes = 0;
+    if (this.#kept.length === 0) return last;
+    this.#kept.append(last);
+    const whole = this.#kept.bytes;
+    this.#kept.clear();
     return whole;
   }
 
   #keep(part: Buffer): void {
     this.#expectRoom(part);
-    this.#kept.push(part);
-    this.#keptBytes += part.length;
+    this.#kept.append(part);
   }
 
   #expectRoom({ length }: Buffer): void {
-    if (this.#keptBytes + length <= this.#maxBytes) return;
+    if (this.#kept.length + length <= this.#maxBytes) return;
     throw new RestError(restCodes.tooLarge, `a record has more than ${this.#maxBytes} bytes as JSON`);
   }
 }

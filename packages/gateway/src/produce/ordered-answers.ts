@@ -5,7 +5,7 @@
  * answers for a minute is disconnected.
  */
 import type { ServerResponse } from 'node:http';
-import type { Timers } from '@jackdaw/base';
+import type { RequestScope } from '@jackdaw/http';
 
 /** Records of one request that wait for their acknowledgement. */
 const maxPending = 1_000;
@@ -13,40 +13,53 @@ const maxPendingBytes = 4 * 1024 * 1024;
 /** Enough answers for 20,000 records, for clients that read only after they have sent everything. */
 const maxUnreadBytes = 4 * 1024 * 1024;
 const stuckMs = 60_000;
+/** What Node allocates for a write that waits for the socket. */
+const writeOverheadBytes = 256;
 
 export class OrderedAnswers {
   readonly #response: ServerResponse;
-  readonly #timers: Timers;
+  readonly #scope: RequestScope;
   #pending = 0;
   #pendingBytes = 0;
   #last: Promise<void> = Promise.resolve();
   #onRoom: (() => void) | null = null;
 
-  constructor(response: ServerResponse, timers: Timers) {
-    this.#response = response;
-    this.#timers = timers;
-    response.on('drain', () => this.#maybeTellRoom());
-    response.on('close', () => this.#maybeTellRoom());
+  constructor(scope: RequestScope) {
+    this.#response = scope.response;
+    this.#scope = scope;
+    scope.response.on('drain', () => this.#maybeTellRoom());
+    scope.onAbort(() => this.#maybeTellRoom());
   }
 
-  /** `answer` never rejects. `bytes` is the size of the record. */
-  add(answer: Promise<string>, bytes: number): void {
+  /** Reserves memory for the next record. If there is none, first waits for this stream's own records. Throws status 503. */
+  async reserve(bytes: number): Promise<void> {
+    if (this.#scope.tryReserve(bytes)) return;
+    await this.whenWritten();
+    await this.#scope.reserveSoon(bytes);
+  }
+
+  /** `answer` never rejects. `reservedBytes` are released when the client has read the answer. */
+  add(answer: Promise<string>, reservedBytes: number): void {
     this.#pending++;
-    this.#pendingBytes += bytes;
+    this.#pendingBytes += reservedBytes;
     this.#last = this.#last.then(async () => {
       const text = await answer;
       this.#pending--;
-      this.#pendingBytes -= bytes;
-      // What is written after the end would be an error that ends the broker.
-      if (!this.#response.destroyed && !this.#response.writableEnded) this.#response.write(text);
+      this.#pendingBytes -= reservedBytes;
+      const unreadBytes = Math.min(reservedBytes, text.length + writeOverheadBytes);
+      this.#scope.release(reservedBytes - unreadBytes);
+      // A write after the end would be an uncaught error.
+      if (!this.#response.destroyed && !this.#response.writableEnded) {
+        this.#response.write(text, () => this.#scope.release(unreadBytes));
+      }
       this.#maybeTellRoom();
     });
   }
 
-  /** Resolves when there is room for another record, or the client has gone. */
+  /** Resolves when there is room for another record, or the request is aborted. */
   async whenRoom(): Promise<void> {
     if (this.#hasRoom()) return;
-    const timer = this.#timers.setTimer(stuckMs, () => this.#response.destroy());
+    const timer = this.#scope.timers.setTimer(stuckMs, () => this.#response.destroy());
     await new Promise<void>((resolve) => {
       this.#onRoom = resolve;
     });
@@ -59,7 +72,7 @@ export class OrderedAnswers {
   }
 
   #hasRoom(): boolean {
-    if (this.#response.destroyed) return true;
+    if (this.#scope.signal.aborted) return true;
     const isUnread = this.#response.writableLength > maxUnreadBytes;
     return this.#pending < maxPending && this.#pendingBytes < maxPendingBytes && !isUnread;
   }

@@ -3,10 +3,13 @@
  */
 import { Slices } from '@jackdaw/base';
 import type { Cluster, ProducerRecord } from '@jackdaw/client';
+import { readBody } from '@jackdaw/http';
+import { maxBodyBytes } from '../http/bodies.ts';
 import type { Answer, Call, Route } from '../http/call.ts';
 import { sentFormat } from '../http/media-types.ts';
 import { refusalOf, restCodes, statusOf } from '../http/rest-error.ts';
 import { noPartition, partitionIn, writablePartitions } from '../topics/find-topic.ts';
+import { sendCostOf } from './producers.ts';
 import { recordRequestOf } from './record-request.ts';
 import { writersFor, type RecordWriters } from './record-schemas.ts';
 
@@ -24,31 +27,25 @@ export const produceRoutes: readonly Route[] = [
 
 async function produce(call: Call): Promise<Answer> {
   const format = sentFormat(call.request);
-  const body = await call.bodies.read(call.request);
-  try {
-    const count = await writablePartitions(call);
-    const { partition: wanted } = call.parameters;
-    const partition = wanted === undefined ? null : partitionIn(wanted, count);
-    const slices = new Slices('records sent over HTTP', call.host);
-    const request = await recordRequestOf(body.bytes, slices);
-    const writers = await writersFor(call, format, request);
-    const encoded: ProducerRecord[] = [];
-    for (const record of request.records) {
-      if (slices.isOver) await new Promise<void>(slices.next);
-      const place = partition ?? record.partition;
-      if (place !== null && place >= count) throw noPartition(String(place), count);
-      encoded.push({
-        topic: call.parameters['topic'] ?? '',
-        key: record.key === null ? null : await writers.key.write(record.key, slices),
-        value: record.value === null ? null : await writers.value.write(record.value, slices),
-        ...(place !== null && { partition: place }),
-      });
-    }
-    // Nothing is written unless all records are valid.
-    return answerOf(await call.ask((cluster) => send(call, cluster, { encoded, slices })), writers);
-  } finally {
-    body.release();
+  const body = await readBody(call.scope, maxBodyBytes);
+  const count = await writablePartitions(call);
+  const { partition: wanted } = call.parameters;
+  const partition = wanted === undefined ? null : partitionIn(wanted, count);
+  const slices = new Slices('records sent over HTTP', call.host);
+  const request = await recordRequestOf(body, slices, call.scope);
+  const writers = await writersFor(call, format, request);
+  const encoded: ProducerRecord[] = [];
+  for (const record of request.records) {
+    if (slices.isOver) await new Promise<void>(slices.next);
+    const place = partition ?? record.partition;
+    if (place !== null && place >= count) throw noPartition(String(place), count);
+    const key = record.key === null ? null : await writers.key.write(record.key, slices);
+    const value = record.value === null ? null : await writers.value.write(record.value, slices);
+    call.scope.reserve(sendCostOf((key?.length ?? 0) + (value?.length ?? 0)));
+    encoded.push({ topic: call.parameters['topic'] ?? '', key, value, ...(place !== null && { partition: place }) });
   }
+  // Nothing is written unless all records are valid.
+  return answerOf(await call.ask((cluster) => send(call, cluster, { encoded, slices })), writers);
 }
 
 async function send(

@@ -3,10 +3,12 @@
  * for each, in order.
  *
  * An error in one record is reported in its answer, and the stream continues. An error that concerns all records, such as a
- * missing right, refuses the request.
+ * missing ACL, rejects the request. If the user is deleted or loses the ACL later, the stream ends with that error.
  */
 import { Slices } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';
+import { chunksOf, expectIdentityEncoding } from '@jackdaw/http';
+import { expectTopicAcl } from '../http/authorization.ts';
 import { isAnswered, type Call, type Route } from '../http/call.ts';
 import { expectJson, plainJson } from '../http/media-types.ts';
 import { refusalOf, restCodes, RestError } from '../http/rest-error.ts';
@@ -14,10 +16,13 @@ import { JsonStream } from '../json/json-stream.ts';
 import { expectCluster } from '../topics/clusters.ts';
 import { noPartition, writablePartitions } from '../topics/find-topic.ts';
 import { OrderedAnswers } from './ordered-answers.ts';
+import { sendCostOf } from './producers.ts';
 import { streamedRecordOf, type StreamedData, type StreamedRecord } from './streamed-record.ts';
 
 /** Enough for a value of some megabytes in base64. */
-const maxRecordBytes = 4 * 1024 * 1024;
+const maxStreamedRecordBytes = 4 * 1024 * 1024;
+/** The objects of one header. */
+const headerOverheadBytes = 200;
 
 export const streamRoutes: readonly Route[] = [
   { method: 'POST', path: '/v3/clusters/:cluster/topics/:topic/records', answer: produceStream },
@@ -29,49 +34,51 @@ export function isEndlessPath(path: string): boolean {
 }
 
 async function produceStream(call: Call): Promise<typeof isAnswered> {
-  const { request, response, host, may, parameters, ask } = call;
+  const { request, response, host, may, parameters, ask, scope } = call;
+  const topic = parameters['topic'] ?? '';
   expectJson(request);
+  expectIdentityEncoding(request);
   expectCluster(call);
   const { 'content-length': length, 'transfer-encoding': coding } = request.headers;
   if (coding === undefined && Number(length ?? 0) === 0) throw noRecords();
   const count = await writablePartitions(call);
   // Some clients wait for the headers before they send. Without the right to write, the first record brings the broker's refusal.
-  if (may('WRITE', parameters['topic'] ?? '')) begin(call);
-  const answers = new OrderedAnswers(response, host.scheduler);
+  if (may('WRITE', topic)) {
+    begin(call);
+    scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
+  }
+  const answers = new OrderedAnswers(scope);
   await ask(async (cluster) => {
-    const stream = new JsonStream(maxRecordBytes);
+    const stream = new JsonStream(maxStreamedRecordBytes, scope);
     const slices = new Slices('records of a stream over HTTP', host);
     let isEmpty = true;
     try {
-      for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+      for await (const chunk of chunksOf(scope)) {
         for (const bytes of stream.push(chunk)) {
           if (slices.isOver) await new Promise<void>(slices.next);
           // Records are sent one after another, so that they keep their order.
-          const sent = await send(call, cluster, { bytes, count, slices });
+          const sent = await send(call, cluster, { bytes, count, slices, answers });
           if (!response.headersSent) {
             await sent.answer;
             begin(call);
+            scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
           }
           isEmpty = false;
           answers.add(
             sent.answer.catch((error: unknown) => refusalText(call, error)),
-            bytes.length,
+            sent.reservedBytes,
           );
           await answers.whenRoom();
-          if (response.destroyed) return;
         }
       }
       stream.expectEnd();
       if (isEmpty) throw noRecords();
     } catch (error) {
-      // The client has hung up.
-      if (response.destroyed || request.readableAborted) return;
       if (!response.headersSent) throw error;
       answers.add(Promise.resolve(refusalText(call, error)), 0);
     }
     await answers.whenWritten();
   });
-  response.end();
   return isAnswered;
 }
 
@@ -87,14 +94,21 @@ function begin({ response }: Call): void {
 interface Sent {
   /** May reject. */
   readonly answer: Promise<string>;
+  readonly reservedBytes: number;
 }
 
-/** Resolves when the record was handed to the producer, or was refused. */
-async function send(
-  call: Call,
-  cluster: Cluster,
-  { bytes, count, slices }: { readonly bytes: Buffer; readonly count: number; readonly slices: Slices },
-): Promise<Sent> {
+interface NextRecord {
+  readonly bytes: Buffer;
+  /** The number of the topic's partitions. */
+  readonly count: number;
+  readonly slices: Slices;
+  readonly answers: OrderedAnswers;
+}
+
+/** Resolves when the record was handed to the producer, or was rejected. Throws if the stream cannot continue. */
+async function send(call: Call, cluster: Cluster, { bytes, count, slices, answers }: NextRecord): Promise<Sent> {
+  let reservedBytes = sendCostOf(bytes.length);
+  await answers.reserve(reservedBytes);
   try {
     const record = await streamedRecordOf(bytes, {
       topic: call.parameters['topic'] ?? '',
@@ -104,9 +118,14 @@ async function send(
     });
     const { partition } = record;
     if (partition !== null && partition >= count) throw noPartition(String(partition), count);
-    return { answer: produce(call, cluster, record) };
+    const encodedBytes = (record.key?.bytes?.length ?? 0) + (record.value?.bytes?.length ?? 0);
+    const growth = Math.max(0, encodedBytes - bytes.length) + record.headers.length * headerOverheadBytes;
+    await answers.reserve(growth);
+    reservedBytes += growth;
+    return { answer: produce(call, cluster, record), reservedBytes };
   } catch (error) {
-    return { answer: Promise.reject(error instanceof Error ? error : new Error(String(error))) };
+    call.signal.throwIfAborted();
+    return { answer: Promise.reject(error instanceof Error ? error : new Error(String(error))), reservedBytes };
   }
 }
 

@@ -9,6 +9,14 @@ import type { MayDo } from '../host.ts';
 const maxRequestSizeBytes = 8 * 1024 * 1024;
 const deliveryTimeoutMs = 30_000;
 
+/** The promises, callbacks and result of one record. */
+const recordOverheadBytes = 768;
+
+/** The memory that a record of this size takes until it is acknowledged. */
+export function sendCostOf(recordBytes: number): number {
+  return recordBytes + recordOverheadBytes;
+}
+
 export class Producers {
   /** They end with their client, which closes its connections. */
   readonly #idempotent = new WeakMap<Cluster, Producer>();

@@ -2,6 +2,7 @@
  * The body of a produce request, in version 2 of the API: `{"records": [{"key": …, "value": …, "partition": 0}]}`.
  */
 import type { Slices } from '@jackdaw/base';
+import type { RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { JsonCursor, textIn } from '../json/json-cursor.ts';
 
@@ -20,19 +21,27 @@ export interface RequestedRecord {
 
 /** Each has a line in the answer. */
 const maxRequestRecords = 10_000;
+/** The objects that point into the body. */
+const parsedRecordBytes = 256;
 const schemaFields = new Set(['key_schema', 'key_schema_id', 'value_schema', 'value_schema_id']);
 
-export async function recordRequestOf(bytes: Buffer, slices: Slices): Promise<RecordRequest> {
+export async function recordRequestOf(
+  bytes: Buffer,
+  slices: Slices,
+  scope: Pick<RequestScope, 'reserve'>,
+): Promise<RecordRequest> {
   const cursor = new JsonCursor(bytes);
   const schemas = new Map<string, Buffer>();
   const records: RequestedRecord[] = [];
   for (const name of cursor.members('the body')) {
+    if (slices.isOver) await new Promise<void>(slices.next);
     if (name === 'records') {
       for (const _record of cursor.elements('records')) {
         if (slices.isOver) await new Promise<void>(slices.next);
         if (records.length >= maxRequestRecords) {
           throw new RestError(restCodes.tooLarge, `a request has at most ${maxRequestRecords} records; send several`);
         }
+        scope.reserve(parsedRecordBytes);
         records.push(recordAt(cursor));
       }
     } else if (schemaFields.has(name)) {

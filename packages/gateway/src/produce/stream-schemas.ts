@@ -39,6 +39,9 @@ const withSchema: ReadonlyMap<string, SchemaType> = new Map<string, SchemaType>(
   ['PROTOBUF', 'PROTOBUF'],
 ]);
 
+/** Lookups are cached under the subject's name. */
+const maxSubjectLength = 4_096;
+
 /** `named` has the fields beside `data`, as JSON. */
 export async function streamWriter(
   named: ReadonlyMap<string, Buffer>,
@@ -60,6 +63,9 @@ export async function streamWriter(
   }
   const givenSubject = named.get('subject');
   const subject = givenSubject === undefined ? `${topic}-${part}` : textIn(givenSubject);
+  if (subject.length > maxSubjectLength) {
+    throw new RestError(restCodes.badRequest, `subject has ${subject.length} characters, and ${maxSubjectLength} are allowed`);
+  }
   if (text !== undefined)
     return written(await schemas.withText({ subject, type: schemaType, text: textIn(text) }), subject, schemas);
   const latest = await schemas.latestOf(subject);

@@ -2,10 +2,12 @@
  * A record in version 3 of the API: `{"key": {"type": "STRING", "data": "a"}, "value": {"type": "JSON",
  * "data": …}}`.
  */
+import type { Slices } from '@jackdaw/base';
 import { JsonCursor, textIn } from '../json/json-cursor.ts';
 import { bytesOfBase64 } from '../json/json-text.ts';
 import { timeOf } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
+import { maxRecordHeaders } from '../records/record-decoder.ts';
 import { shownName, wholeIn } from './record-request.ts';
 import { streamWriter, type StreamContext } from './stream-schemas.ts';
 
@@ -33,11 +35,12 @@ export async function streamedRecordOf(bytes: Buffer, context: StreamContext): P
   const cursor = new JsonCursor(bytes);
   let record: StreamedRecord = { partition: null, key: null, value: null, headers: [], timestamp: null };
   for (const name of cursor.members('a record')) {
+    if (context.slices.isOver) await new Promise<void>(context.slices.next);
     if (cursor.takesNull()) continue;
     if (name === 'partition_id') record = { ...record, partition: wholeIn(cursor.value(), name) };
     else if (name === 'key') record = { ...record, key: await dataAt(cursor, name, context) };
     else if (name === 'value') record = { ...record, value: await dataAt(cursor, name, context) };
-    else if (name === 'headers') record = { ...record, headers: headersAt(cursor) };
+    else if (name === 'headers') record = { ...record, headers: await headersAt(cursor, context.slices) };
     else if (name === 'timestamp') record = { ...record, timestamp: timeIn(cursor.value()) };
     else throw new RestError(restCodes.badRequest, `Unrecognized field: ${shownName(name)}`);
   }
@@ -62,9 +65,13 @@ async function dataAt(cursor: JsonCursor, part: 'key' | 'value', context: Stream
   };
 }
 
-function headersAt(cursor: JsonCursor): StreamedRecord['headers'] {
+async function headersAt(cursor: JsonCursor, slices: Slices): Promise<StreamedRecord['headers']> {
   const headers: { key: string; value: Uint8Array | null }[] = [];
   for (const _header of cursor.elements('headers')) {
+    if (slices.isOver) await new Promise<void>(slices.next);
+    if (headers.length >= maxRecordHeaders) {
+      throw new RestError(restCodes.tooLarge, `a record has more than ${maxRecordHeaders} headers; use a Kafka client`);
+    }
     let key: string | null = null;
     let value: Uint8Array | null = null;
     for (const name of cursor.members('a header')) {

@@ -1,9 +1,19 @@
 /**
- * Converts records with a schema to JSON, and back. Small ones are converted on the event loop, the others by the same code in a
- * separate thread, because a record may have a hundred thousand fields.
+ * Converts records with a schema to JSON, and back. A quick converter runs on the event loop and gives up as soon as the work may
+ * take long. A full converter then repeats the task in a worker thread, which limits its time and memory.
  */
-import { dataCodecOf, exactJsonText, InvalidDataError, InvalidSchemaError, parseExactJson } from '@jackdaw/schemas';
-import type { DataCodec, StoredSchema } from '@jackdaw/schemas';
+import {
+  dataCodecOf,
+  InvalidDataError,
+  InvalidSchemaError,
+  limitedJsonText,
+  NotQuickError,
+  parseExactJson,
+  schemaLengthOf,
+  type DataCodec,
+  type Effort,
+  type StoredSchema,
+} from '@jackdaw/schemas';
 import { bufferOf, utf8Text } from '../json/json-text.ts';
 
 export interface ConversionTask {
@@ -23,41 +33,62 @@ export interface Converted {
 }
 
 const maxCodecs = 200;
+/** Characters of the cached codecs' schemas. A codec takes some tens of times as much memory. */
+const maxCachedLength: Readonly<Record<Effort, number>> = { quick: 256 * 1024, full: 512 * 1024 };
+const maxQuickBytes = 8 * 1024;
+/** Error messages quote names from the schema, which can be very long. */
+const maxProblemLength = 1_000;
 
 export class DataConverter {
-  /** By the schema's id, in the order of their use. */
-  readonly #codecs = new Map<number, DataCodec>();
+  readonly #effort: Effort;
+  /** By the schema's id, least recently used first. */
+  readonly #codecs = new Map<number, { readonly codec: DataCodec; readonly text: string; readonly length: number }>();
+  #cachedLength = 0;
 
-  convert({ schema, to, bytes }: ConversionTask): Converted {
+  constructor(effort: Effort) {
+    this.#effort = effort;
+  }
+
+  /** Null if this is a quick converter and the task needs a full one. */
+  convert({ schema, to, bytes }: ConversionTask): Converted | null {
+    const effort = this.#effort;
+    if (effort === 'quick' && bytes.length > maxQuickBytes) return null;
     try {
       const codec = this.#codecOf(schema);
       const converted =
-        to === 'write' ? codec.encode(parseExactJson(utf8Text(bytes) ?? '')) : Buffer.from(exactJsonText(codec.decode(bytes)));
+        to === 'write'
+          ? codec.encode(parseExactJson(utf8Text(bytes) ?? ''))
+          : Buffer.from(limitedJsonText(codec.decode(bytes), effort));
       return { bytes: converted, problem: '', isOfSchema: false };
     } catch (error) {
+      if (error instanceof NotQuickError) return null;
       if (!(error instanceof InvalidDataError) && !(error instanceof InvalidSchemaError)) throw error;
-      return { bytes: null, problem: error.message, isOfSchema: error instanceof InvalidSchemaError };
+      return { bytes: null, problem: shortened(error.message), isOfSchema: error instanceof InvalidSchemaError };
     }
   }
 
   #codecOf(schema: StoredSchema): DataCodec {
-    const codec = this.#codecs.get(schema.id) ?? dataCodecOf(schema);
+    const cached = this.#codecs.get(schema.id);
+    const { text } = schema;
+    const entry =
+      cached?.text === text ? cached : { codec: dataCodecOf(schema, this.#effort), text, length: schemaLengthOf(schema) };
+    this.#cachedLength += entry.length - (cached?.length ?? 0);
     this.#codecs.delete(schema.id);
-    this.#codecs.set(schema.id, codec);
-    const oldest = this.#codecs.keys().next().value;
-    if (this.#codecs.size > maxCodecs && oldest !== undefined) this.#codecs.delete(oldest);
-    return codec;
+    this.#codecs.set(schema.id, entry);
+    for (const [id, { length }] of this.#codecs) {
+      if (id === schema.id || (this.#codecs.size <= maxCodecs && this.#cachedLength <= maxCachedLength[this.#effort])) break;
+      this.#codecs.delete(id);
+      this.#cachedLength -= length;
+    }
+    return entry.codec;
   }
 }
 
-/** Whether the conversion takes some milliseconds at most. */
-export function isSmall({ schema: { text, references }, bytes }: ConversionTask): boolean {
-  const schemaLength = references.reduce((sum, reference) => sum + reference.text.length, text.length);
-  return bytes.length <= maxSmallBytes && schemaLength <= maxSmallSchema;
+/** Keeps both ends: the path of the field, and what is wrong with it. */
+function shortened(problem: string): string {
+  const half = maxProblemLength / 2;
+  return problem.length <= maxProblemLength ? problem : `${problem.slice(0, half)}…${problem.slice(-half)}`;
 }
-
-const maxSmallBytes = 8 * 1024;
-const maxSmallSchema = 16 * 1024;
 
 export function textOf(bytes: Uint8Array): string {
   return bufferOf(bytes).toString();

@@ -3,7 +3,7 @@
  */
 import { fetchBatches, KafkaError, sleepUnlessAborted, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import { wholeIn } from '@jackdaw/http';
-import { isAnswered, type Answer, type Call, type Route } from '../http/call.ts';
+import { type Answer, type Call, type Route } from '../http/call.ts';
 import { wantedFormat } from '../http/media-types.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { partitionIn, topicOf } from '../topics/find-topic.ts';
@@ -11,6 +11,8 @@ import { rowsOf } from './record-rows.ts';
 
 const defaultBytes = 1024 * 1024;
 export const maxAnswerBytes = 4 * 1024 * 1024;
+/** The decoder returns no more of one partition at a time. A larger first batch is fetched whole. */
+const maxFetchBytes = 1024 * 1024;
 export const maxTimeoutMs = 60_000;
 /** Between two looks at the end of the log. */
 const pauseMs = 100;
@@ -27,8 +29,8 @@ interface Place {
   readonly timeoutMs: number;
 }
 
-async function readPartition(call: Call): Promise<Answer | typeof isAnswered> {
-  const { query, request, ask, signal } = call;
+async function readPartition(call: Call): Promise<Answer> {
+  const { query, request, ask } = call;
   const format = wantedFormat(request) ?? 'binary';
   const { name: topic, partitions } = await topicOf(call);
   const place: Place = {
@@ -39,27 +41,38 @@ async function readPartition(call: Call): Promise<Answer | typeof isAnswered> {
     timeoutMs: wholeIn(query, 'timeout', { min: 0, max: maxTimeoutMs, fallback: 0 }),
   };
   const records = await ask((cluster) => readFrom(call, cluster, place));
-  return signal.aborted ? isAnswered : rowsOf(call, records, format);
+  return (await rowsOf(call, records, format)).answer;
 }
 
-async function readFrom({ host, decoder, signal }: Call, cluster: Cluster, place: Place): Promise<ConsumedRecord[]> {
+async function readFrom({ host, decoder, signal, scope }: Call, cluster: Cluster, place: Place): Promise<ConsumedRecord[]> {
   const { topic, partition, timeoutMs } = place;
   const endMs = host.clock.monotonicMs() + timeoutMs;
   let { offset } = place;
   const maxBytes = Math.min(place.maxBytes, maxAnswerBytes);
   for (;;) {
-    const wanted = { topic, from: [{ partition, offset }], isolationLevel: 'read_uncommitted', maxBytes } as const;
+    const fetchBytes = Math.min(maxBytes, maxFetchBytes);
+    const wanted = { topic, from: [{ partition, offset }], isolationLevel: 'read_uncommitted', maxBytes: fetchBytes } as const;
+    // The size of the response is not known until it is in memory.
+    await scope.reserveSoon(maxFetchBytes);
     const [found] = await fetchBatches(cluster, wanted);
+    scope.release(maxFetchBytes);
     if (found === undefined || found.kind === 'outside') throw outside(place);
     if (found.kind === 'data') {
       const { bytes, aborted } = found;
-      const { records, nextOffset } = await decoder.decode({ topic, partition, bytes, fromOffset: offset, aborted });
+      let reservedBytes = 0;
+      const reserve = (more: number): void => {
+        scope.reserve(more);
+        reservedBytes += more;
+      };
+      const fetched = { topic, partition, bytes, fromOffset: offset, aborted };
+      const { records, nextOffset } = await decoder.decode(fetched, { owner: scope.owner, reserve });
       if (records.length > 0) return within(records, maxBytes);
       // Markers of transactions, or what compaction has left.
       offset = nextOffset;
+      scope.release(reservedBytes);
       continue;
     }
-    if (host.clock.monotonicMs() >= endMs || signal.aborted) return [];
+    if (host.clock.monotonicMs() >= endMs) return [];
     await sleepUnlessAborted(host.scheduler, pauseMs, signal).catch(() => undefined);
   }
 }

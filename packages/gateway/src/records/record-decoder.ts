@@ -18,6 +18,10 @@ import { bytesOfBase64 } from '../json/json-text.ts';
 export const maxRecordBytes = 2 * 1024 * 1024;
 /** The same as JSON, in which a byte may need an escape sequence of six characters. */
 const maxRecordText = 6 * maxRecordBytes;
+/** A header of two bytes becomes an object, so records with more are treated as too large. */
+export const maxRecordHeaders = 10_000;
+/** The objects of one record or header. */
+const objectBytes = 200;
 /** Key and value of a record that is too large. */
 export const tooLargeData = new Uint8Array(0);
 
@@ -29,6 +33,19 @@ const maxInflatedBytes = 1024 * 1024;
 /** Between two looks at the clock. */
 const recordsPerLook = 64;
 
+export interface DecodeMemory {
+  /** Whose share of the worker thread is used. */
+  readonly owner: string;
+  /** Called for the memory that the result keeps alive. Throws if there is none. */
+  readonly reserve: (bytes: number) => void;
+}
+
+/** The memory that a decoded record takes. */
+export function retainedBytesOf({ key, value, headers }: ConsumedRecord): number {
+  const own = objectBytes + (key?.length ?? 0) + (value?.length ?? 0);
+  return headers.reduce((sum, header) => sum + objectBytes + header.key.length + (header.value?.length ?? 0), own);
+}
+
 export class RecordDecoder {
   readonly #host: GatewayHost;
 
@@ -36,26 +53,28 @@ export class RecordDecoder {
     this.#host = host;
   }
 
-  /** For `ConsumerOptions`. Rejects with CorruptRecordError or a codec's error. */
-  readonly decode = async (fetched: FetchedBytes): Promise<FetchedRecords> => {
+  /** Rejects with CorruptRecordError, a codec's error, or the error of `memory`. */
+  async decode(fetched: FetchedBytes, memory: DecodeMemory): Promise<FetchedRecords> {
+    memory.reserve(fetched.bytes.length);
     const found: Found = { records: [], nextOffset: fetched.fromOffset, bytes: 0 };
     const slices = new Slices('records for HTTP', this.#host);
     for (const { header, isHidden } of eachFetchedBatch(fetched)) {
       if (slices.isOver) await new Promise<void>(slices.next);
+      if (isFull(found)) break;
       const end = header.lastOffset + 1;
       if (!isHidden && end > found.nextOffset) {
         const batch = fetched.bytes.subarray(header.position, header.position + header.sizeInBytes);
-        const isWhole = await this.#readBatch({ fetched, header, batch, slices }, found);
+        const isWhole = await this.#readBatch({ fetched, header, batch, slices, memory }, found);
         if (!isWhole) break;
       }
       found.nextOffset = Math.max(found.nextOffset, end);
     }
     return found;
-  };
+  }
 
   /** False when there is no room for all of it. */
   async #readBatch(source: Source, found: Found): Promise<boolean> {
-    const { batch, header, slices } = source;
+    const { batch, header, slices, memory } = source;
     let bytes: Uint8Array;
     try {
       bytes = uncompressedRecords(batch, this.#host.codecs, { maxDecompressedBytes: Math.max(maxInflatedBytes, batch.length) });
@@ -63,30 +82,36 @@ export class RecordDecoder {
       if (!(error instanceof DecompressedTooLargeError)) throw error;
       return this.#readLarge(source, found);
     }
+    if (header.codec !== 0) memory.reserve(bytes.length);
     const cursor = new RecordCursor(bytes);
     for (let i = 0; i < header.recordsCount; i++) {
       if (i % recordsPerLook === 0 && slices.isOver) await new Promise<void>(slices.next);
       cursor.advance();
       const offset = header.baseOffset + cursor.offsetDelta;
       if (offset < found.nextOffset) continue;
-      if (found.records.length >= maxRecords || found.bytes >= maxBytes) return false;
-      found.records.push(recordAt(cursor, source));
-      found.bytes += cursor.recordEnd - cursor.recordStart;
+      if (isFull(found)) return false;
+      const record = recordAt(cursor, source);
+      memory.reserve(objectBytes * (1 + record.headers.length));
+      found.records.push(record);
+      found.bytes += cursor.recordEnd - cursor.recordStart + objectBytes * record.headers.length;
       found.nextOffset = offset + 1;
     }
     return true;
   }
 
-  async #readLarge({ fetched, header, batch }: Source, found: Found): Promise<boolean> {
+  async #readLarge({ fetched, header, batch, memory }: Source, found: Found): Promise<boolean> {
     const { topic, partition } = fetched;
     const to = header.lastOffset + 1;
     const limits = { maxRecords: Math.max(1, maxRecords - found.records.length), maxText: maxBytes, maxRecordText };
     const place = { topic, partition, from: found.nextOffset, to };
-    const { records, next } = await this.#host.decodeLarge({ ...place, ...limits, bytes: batch });
+    const { records, next } = await this.#host.decodeLarge({ ...place, ...limits, bytes: batch, owner: memory.owner });
     for (const { json, ...at } of records) {
       const { timestampType, leaderEpoch } = header;
-      found.records.push(json === '' ? { topic, partition, ...at, timestampType, leaderEpoch, ...noData } : recordOf(json));
-      found.bytes += json.length;
+      const record = json === '' ? { topic, partition, ...at, timestampType, leaderEpoch, ...noData } : recordOf(json);
+      const retainedBytes = retainedBytesOf(record);
+      memory.reserve(retainedBytes);
+      found.records.push(record);
+      found.bytes += retainedBytes;
     }
     found.nextOffset = next;
     return next >= to;
@@ -103,6 +128,11 @@ interface Source {
   readonly header: FetchedBatch['header'];
   readonly batch: Uint8Array;
   readonly slices: Slices;
+  readonly memory: DecodeMemory;
+}
+
+function isFull({ records, bytes }: Found): boolean {
+  return records.length >= maxRecords || bytes >= maxBytes;
 }
 
 function recordAt(cursor: RecordCursor, { fetched, header }: Source): ConsumedRecord {
@@ -112,7 +142,7 @@ function recordAt(cursor: RecordCursor, { fetched, header }: Source): ConsumedRe
     ...{ topic, partition, timestampType, leaderEpoch },
     offset: baseOffset + cursor.offsetDelta,
     timestamp: timestampType === 'LogAppendTime' ? maxTimestamp : baseTimestamp + cursor.timestampDelta,
-    ...(cursor.recordEnd - cursor.recordStart > maxRecordBytes
+    ...(cursor.recordEnd - cursor.recordStart > maxRecordBytes || cursor.headersCount > maxRecordHeaders
       ? noData
       : { key: cursor.key(), value: cursor.value(), headers: readHeaders(cursor) }),
   };

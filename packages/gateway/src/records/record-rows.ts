@@ -7,18 +7,34 @@ import type { Answer, Call } from '../http/call.ts';
 import { mediaTypeOf } from '../http/media-types.ts';
 import { decodeData, type DataFormat } from './data-formats.ts';
 
+/** Bytes of a response. Escaping and schemas can make the JSON many times larger than the records. */
+const maxRowsBytes = 8 * 1024 * 1024;
+
+export interface Rows {
+  readonly answer: Answer;
+  /** How many of the records are in the answer; at least one if there are any. */
+  readonly count: number;
+}
+
 /** Throws when a record is not of the format. */
-export async function rowsOf({ host, schemas }: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Answer> {
+export async function rowsOf(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows> {
+  const { host, schemas, scope } = call;
   const slices = new Slices('records for an HTTP answer', host);
   const rows: string[] = [];
+  let length = 0;
   for (const { topic, partition, offset, key, value } of records) {
     if (slices.isOver) await new Promise<void>(slices.next);
     const place = `of ${topic}-${partition} at offset ${offset}`;
     const keyText = await decodeData(format, key, { what: `the key ${place}`, slices, schemas });
     const valueText = await decodeData(format, value, { what: `the value ${place}`, slices, schemas });
-    rows.push(
-      `{"topic":${JSON.stringify(topic)},"key":${keyText},"value":${valueText},"partition":${partition},"offset":${offset}}`,
-    );
+    const data = `"key":${keyText},"value":${valueText}`;
+    const row = `{"topic":${JSON.stringify(topic)},${data},"partition":${partition},"offset":${offset}}`;
+    const size = Buffer.byteLength(row) + 1;
+    length += size;
+    if (rows.length === 0) scope.reserve(size);
+    else if (length > maxRowsBytes || !scope.tryReserve(size)) break;
+    rows.push(row);
   }
-  return { status: 200, text: `[${rows.join(',')}]`, contentType: mediaTypeOf(format) };
+  scope.signal.throwIfAborted();
+  return { answer: { status: 200, text: `[${rows.join(',')}]`, contentType: mediaTypeOf(format) }, count: rows.length };
 }

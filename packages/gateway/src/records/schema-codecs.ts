@@ -4,11 +4,11 @@
  */
 import { createHash } from 'node:crypto';
 import { expectDefined } from '@jackdaw/base';
-import { ApiError, type HttpUser } from '@jackdaw/http';
+import { ApiError, ownerOf, type HttpUser } from '@jackdaw/http';
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
-import { DataConverter, isSmall, type ConversionTask } from './data-conversion.ts';
+import { DataConverter, type ConversionTask } from './data-conversion.ts';
 
 /** A schema that is registered under the subject unless it already is. */
 export interface SchemaText {
@@ -43,7 +43,11 @@ export class SchemaCodecs {
   /** Lookups of this request that were denied, so that a stream of such records does not query the registry for each. */
   readonly #denied = new Map<string, CacheEntry>();
 
-  constructor(host: Host, user: HttpUser | null = null, shared: Shared = { converter: new DataConverter(), cache: new Map() }) {
+  constructor(
+    host: Host,
+    user: HttpUser | null = null,
+    shared: Shared = { converter: new DataConverter('quick'), cache: new Map() },
+  ) {
     this.#host = host;
     this.#user = user;
     this.#userKey = JSON.stringify([user?.principal.type, user?.principal.name, user?.address]);
@@ -82,7 +86,8 @@ export class SchemaCodecs {
   /** From JSON to a whole record, or back. Throws an error of `refuse` when the data does not fit. */
   async convert(task: ConversionTask, refuse: (problem: string) => RestError): Promise<Uint8Array> {
     const { converter } = this.#shared;
-    const { bytes, problem, isOfSchema } = isSmall(task) ? converter.convert(task) : await this.#host.convertLarge(task);
+    const owner = ownerOf(expectDefined(this.#user, 'data is converted through forUser'));
+    const { bytes, problem, isOfSchema } = converter.convert(task) ?? (await this.#host.convertLarge(task, owner));
     if (bytes !== null) return bytes;
     throw isOfSchema ? new RestError(restCodes.invalidSchema, `Invalid schema: ${task.schema.id}: ${problem}`) : refuse(problem);
   }

@@ -15,6 +15,7 @@ import {
 } from '@jackdaw/http';
 import { noContent, ok, type Answer, type Call, type Route } from '../http/call.ts';
 import { baseUrlOf } from '../http/base-url.ts';
+import { readFields } from '../http/bodies.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { partitionIn, topicOf } from './find-topic.ts';
 import { liveBrokers, topicNames } from './topic-routes.ts';
@@ -169,7 +170,7 @@ async function describePartition(call: Call): Promise<Answer> {
 }
 
 async function createTopic(call: Call): Promise<Answer> {
-  const fields = await call.bodies.readFields(call.request);
+  const fields = await readFields(call);
   const topic = newTopicOf(fields);
   const isTrial = fields['validate_only'] === true;
   const [created] = await call.ask((cluster) => createTopics(cluster, [topic], { validateOnly: isTrial }));

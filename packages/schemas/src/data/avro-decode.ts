@@ -7,26 +7,33 @@ import { shortestFloat } from '../avro/normal-form.ts';
 import type { AvroSchema, RecordType, Union } from '../avro/schema.ts';
 import { labelOf } from './avro-encode.ts';
 import { ByteReader } from './byte-reader.ts';
+import { NotQuickError, type Effort } from './data-limits.ts';
 import { maxLevels } from './exact-json.ts';
 import { InvalidDataError, pathText } from './invalid-data-error.ts';
 
 /** A record may have so many values, and some more for each of its bytes. */
 const maxValues = 100_000;
 const maxValuesPerByte = 20;
+/** However large the record is. */
+const maxAvroValues = 1_000_000;
+const maxQuickValues = 10_000;
 
-export function decodeAvro(schema: AvroSchema, bytes: Uint8Array): unknown {
-  const decoder = new Decoder(bytes);
+export function decodeAvro(schema: AvroSchema, bytes: Uint8Array, effort: Effort): unknown {
+  const decoder = new Decoder(bytes, effort);
   return schema.type === 'bytes' ? latinText(bytes) : decoder.read(schema);
 }
 
 class Decoder {
   readonly #in: ByteReader;
   readonly #path: (string | number)[] = [];
-  #valuesLeft: number;
+  readonly #effort: Effort;
+  readonly #maxValues: number;
+  #values = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, effort: Effort) {
     this.#in = new ByteReader(bytes);
-    this.#valuesLeft = maxValues + maxValuesPerByte * bytes.length;
+    this.#effort = effort;
+    this.#maxValues = effort === 'quick' ? maxQuickValues : Math.min(maxAvroValues, maxValues + maxValuesPerByte * bytes.length);
   }
 
   read(schema: AvroSchema): unknown {
@@ -39,7 +46,10 @@ class Decoder {
   }
 
   #value(schema: AvroSchema): unknown {
-    if (--this.#valuesLeft < 0) throw new InvalidDataError('the data has more values than its size allows');
+    if (++this.#values > this.#maxValues) {
+      if (this.#effort === 'quick') throw new NotQuickError();
+      throw new InvalidDataError(`the data has more values than its size allows, which is ${this.#maxValues}`);
+    }
     switch (schema.type) {
       case 'null':
         return null;

@@ -23,6 +23,13 @@ export function labelOf(branch: AvroSchema): string {
   return 'name' in branch ? branch.name.full : branch.type;
 }
 
+const maxListedChoices = 50;
+
+function listed(choices: readonly string[], separator: string): string {
+  const more = choices.length > maxListedChoices ? [`${choices.length - maxListedChoices} more`] : [];
+  return [...choices.slice(0, maxListedChoices), ...more].join(separator);
+}
+
 class Encoder {
   readonly out = new ByteWriter();
   /** The path to the value that is being written; after an error, to the wrong one. */
@@ -62,7 +69,7 @@ class Encoder {
       }
       case 'enum': {
         const index = schema.symbols.indexOf(value as string);
-        if (index < 0) throw this.#wrong(`one of ${schema.symbols.join(', ')}`, value);
+        if (index < 0) throw this.#wrong(`one of ${listed(schema.symbols, ', ')}`, value);
         this.out.long(index);
         break;
       }
@@ -128,7 +135,7 @@ class Encoder {
     const branch = branches[index];
     if (branch === undefined) {
       const forms = branches.map((one) => (one.type === 'null' ? 'null' : `{"${labelOf(one)}": …}`));
-      throw this.#wrong(`a value with its type: ${forms.join(' or ')}`, value);
+      throw this.#wrong(`a value with its type: ${listed(forms, ' or ')}`, value);
     }
     this.out.long(index);
     if (value !== null) this.write(branch, (value as Record<string, unknown>)[label ?? '']);

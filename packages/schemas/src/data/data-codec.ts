@@ -7,9 +7,10 @@ import type { Imports, SchemaType } from '../format.ts';
 import { decodeAvro } from './avro-decode.ts';
 import { encodeAvro } from './avro-encode.ts';
 import type { DataForm } from './data-form.ts';
+import { NotQuickError, type Effort } from './data-limits.ts';
 import { exactJsonText, parseExactJson } from './exact-json.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
-import { checkOf } from './json-schema-validator.ts';
+import { checkOf, type Check } from './json-schema-validator.ts';
 import { protobufData } from './protobuf-data.ts';
 
 export interface StoredSchema {
@@ -29,10 +30,14 @@ export interface DataCodec {
 }
 
 const headerSize = 5;
+/** Characters of a schema and its references that a quick codec parses. */
+const maxQuickSchemaLength = 16 * 1024;
 
 /** Throws an InvalidSchemaError. Keep the codec for further records, because parsing a schema takes time. */
-export function dataCodecOf({ id, type, text, references }: StoredSchema): DataCodec {
-  const form = forms[type](text, new Map(references.map((reference) => [reference.name, reference.text])));
+export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): DataCodec {
+  const { id, type, text, references } = schema;
+  if (effort === 'quick' && schemaLengthOf(schema) > maxQuickSchemaLength) throw new NotQuickError();
+  const form = forms[type](text, new Map(references.map((reference) => [reference.name, reference.text])), effort);
   return {
     encode(json) {
       const data = form.encode(json);
@@ -50,26 +55,31 @@ export function dataCodecOf({ id, type, text, references }: StoredSchema): DataC
   };
 }
 
+/** Characters of the schema and all its references. */
+export function schemaLengthOf({ text, references }: StoredSchema): number {
+  return references.reduce((sum, reference) => sum + reference.text.length, text.length);
+}
+
 /** Null: the record has no schema. */
 export function schemaIdOf(record: Uint8Array): number | null {
   if (record.length < headerSize || record[0] !== 0) return null;
   return new DataView(record.buffer, record.byteOffset).getInt32(1);
 }
 
-const forms: Readonly<Record<SchemaType, (text: string, imports: Imports) => DataForm>> = {
-  AVRO(text, imports) {
+const forms: Readonly<Record<SchemaType, (text: string, imports: Imports, effort: Effort) => DataForm>> = {
+  AVRO(text, imports, effort) {
     const schema = storedAvroType(text, imports);
-    return { encode: (json) => encodeAvro(schema, json), decode: (bytes) => decodeAvro(schema, bytes) };
+    return { encode: (json) => encodeAvro(schema, json), decode: (bytes) => decodeAvro(schema, bytes, effort) };
   },
-  JSON(text, imports) {
+  JSON(text, imports, effort) {
     // Only writing needs the validator.
-    let check: ReturnType<typeof checkOf> | undefined;
+    let check: Check | undefined;
     return {
       encode(json) {
         const data = exactJsonText(json);
-        check ??= checkOf(text, imports);
+        check ??= checkOf(text, imports, effort);
         // The validator knows no bigints.
-        check(JSON.parse(data));
+        check(JSON.parse(data), data.length);
         return utf8Encode(data);
       },
       decode: (bytes) => parseExactJson(utf8Decode(bytes)),

@@ -4,6 +4,7 @@
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { isArray, isObject, parseJson, type Json } from '../json.ts';
+import { maxDecodedLength, maxQuickDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 
 /** Of nested objects and lists. Deeper ones would overflow the stack of recursive functions. */
@@ -26,16 +27,44 @@ export function parseExactJson(text: string): unknown {
 
 /** Without spaces. */
 export function exactJsonText(value: unknown): string {
+  return jsonText(value, () => undefined);
+}
+
+/** For decoded data, whose text repeats the schema's names and so can be far larger than the record. */
+export function limitedJsonText(value: unknown, effort: Effort): string {
+  let left = effort === 'quick' ? maxQuickDecodedLength : maxDecodedLength;
+  return jsonText(value, (length) => {
+    left -= length;
+    if (left >= 0) return;
+    if (effort === 'quick') throw new NotQuickError();
+    throw new InvalidDataError(`the data has more than ${maxDecodedLength} characters as JSON`);
+  });
+}
+
+/** Reports the length of each piece to `count` before the pieces are joined. */
+function jsonText(value: unknown, count: (length: number) => void): string {
+  if (typeof value !== 'object' || value === null) {
+    const text = scalarText(value);
+    count(text.length);
+    return text;
+  }
+  if (Array.isArray(value)) {
+    count(1 + Math.max(1, value.length));
+    return `[${value.map((item) => jsonText(item, count)).join(',')}]`;
+  }
+  const properties = Object.entries(value).filter(([, property]) => property !== undefined);
+  count(1 + Math.max(1, 2 * properties.length));
+  return `{${properties.map(([name, property]) => `${jsonText(name, count)}:${jsonText(property, count)}`).join(',')}}`;
+}
+
+function scalarText(value: unknown): string {
   if (typeof value === 'bigint') return String(value);
   if (Object.is(value, -0)) return '-0';
   // `JSON.parse` gives Infinity for 1e400.
   if (value === Infinity || value === -Infinity) return value > 0 ? '1e999' : '-1e999';
   // With an exponent, because its digits are not exact.
   if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)) return value.toExponential();
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null';
-  if (Array.isArray(value)) return `[${value.map(exactJsonText).join(',')}]`;
-  const properties = Object.entries(value).filter(([, property]) => property !== undefined);
-  return `{${properties.map(([name, property]) => `${JSON.stringify(name)}:${exactJsonText(property)}`).join(',')}}`;
+  return JSON.stringify(value) ?? 'null';
 }
 
 function checkLevels(root: unknown): void {

@@ -7,6 +7,8 @@ export class InvalidDataError extends Error {
 }
 
 const maxExcerptLength = 60;
+/** Map keys come from the data, so they can be as long as the record. */
+const maxPathPartLength = 200;
 
 /** A value for an error message, shortened if it is long. */
 export function excerptOf(value: unknown): string {
@@ -20,6 +22,6 @@ function bigintsAsText(_: string, value: unknown): unknown {
 
 /** The path of a value: names of fields, and indexes in lists. */
 export function pathText(path: readonly (string | number)[]): string {
-  const text = path.map((part) => (typeof part === 'number' ? `[${part}]` : `.${part}`)).join('');
+  const text = path.map((part) => (typeof part === 'number' ? `[${part}]` : `.${part.slice(0, maxPathPartLength)}`)).join('');
   return text === '' ? 'the value' : text.replace(/^\./, '');
 }

@@ -7,34 +7,63 @@ import { RE2JS, RE2JSSyntaxException } from 're2js';
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { textOf, type Json } from '../json-schema/json-value.ts';
+import { NotQuickError, type Effort } from './data-limits.ts';
 import { InvalidDataError, pathText } from './invalid-data-error.ts';
 import { flatSchema, stepKeyword, valuesKeyword } from './json-schema-flat.ts';
 
 /** Schemas that are applied to a value: a microsecond each. */
-const maxSteps = 500_000;
+const maxValidationSteps = 500_000;
 /** Comparing so many characters takes as long as one step. */
 const charactersPerStep = 50;
 
-/** Throws an {@link InvalidDataError} for data that does not fit. */
-export type Check = (data: unknown) => void;
+/** ajv generates code for a schema, which takes about 5 ms for each kilobyte. */
+const maxQuickSchemaLength = 4 * 1024;
+/** One step may read the whole schema and all the data. A quick check stops when it may have read this many characters. */
+const maxQuickCharacters = 4_000_000;
 
-export function checkOf(text: string, imports: Imports): Check {
-  const steps = new Steps();
-  const validate = compile(steps, flatSchema(text, imports));
-  return (data) => {
-    steps.left = maxSteps;
-    if (validate(data)) return;
+/** Throws an {@link InvalidDataError} for data that does not fit. `length` is the size of the data as JSON. */
+export type Check = (data: unknown, length: number) => void;
+
+export function checkOf(text: string, imports: Imports, effort: Effort): Check {
+  const schemaLength = [...imports.values()].reduce((sum, imported) => sum + imported.length, text.length);
+  if (effort === 'quick' && schemaLength > maxQuickSchemaLength) return notQuick;
+  const schema = flatSchema(text, imports);
+  // Matching takes time proportional to the text times the compiled pattern, and `.{0,999}` compiles to 2,000 instructions.
+  if (effort === 'quick' && /"pattern(Properties)?":/.test(JSON.stringify(schema))) return notQuick;
+  const steps = new Steps(effort);
+  const validate = compile(steps, schema);
+  return (data, length) => {
+    steps.left = effort === 'quick' ? maxQuickCharacters / (schemaLength + length) : maxValidationSteps;
+    try {
+      if (validate(data)) return;
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      throw new InvalidSchemaError('the schema refers to itself without end');
+    }
     const error = validate.errors?.[0];
+    // The list can have an entry for every step, and the validator is cached.
+    validate.errors = null;
     throw new InvalidDataError(`${placeOf(error?.instancePath ?? '')}: ${error?.message ?? 'does not fit the schema'}`);
   };
 }
 
+function notQuick(): never {
+  throw new NotQuickError();
+}
+
 class Steps {
-  left = maxSteps;
+  readonly #effort: Effort;
+  left = 0;
+
+  constructor(effort: Effort) {
+    this.#effort = effort;
+  }
 
   spend(count: number): void {
     this.left -= count;
-    if (this.left < 0) throw new InvalidDataError(`validating the data takes more than ${maxSteps} steps`);
+    if (this.left >= 0) return;
+    if (this.#effort === 'quick') throw new NotQuickError();
+    throw new InvalidDataError(`validating the data takes more than ${maxValidationSteps} steps`);
   }
 }
 
@@ -46,6 +75,8 @@ function compile(steps: Steps, schema: object): ReturnType<Ajv2019['compile']> {
     validateSchema: false,
     validateFormats: false,
     ownProperties: true,
+    // Inlining copies the code of a definition to every place that refers to it.
+    inlineRefs: false,
     code: { regExp: Object.assign((pattern: string) => linearPattern(pattern, steps), { code: 'linearPattern' }) },
   });
   // ajv compares each item of a list with all others, in quadratic time.
@@ -69,6 +100,8 @@ function compile(steps: Steps, schema: object): ReturnType<Ajv2019['compile']> {
   });
   ajv.addKeyword({
     keyword: stepKeyword,
+    // ajv stops at the first keyword that fails, so the step must be counted before any keyword that applies a subschema.
+    before: '$ref',
     validate: () => {
       steps.spend(1);
       return true;

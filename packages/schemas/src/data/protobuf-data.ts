@@ -14,6 +14,7 @@ import { readText } from '../protobuf/read-text.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import type { DataForm } from './data-form.ts';
+import { NotQuickError, type Effort } from './data-limits.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 
 /** Levels of messages within each other. */
@@ -22,11 +23,17 @@ const maxNesting = 32;
 const maxFields = 5_000_000;
 /** Fields with default values in the JSON of a record. Further ones are left out, which means the same. */
 const maxDefaults = 100_000;
+const maxQuickFields = 50_000;
 
-export function protobufData(text: string, imports: Imports): DataForm {
+export function protobufData(text: string, imports: Imports, effort: Effort): DataForm {
   const messages = new Messages(text, imports);
+  // The library initializes every field of every message, so the work is estimated before it begins.
+  const expectAffordable = (messageCount: number): void => {
+    if (effort === 'quick' && messageCount * messages.mostFields > maxQuickFields) throw new NotQuickError();
+  };
   return {
     encode(json) {
+      expectAffordable(objectsIn(json));
       const path = [0];
       const type = messages.at(path);
       return declared(() => {
@@ -35,6 +42,8 @@ export function protobufData(text: string, imports: Imports): DataForm {
       });
     },
     decode(bytes) {
+      // A nested message takes at least two bytes.
+      expectAffordable(1 + bytes.length / 2);
       const reader = new ByteReader(bytes);
       const type = messages.at(readPath(reader));
       return declared(() => {
@@ -48,6 +57,8 @@ export function protobufData(text: string, imports: Imports): DataForm {
 
 /** The messages of a file by their places in it. */
 class Messages {
+  /** The number of fields in the largest message type. */
+  readonly mostFields: number;
   readonly #root = new protobuf.Root();
   readonly #space: string;
   readonly #messages: readonly ProtoMessage[];
@@ -61,6 +72,7 @@ class Messages {
       const texts = new Set([text, ...importedFiles(file.dependency, imports).map((one) => one.text)]);
       for (const one of texts) protobuf.parse(one, this.#root, { keepCase: true });
       this.#root.resolveAll();
+      this.mostFields = mostFieldsIn(this.#root);
     } catch (error) {
       throw new InvalidSchemaError(`the schema cannot be used to read data: ${textOf(error)}`);
     }
@@ -80,6 +92,17 @@ class Messages {
     if (found instanceof protobuf.Type) return found;
     throw new InvalidDataError(`the record has the type ${name}, which is an entry of a map`);
   }
+}
+
+function mostFieldsIn(namespace: protobuf.NamespaceBase): number {
+  const own = namespace instanceof protobuf.Type ? namespace.fieldsArray.length : 0;
+  const inner = namespace.nestedArray.filter((one) => one instanceof protobuf.Namespace);
+  return inner.reduce((most, one) => Math.max(most, mostFieldsIn(one)), own);
+}
+
+function objectsIn(json: unknown): number {
+  if (typeof json !== 'object' || json === null) return 0;
+  return Object.values(json).reduce((sum: number, value) => sum + objectsIn(value), 1);
 }
 
 /** The first message type of a file, which most records have, is written as one zero byte. */

@@ -1,6 +1,7 @@
 /**
  * The names that some .proto files declare, and what a name means where it is used: the innermost scope that has it wins.
  */
+import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import type { ProtoEnum, ProtoFile, ProtoMessage } from './proto-file.ts';
 
 export interface DeclaredMessage {
@@ -16,10 +17,15 @@ export type Declared = DeclaredMessage | { readonly kind: 'enum' } | { readonly 
 /** By full names, without a dot before them. */
 export type Names = ReadonlyMap<string, Declared>;
 
+/** Every use of a type repeats its full name, and is looked up once for each part of the scope's name. */
+const maxFullNameLength = 1_000;
+const maxNameParts = 64;
+
 export function namesIn(file: ProtoFile, imported: readonly ProtoFile[]): Names {
   const names = new Map<string, Declared>();
   for (const one of [file, ...imported]) {
     const scope = { names, package: one.package ?? '', isImported: one !== file };
+    expectShort(scope.package);
     addAll(scope, '', one);
   }
   return names;
@@ -42,6 +48,7 @@ function addAll(scope: Scope, within: string, declaring: Declaring): void {
   const local = (name: string): string => joined(within, name);
   const add = (name: string, declared: Declared): void => {
     const full = joined(scope.package, name);
+    expectShort(full);
     if (!scope.names.has(full)) scope.names.set(full, declared);
   };
   for (const message of declaring.messageType ?? declaring.nestedType ?? []) {
@@ -51,6 +58,12 @@ function addAll(scope: Scope, within: string, declaring: Declaring): void {
   }
   for (const { name } of declaring.enumType) add(local(name), { kind: 'enum' });
   for (const { name } of declaring.extension) add(local(name), { kind: 'extension' });
+}
+
+function expectShort(name: string): void {
+  if (name.length <= maxFullNameLength && name.split('.').length <= maxNameParts) return;
+  const limit = `more than ${maxFullNameLength} characters or ${maxNameParts} parts`;
+  throw new InvalidSchemaError(`the name ${name.slice(0, 60)}… has ${limit}, including its package; use shorter names`);
 }
 
 /** The full name that `name` stands for in `scope`, without a dot before it. */

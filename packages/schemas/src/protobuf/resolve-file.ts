@@ -19,11 +19,16 @@ interface Scope extends Resolving {
   readonly isProto2: boolean;
   /** The full name of what is being looked at. */
   readonly name: string;
+  /** Characters of the full names that the file's fields and methods have used so far. */
+  readonly resolved: { length: number };
 }
+
+/** A file that is printed or serialized has all of these names in one string. */
+const maxResolvedLength = 4 * 1024 * 1024;
 
 export function resolveFile(file: ProtoFile, names: Names, resolving: Resolving): ProtoFile {
   const isProto2 = (file.syntax ?? 'proto2') === 'proto2';
-  const scope = { ...resolving, names, isProto2, name: file.package ?? '' };
+  const scope = { ...resolving, names, isProto2, name: file.package ?? '', resolved: { length: 0 } };
   return {
     ...file,
     messageType: file.messageType.map((one) => resolveMessage(one, scope)),
@@ -86,6 +91,12 @@ function resolveEnum(one: ProtoEnum, scope: Scope): ProtoEnum {
 
 function typeNamed(name: string, user: string, scope: Scope): string {
   const found = findName(scope.names, scope.name, name);
+  scope.resolved.length += found?.length ?? 0;
+  if (scope.resolved.length > maxResolvedLength) {
+    throw new InvalidSchemaError(
+      `the full names of the types that the schema uses have more than ${maxResolvedLength} characters`,
+    );
+  }
   if (found !== undefined) return found;
   if (scope.isStored === true) return name.replace(/^\./, '');
   throw new InvalidSchemaError(

@@ -27,6 +27,8 @@ export interface Formats {
 const maxKeptCharacters = 4 * 1024 * 1024;
 /** Schemas that one refers to, directly and by others. */
 const maxImports = 1000;
+/** Characters of those schemas together. One schema can be referred to under many names, and is parsed for each. */
+const maxImportedLength = 4 * 1024 * 1024;
 /** In the place of a version: the latest. */
 export const latestVersion = -1;
 
@@ -105,6 +107,7 @@ export class SchemaParser {
   ): Map<string, string> {
     const imports = new Map<string, string>();
     const visited = new Set<string>();
+    let length = 0;
     const add = (referrer: string, list: readonly SchemaReference[]): void => {
       for (const reference of list) {
         if (visited.has(reference.name)) continue;
@@ -113,6 +116,11 @@ export class SchemaParser {
           throw registryErrors.invalidSchema(`The schema refers to more than ${maxImports} others, directly or by them`);
         }
         const referred = this.#referred(referrer, reference, deletion);
+        length += referred.content.text.length;
+        if (length > maxImportedLength) {
+          const remedy = 'refer to fewer or smaller schemas';
+          throw registryErrors.invalidSchema(`The schema's references have more than ${maxImportedLength} characters; ${remedy}`);
+        }
         // What something refers to comes before it.
         add(referred.subject, referred.content.references);
         imports.set(reference.name, referred.content.text);

@@ -1,0 +1,31 @@
+/**
+ * The worker thread that converts records with a schema to JSON and back, for the console and for the HTTP gateway. It gets the
+ * conversions that may take too long for the event loop.
+ */
+import type { Clock, Timers } from '@jackdaw/base';
+import type { ConversionTask, Converted } from '@jackdaw/gateway';
+import { ApiError, unavailable } from '@jackdaw/http';
+import { TaskThread } from '../platform/task-thread.ts';
+
+export type ConversionThread = TaskThread<ConversionTask, Converted>;
+
+const program = new URL('../../data-thread.cjs', import.meta.url);
+const conversionTimeoutMs = 5_000;
+
+export function newConversionThread(clock: Clock, timers: Timers): ConversionThread {
+  return new TaskThread({
+    clock,
+    timers,
+    program,
+    timeoutMs: conversionTimeoutMs,
+    // A copy: the bytes are a part of the request's buffer, and the whole buffer would be sent to the thread.
+    pack: (task) => ({ message: { ...task, bytes: new Uint8Array(task.bytes) }, transfer: [] }),
+    tooLong: ({ schema: { id } }) => failure(`data of schema ${id} takes more than ${conversionTimeoutMs} ms to convert`),
+    failed: ({ message }) => failure(`this data cannot be converted: ${message}`),
+    stopping: () => unavailable('the broker is stopping'),
+  });
+}
+
+function failure(problem: string): ApiError {
+  return new ApiError(503, 'CONVERSION_FAILED', `${problem}; simplify the schema or the data, or use a Kafka client`);
+}

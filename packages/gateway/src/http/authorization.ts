@@ -1,0 +1,29 @@
+/**
+ * ACL checks that the gateway makes itself, for streams and consumers that outlive the request that was first authorized.
+ */
+import { ApiError, type HttpUser } from '@jackdaw/http';
+import type { GatewayHost } from '../host.ts';
+import type { Call } from './call.ts';
+
+/** Throws status 403. */
+export function expectTopicAcl({ host, may, user }: Call, operation: 'READ' | 'WRITE', topic: string): void {
+  if (may(operation, topic) || host.authorize(user, { operation, resourceType: 'TOPIC', name: topic })) return;
+  throw denied(user, 'TOPIC_AUTHORIZATION_FAILED', `${operation} the topic ${topic}`);
+}
+
+export interface GroupAccess {
+  readonly user: HttpUser;
+  readonly group: string;
+  readonly source: { readonly autoCommit: boolean };
+}
+
+/** Null if the user may have this consumer. As in Kafka, one that neither joins its group nor commits needs only DESCRIBE. */
+export function groupDenial(host: GatewayHost, { user, group, source }: GroupAccess): ApiError | null {
+  const operation = source.autoCommit ? 'READ' : 'DESCRIBE';
+  if (host.authorize(user, { operation, resourceType: 'GROUP', name: group })) return null;
+  return denied(user, 'GROUP_AUTHORIZATION_FAILED', `${operation} the group ${group.slice(0, 249)}`);
+}
+
+function denied({ principal: { type, name } }: HttpUser, code: string, action: string): ApiError {
+  return new ApiError(403, code, `${type}:${name} is not authorized to ${action}; ask an administrator for that ACL`);
+}

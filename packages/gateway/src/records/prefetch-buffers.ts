@@ -1,0 +1,138 @@
+/**
+ * Bounds the records that event streams and consumers have fetched but not yet delivered.
+ *
+ * Their Kafka consumers fetch in the background and keep the result for each partition until it is polled. Each reader passes
+ * the `decode` hook of its buffer to its consumer, so that this memory is reserved in a budget that users share fairly. Records
+ * that do not fit are dropped and fetched again later, so nothing is lost.
+ */
+import { FairBudget, type Lease } from '@jackdaw/base';
+import type { ConsumedRecord, FetchedBytes, FetchedRecords, TopicPartition } from '@jackdaw/client';
+import { ApiError, unavailable } from '@jackdaw/http';
+import type { RecordDecoder } from './record-decoder.ts';
+
+const maxPrefetchBytes = 32 * 1024 * 1024;
+/** A reader that holds this much skips its other partitions until it has delivered some. */
+const maxReaderBytes = 2 * 1024 * 1024;
+
+export interface PrefetchReader {
+  readonly owner: string;
+  /** True while no client waits for records, so the buffer is only a cache. */
+  readonly isIdle: () => boolean;
+  /** Must drop the records that the consumer holds. The buffer is already empty. */
+  readonly onEvicted: (reason: ApiError) => void;
+}
+
+interface Pool {
+  readonly budget: FairBudget;
+  readonly decoder: RecordDecoder;
+  readonly buffers: Set<PrefetchBuffer>;
+}
+
+export class PrefetchBuffers {
+  readonly #pool: Pool;
+
+  constructor(decoder: RecordDecoder) {
+    this.#pool = { budget: new FairBudget(maxPrefetchBytes), decoder, buffers: new Set() };
+  }
+
+  /** The caller must close the buffer. */
+  open(reader: PrefetchReader): PrefetchBuffer {
+    const buffer = new PrefetchBuffer(this.#pool, reader);
+    this.#pool.buffers.add(buffer);
+    return buffer;
+  }
+}
+
+interface Held {
+  readonly lease: Lease;
+  readonly bytes: number;
+  readonly lastOffset: number;
+}
+
+export class PrefetchBuffer {
+  readonly #pool: Pool;
+  readonly #reader: PrefetchReader;
+  readonly #held = new Map<string, Held>();
+  #heldBytes = 0;
+
+  constructor(pool: Pool, reader: PrefetchReader) {
+    this.#pool = pool;
+    this.#reader = reader;
+  }
+
+  /** For `ConsumerOptions`. Rejects with status 503 if a client is waiting and there is no memory for any of its records. */
+  readonly decode = async (fetched: FetchedBytes): Promise<FetchedRecords> => {
+    const { owner, isIdle } = this.#reader;
+    const skipped = { records: [], nextOffset: fetched.fromOffset };
+    this.discard(fetched);
+    if (this.#heldBytes >= maxReaderBytes) return skipped;
+    const lease = this.#pool.budget.open(owner, () => this.#evict());
+    try {
+      const decoded = await this.#pool.decoder.decode(fetched, { owner, reserve: (bytes) => this.#reserve(lease, bytes) });
+      const last = decoded.records.at(-1);
+      this.discard(fetched);
+      if (last === undefined || !this.#pool.buffers.has(this)) lease.release();
+      else this.#held.set(keyOf(fetched), { lease, bytes: lease.amount, lastOffset: last.offset });
+      this.#heldBytes += lease.amount;
+      return decoded;
+    } catch (error) {
+      lease.release();
+      if (error instanceof ApiError && error.code === prefetchFull && (this.#heldBytes > 0 || isIdle())) return skipped;
+      throw error;
+    }
+  };
+
+  /** Takes the result of a poll. An empty result means that the consumer holds nothing. */
+  onDelivered(records: readonly ConsumedRecord[]): void {
+    if (records.length === 0) this.clear();
+    for (const record of records) if (this.#held.get(keyOf(record))?.lastOffset === record.offset) this.discard(record);
+  }
+
+  /** The consumer has dropped its records of this partition. */
+  discard(partition: TopicPartition): void {
+    const held = this.#held.get(keyOf(partition));
+    if (held === undefined) return;
+    this.#held.delete(keyOf(partition));
+    this.#heldBytes -= held.bytes;
+    held.lease.release();
+  }
+
+  clear(): void {
+    for (const { lease } of this.#held.values()) lease.release();
+    this.#held.clear();
+    this.#heldBytes = 0;
+  }
+
+  close(): void {
+    this.#pool.buffers.delete(this);
+    this.clear();
+  }
+
+  #reserve(lease: Lease, bytes: number): void {
+    if (lease.tryGrow(bytes)) return;
+    for (const other of this.#reader.isIdle() ? [] : this.#pool.buffers) {
+      if (other.#heldBytes === 0 || !other.#reader.isIdle()) continue;
+      other.#evict();
+      if (lease.tryGrow(bytes)) return;
+    }
+    throw this.#full();
+  }
+
+  #evict(): void {
+    this.clear();
+    this.#reader.onEvicted(this.#full());
+  }
+
+  #full(): ApiError {
+    const { owner } = this.#reader;
+    const held = this.#pool.budget.usedBy(owner);
+    const usage = `${maxPrefetchBytes} bytes for records that wait for HTTP readers, and ${owner} holds ${held}`;
+    return unavailable(`this broker has ${usage}; retry, close streams that are not read, or use another broker`, prefetchFull);
+  }
+}
+
+const prefetchFull = 'PREFETCH_MEMORY_FULL';
+
+function keyOf({ topic, partition }: TopicPartition): string {
+  return `${topic}/${partition}`;
+}

@@ -1,0 +1,113 @@
+/**
+ * Reads request bodies. Every byte is reserved in the request's scope before it is stored, so the bodies of all connections
+ * together stay within the application's memory budget.
+ */
+import type { IncomingMessage } from 'node:http';
+import { ApiError } from './problem.ts';
+import type { RequestScope } from './request-scope.ts';
+
+/** From the end of the headers to the last byte of the body. */
+export const bodyTimeoutMs = 30_000;
+
+/** Rejects with an `ApiError`. The client may then still be sending the rest. */
+export async function readBody(scope: RequestScope, maxBytes: number): Promise<Buffer> {
+  const { request, timers } = scope;
+  expectIdentityEncoding(request);
+  const declaredBytes = Number(request.headers['content-length'] ?? maxBytes);
+  if (declaredBytes > maxBytes) throw tooLarge(maxBytes);
+  const body = new BodyBuffer(scope, declaredBytes);
+  const timer = timers.setTimer(bodyTimeoutMs, () =>
+    scope.abort(new ApiError(408, 'REQUEST_TIMED_OUT', `the body did not arrive within ${bodyTimeoutMs / 1_000} s`)),
+  );
+  try {
+    for await (const chunk of chunksOf(scope)) {
+      if (body.length + chunk.length > maxBytes) throw tooLarge(maxBytes);
+      body.append(chunk);
+    }
+  } finally {
+    timer.cancel();
+  }
+  return body.bytes;
+}
+
+/** The body as it arrives. Throws as soon as the scope is aborted, even if the client is silent. */
+export async function* chunksOf(scope: RequestScope): AsyncGenerator<Buffer, void> {
+  const { request, signal } = scope;
+  let wakeUp = (): void => undefined;
+  const onEvent = (): void => wakeUp();
+  request.on('readable', onEvent).on('end', onEvent);
+  signal.addEventListener('abort', onEvent);
+  try {
+    for (;;) {
+      signal.throwIfAborted();
+      const chunk = request.read() as Buffer | null;
+      if (chunk !== null) yield chunk;
+      else if (request.complete) return;
+      else await new Promise<void>((resolve) => (wakeUp = resolve));
+    }
+  } finally {
+    request.off('readable', onEvent).off('end', onEvent);
+    signal.removeEventListener('abort', onEvent);
+  }
+}
+
+/** Compressed bodies are not supported (RFC 9110, section 15.5.16, and RFC 9112, section 6.1). */
+export function expectIdentityEncoding({ headers }: IncomingMessage): void {
+  const { 'content-encoding': content = '', 'transfer-encoding': transfer, 'content-length': length = '0' } = headers;
+  if (transfer === undefined && Number(length) === 0) return;
+  // Some clients put the charset into this header. It names no compression, so it is accepted.
+  if (!/^(identity|utf-?8)?$/i.test(content)) {
+    const message = `Content-Encoding ${content.slice(0, 60)} is not supported; send the body uncompressed`;
+    throw new ApiError(415, 'BAD_REQUEST', message).withHeader('accept-encoding', 'identity');
+  }
+  if (transfer !== undefined && transfer.toLowerCase() !== 'chunked') {
+    throw new ApiError(501, 'BAD_REQUEST', `Transfer-Encoding ${transfer.slice(0, 60)} is not supported; send only chunked`);
+  }
+}
+
+/** Copies chunks into one growing buffer. A list of chunks would cost an object for each byte of a body that trickles in. */
+export class BodyBuffer {
+  readonly #scope: Pick<RequestScope, 'reserve' | 'release'>;
+  readonly #maxBytes: number;
+  #buffer = Buffer.alloc(0);
+  #length = 0;
+
+  /** The buffer does not grow beyond `maxBytes` in advance. */
+  constructor(scope: Pick<RequestScope, 'reserve' | 'release'>, maxBytes: number) {
+    this.#scope = scope;
+    this.#maxBytes = maxBytes;
+  }
+
+  get length(): number {
+    return this.#length;
+  }
+
+  get bytes(): Buffer {
+    return this.#buffer.subarray(0, this.#length);
+  }
+
+  append(chunk: Buffer): void {
+    const needed = this.#length + chunk.length;
+    if (needed > this.#buffer.length) {
+      const size = Math.max(needed, Math.min(this.#maxBytes, 2 * this.#buffer.length));
+      this.#scope.reserve(size - this.#buffer.length);
+      const larger = Buffer.allocUnsafe(size);
+      larger.set(this.bytes);
+      this.#buffer = larger;
+    }
+    this.#buffer.set(chunk, this.#length);
+    this.#length = needed;
+  }
+
+  /** Releases the reservation. Views returned by `bytes` stay valid. */
+  clear(): void {
+    this.#scope.release(this.#buffer.length);
+    this.#buffer = Buffer.alloc(0);
+    this.#length = 0;
+  }
+}
+
+function tooLarge(maxBytes: number): ApiError {
+  const remedy = 'send less in each request, or use a Kafka client';
+  return new ApiError(413, 'BAD_REQUEST', `the body has more than ${maxBytes} bytes; ${remedy}`);
+}

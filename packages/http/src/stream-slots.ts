@@ -1,0 +1,33 @@
+/**
+ * Limits the number of open event streams. One user may open all of them, but when they are all taken, a user below an equal
+ * share gets a slot, and the newest stream of the user with the most is ended.
+ */
+import { FairBudget } from '@jackdaw/base';
+import { unavailable, type ApiError } from './problem.ts';
+import { onClosed, type RequestScope } from './request-scope.ts';
+
+export class StreamSlots {
+  readonly #budget: FairBudget;
+
+  constructor(maxStreams: number) {
+    this.#budget = new FairBudget(maxStreams);
+  }
+
+  get used(): number {
+    return this.#budget.used;
+  }
+
+  /** Holds a slot until the response is closed. Throws status 503 if there is none for this user. */
+  take(scope: RequestScope): void {
+    scope.signal.throwIfAborted();
+    const slot = this.#budget.open(scope.owner, () => scope.abort(this.#tooMany(scope.owner)));
+    if (!slot.tryGrow(1)) throw this.#tooMany(scope.owner);
+    onClosed(scope, () => slot.release());
+  }
+
+  #tooMany(owner: string): ApiError {
+    const { capacity } = this.#budget;
+    const usage = `${capacity} open event streams, the most it allows, and ${owner} has ${this.#budget.usedBy(owner)}`;
+    return unavailable(`this broker has ${usage}; close some, or use another broker`, 'TOO_MANY_STREAMS');
+  }
+}

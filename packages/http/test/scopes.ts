@@ -1,0 +1,19 @@
+/** Request scopes on the system's timers, for tests. */
+import type { Timers } from '@jackdaw/base';
+import { RequestScopes } from '../src/request-scope.ts';
+import type { HttpUser } from '../src/user-clients.ts';
+
+const timers: Timers = {
+  setTimer: (delayMs, callback) => {
+    const timeout = setTimeout(callback, delayMs);
+    return { cancel: () => clearTimeout(timeout) };
+  },
+};
+
+export function newScopes(maxBytes = 16 * 1024 * 1024): RequestScopes {
+  return new RequestScopes({ name: 'the test', maxBytes, timers });
+}
+
+export function userNamed(name: string): HttpUser {
+  return { principal: { type: 'User', name, isTokenAuthenticated: false }, address: '127.0.0.1' };
+}
