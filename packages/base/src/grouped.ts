@@ -2,12 +2,12 @@
  * Groups elements by key. Replaces `Map.groupBy`, which Node.js 20 lacks.
  */
 export function grouped<K, T>(list: Iterable<T>, keyOf: (element: T) => K): Map<K, T[]> {
-  const parts = new Map<K, T[]>();
+  const groups = new Map<K, T[]>();
   for (const element of list) {
     const key = keyOf(element);
-    const part = parts.get(key);
-    if (part === undefined) parts.set(key, [element]);
-    else part.push(element);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [element]);
+    else group.push(element);
   }
-  return parts;
+  return groups;
 }

@@ -30,7 +30,7 @@ export class Slices {
   readonly isUrgent: boolean;
   readonly #work: string;
   readonly #loop: EventLoop;
-  #beganMs: number;
+  #sliceStartMs: number;
   #endMs: number;
   #spentMs = 0;
 
@@ -42,8 +42,8 @@ export class Slices {
     this.isUrgent = isUrgent;
     this.#work = work;
     this.#loop = loop;
-    this.#beganMs = loop.clock.monotonicMs();
-    this.#endMs = queueOf(loop.scheduler).endOfSlice(this.#beganMs);
+    this.#sliceStartMs = loop.clock.monotonicMs();
+    this.#endMs = queueOf(loop.scheduler).endOfSlice(this.#sliceStartMs);
   }
 
   /**
@@ -56,7 +56,7 @@ export class Slices {
 
   /** The total time spent in slices, excluding the waits between them. */
   get spentMs(): number {
-    return this.#spentMs + this.#loop.clock.monotonicMs() - this.#beganMs;
+    return this.#spentMs + this.#loop.clock.monotonicMs() - this.#sliceStartMs;
   }
 
   /** Calls `begin` when the next slice may start. It is bound so that it can be passed to `new Promise`. */
@@ -67,8 +67,8 @@ export class Slices {
     this.#spentMs = this.spentMs;
     queue.add(this, () => {
       resumeWork(this.#work);
-      this.#beganMs = clock.monotonicMs();
-      this.#endMs = queue.beginSlice(this.#beganMs);
+      this.#sliceStartMs = clock.monotonicMs();
+      this.#endMs = queue.beginSlice(this.#sliceStartMs);
       begin();
     });
   };
@@ -94,7 +94,7 @@ class SliceQueue {
   readonly #scheduler: EventLoop['scheduler'];
   readonly #urgent: Waiting = new Map();
   readonly #others: Waiting = new Map();
-  #isPlanned = false;
+  #isScheduled = false;
   #wasUrgent = false;
   #endMs = Number.NEGATIVE_INFINITY;
 
@@ -117,30 +117,30 @@ class SliceQueue {
 
   add(slices: Slices, begin: () => void): void {
     const waiting = slices.isUrgent ? this.#urgent : this.#others;
-    const begins = waiting.get(slices);
-    if (begins === undefined) waiting.set(slices, [begin]);
-    else begins.push(begin);
-    this.#plan();
+    const callbacks = waiting.get(slices);
+    if (callbacks === undefined) waiting.set(slices, [begin]);
+    else callbacks.push(begin);
+    this.#scheduleNext();
   }
 
-  #plan(): void {
-    if (this.#isPlanned || this.#urgent.size + this.#others.size === 0) return;
-    this.#isPlanned = true;
+  #scheduleNext(): void {
+    if (this.#isScheduled || this.#urgent.size + this.#others.size === 0) return;
+    this.#isScheduled = true;
     this.#scheduler.defer(() => {
-      this.#isPlanned = false;
+      this.#isScheduled = false;
       this.#wasUrgent = this.#others.size === 0 || (this.#urgent.size > 0 && !this.#wasUrgent);
       const begin = takeNext(this.#wasUrgent ? this.#urgent : this.#others);
-      this.#plan();
+      this.#scheduleNext();
       begin?.();
     });
   }
 }
 
 function takeNext(waiting: Waiting): (() => void) | undefined {
-  for (const [slices, begins] of waiting) {
-    const begin = begins.shift();
+  for (const [slices, callbacks] of waiting) {
+    const begin = callbacks.shift();
     waiting.delete(slices);
-    if (begins.length > 0) waiting.set(slices, begins);
+    if (callbacks.length > 0) waiting.set(slices, callbacks);
     return begin;
   }
   return undefined;

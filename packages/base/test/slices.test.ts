@@ -44,16 +44,16 @@ test('two long jobs take turns, with one slice of 8 ms in each turn of the event
 
 test('tasks are served round-robin, and urgent tasks get every second turn', async () => {
   const loop = manualLoop();
-  const begun: string[] = [];
-  const ask = (name: string, times: number, isUrgent = false): void => {
+  const started: string[] = [];
+  const enqueue = (name: string, times: number, isUrgent = false): void => {
     const slices = new Slices(name, loop, { isUrgent });
-    for (let i = 0; i < times; i++) slices.next(() => begun.push(name));
+    for (let i = 0; i < times; i++) slices.next(() => started.push(name));
   };
-  ask('directories', 3);
-  ask('list', 2);
-  ask('metadata', 4, true);
+  enqueue('directories', 3);
+  enqueue('list', 2);
+  enqueue('metadata', 4, true);
   while (await loop.turn());
-  assert.deepEqual(begun, [
+  assert.deepEqual(started, [
     'metadata',
     'directories',
     'metadata',

@@ -1,7 +1,14 @@
 /**
  * Where a group's offsets would go: a target turned into an offset for each partition, within what its log holds.
  */
-import { fetchPlaces, listOffsets, partitionKey, type Cluster, type OffsetSpec, type TopicPartition } from '@jackdaw/client';
+import {
+  fetchGroupPositions,
+  listOffsets,
+  partitionKey,
+  type Cluster,
+  type OffsetSpec,
+  type TopicPartition,
+} from '@jackdaw/client';
 import { CommandError, UsageError } from './failure.ts';
 import { readTextFile } from './input/encoding.ts';
 
@@ -92,7 +99,9 @@ async function pointedOffsets(
 }
 
 async function committedOffsets(cluster: Cluster, groupId: string): Promise<Map<string, number>> {
-  return new Map((await fetchPlaces(cluster, groupId)).map((one) => [partitionKey(one.topic, one.partition), one.offset]));
+  return new Map(
+    (await fetchGroupPositions(cluster, groupId)).map((one) => [partitionKey(one.topic, one.partition), one.offset]),
+  );
 }
 
 async function offsetsAt(cluster: Cluster, partitions: readonly TopicPartition[], at: OffsetSpec): Promise<Map<string, number>> {

@@ -50,10 +50,10 @@ export class Cluster {
    * Addresses whose last request got no response. They are tried last, because a paused machine still accepts connections and
    * would cost a full request timeout each time.
    */
-  readonly #silent = new Set<string>();
+  readonly #unresponsive = new Set<string>();
   /** For each address, the sequence number of the last any-broker request that it served. Used to rotate among the brokers. */
-  readonly #answered = new Map<string, number>();
-  #questions = 0;
+  readonly #lastUsed = new Map<string, number>();
+  #requestCount = 0;
   readonly #topics: TopicCache;
   #brokers: ReadonlyMap<number, Address & { readonly rack: string | null }> = new Map();
   #controllerId = -1;
@@ -111,7 +111,7 @@ export class Cluster {
     const body = await (from === undefined ? this.callAny(apis.metadata, draft) : this.callNode(from, apis.metadata, draft));
     expectSuccess(body.errorCode);
     const metadata = toMetadata(body);
-    this.#remember(metadata);
+    this.#updateMetadata(metadata);
     return metadata;
   }
 
@@ -143,8 +143,8 @@ export class Cluster {
   }
 
   /** Updates the cache from a response's current-leader hint (KIP-951), if its epoch is newer. */
-  learnLeader(topic: string, partition: number, told: LeaderAndEpoch): void {
-    this.#topics.learnLeader(topic, partition, told);
+  learnLeader(topic: string, partition: number, hint: LeaderAndEpoch): void {
+    this.#topics.learnLeader(topic, partition, hint);
   }
 
   /** Adds the broker endpoints that accompany leader hints. Those brokers may have joined since the last metadata fetch. */
@@ -195,7 +195,7 @@ export class Cluster {
   async callNode<Draft, Body>(nodeId: number, api: Api<Draft, Body>, draft: Draft, options: NodeCallOptions = {}): Promise<Body> {
     const address = this.#brokers.get(nodeId);
     const call = async (): Promise<Body> => (await this.connectionTo(nodeId, options.lane)).call(api, draft, options);
-    return address === undefined ? call() : this.#noting(formatAddress(address), call);
+    return address === undefined ? call() : this.#trackReachability(formatAddress(address), call);
   }
 
   /**
@@ -210,7 +210,7 @@ export class Cluster {
       scheduler: this.options.platform.scheduler,
       firstMs: overdueAfterMs + (watch.maxWaitMs ?? 0),
       check: async (isOver) => {
-        this.#silent.add(connection.address);
+        this.#unresponsive.add(connection.address);
         // If no broker responds, the request's own timeout applies.
         await this.fetchMetadata(watch.topics).catch(() => undefined);
         // The response arrived during the refresh. Keep the connection open for other requests.
@@ -221,7 +221,7 @@ export class Cluster {
       },
     });
     try {
-      return await this.#noting(connection.address, () => connection.call(api, draft, callOptions));
+      return await this.#trackReachability(connection.address, () => connection.call(api, draft, callOptions));
     } finally {
       stop();
     }
@@ -241,7 +241,7 @@ export class Cluster {
 
   /** Sends one request to any reachable broker. */
   async callAny<Draft, Body>(api: Api<Draft, Body>, draft: Draft, options: CallOptions = {}): Promise<Body> {
-    return this.#askAny((connection) => connection.call(api, draft, options), { isQuestion: isQuestion(api) });
+    return this.#sendToAny((connection) => connection.call(api, draft, options), { isReadOnly: isReadOnly(api) });
   }
 
   /** Returns the open connection to a broker, connecting first if necessary. */
@@ -275,14 +275,14 @@ export class Cluster {
       try {
         return await attempt(Math.max(1, deadlineMs - (this.#nowMs() - startMs)));
       } catch (error) {
-        const pauseMs = this.backoffMs(failures);
+        const backoffMs = this.backoffMs(failures);
         if (!isRetriable(error) || this.#isClosed || options.signal?.aborted === true) throw error;
-        if (this.#nowMs() - startMs + pauseMs > deadlineMs) {
+        if (this.#nowMs() - startMs + backoffMs > deadlineMs) {
           throw new TimeoutError(`${options.what}: no success within ${deadlineMs} ms; last: ${messageOf(error)}`, {
             cause: error,
           });
         }
-        await sleepUnlessAborted(this.options.platform.scheduler, pauseMs, options.signal);
+        await sleepUnlessAborted(this.options.platform.scheduler, backoffMs, options.signal);
         await this.#refreshQuietly();
       }
     }
@@ -334,21 +334,21 @@ export class Cluster {
   /** Returns the existing connection if it is still usable and the broker's address is unchanged, and a new one otherwise. */
   async #reuse(key: string, existing: Promise<Connection>, address: Address): Promise<Connection> {
     const connection = await existing;
-    if (!connection.isClosed && !connection.isWorn && connection.address === formatAddress(address)) return connection;
+    if (!connection.isClosed && !connection.isSessionExpiring && connection.address === formatAddress(address)) return connection;
     if (this.#connections.get(key) === existing) this.#connections.delete(key);
-    if (!connection.isClosed && connection.isWorn) connection.closeWhenIdle();
+    if (!connection.isClosed && connection.isSessionExpiring) connection.closeWhenIdle();
     else if (!connection.isClosed) connection.close();
     return this.#open(key, address);
   }
 
   /** Runs `call` and records whether the address responded. */
-  async #noting<T>(address: string, call: () => Promise<T>): Promise<T> {
+  async #trackReachability<T>(address: string, call: () => Promise<T>): Promise<T> {
     try {
       const result = await call();
-      this.#silent.delete(address);
+      this.#unresponsive.delete(address);
       return result;
     } catch (error) {
-      if (error instanceof ConnectionError) this.#silent.add(address);
+      if (error instanceof ConnectionError) this.#unresponsive.add(address);
       throw error;
     }
   }
@@ -358,21 +358,21 @@ export class Cluster {
    * keeps serving stale metadata (A26). A read-only request moves on to the next broker when its response is overdue; a
    * mutating request waits, so that it is not applied twice.
    */
-  async #askAny<T>(ask: (connection: Connection) => Promise<T>, { isQuestion: mayRepeat }: AskOptions): Promise<T> {
+  async #sendToAny<T>(ask: (connection: Connection) => Promise<T>, { isReadOnly: mayRepeat }: SendOptions): Promise<T> {
     const failures: ConnectionError[] = [];
     const candidates = [...this.#candidates()];
     for (const [i, [key, address]] of candidates.entries()) {
       const name = formatAddress(address);
       // The last candidate gets the full request timeout.
-      const soon = <R>(answer: Promise<R>): Promise<R> =>
-        i === candidates.length - 1 ? answer : this.#unlessOverdue(answer, name);
+      const withTimeout = <R>(response: Promise<R>): Promise<R> =>
+        i === candidates.length - 1 ? response : this.#unlessOverdue(response, name);
       try {
-        const answer = await this.#noting(name, async () => {
-          const connection = await soon(this.#open(key, address));
-          return mayRepeat ? soon(ask(connection)) : ask(connection);
+        const response = await this.#trackReachability(name, async () => {
+          const connection = await withTimeout(this.#open(key, address));
+          return mayRepeat ? withTimeout(ask(connection)) : ask(connection);
         });
-        this.#answered.set(name, ++this.#questions);
-        return answer;
+        this.#lastUsed.set(name, ++this.#requestCount);
+        return response;
       } catch (error) {
         if (!(error instanceof ConnectionError) || this.#isClosed) throw error;
         failures.push(error);
@@ -385,12 +385,12 @@ export class Cluster {
   }
 
   /** Rejects with ConnectionError if the response is overdue, but leaves the connection open. */
-  async #unlessOverdue<T>(answer: Promise<T>, address: string): Promise<T> {
+  async #unlessOverdue<T>(response: Promise<T>, address: string): Promise<T> {
     const { scheduler } = this.options.platform;
     return new Promise((resolve, reject) => {
       const onOverdue = (): void => reject(new ConnectionError(address, `${address} did not answer within ${overdueAfterMs} ms`));
       const timer = scheduler.setTimer(overdueAfterMs, onOverdue);
-      void answer.then(resolve, reject).finally(() => timer.cancel());
+      void response.then(resolve, reject).finally(() => timer.cancel());
     });
   }
 
@@ -402,17 +402,17 @@ export class Cluster {
       if (!known.has(formatAddress(address))) candidates.set(`bootstrap:${formatAddress(address)}/main`, address);
     }
     const rankOf = (address: string): number => {
-      if (this.#silent.has(address)) return Number.MAX_SAFE_INTEGER;
-      return known.has(address) ? (this.#answered.get(address) ?? 0) : Number.MAX_SAFE_INTEGER - 1;
+      if (this.#unresponsive.has(address)) return Number.MAX_SAFE_INTEGER;
+      return known.has(address) ? (this.#lastUsed.get(address) ?? 0) : Number.MAX_SAFE_INTEGER - 1;
     };
     return new Map([...candidates].sort(([, a], [, b]) => rankOf(formatAddress(a)) - rankOf(formatAddress(b))));
   }
 
-  #remember(metadata: ClusterMetadata): void {
+  #updateMetadata(metadata: ClusterMetadata): void {
     if (metadata.brokers.length > 0) this.#brokers = new Map(metadata.brokers.map((broker) => [broker.nodeId, broker]));
-    if (Math.max(this.#silent.size, this.#answered.size) > this.#brokers.size + this.options.bootstrap.length) {
-      this.#silent.clear();
-      this.#answered.clear();
+    if (Math.max(this.#unresponsive.size, this.#lastUsed.size) > this.#brokers.size + this.options.bootstrap.length) {
+      this.#unresponsive.clear();
+      this.#lastUsed.clear();
     }
     this.#controllerId = metadata.controllerId;
     this.#clusterId = metadata.clusterId;
@@ -420,12 +420,12 @@ export class Cluster {
   }
 }
 
-interface AskOptions {
+interface SendOptions {
   /** True if the request has no side effects and may be sent to several brokers. */
-  readonly isQuestion: boolean;
+  readonly isReadOnly: boolean;
 }
 
-function isQuestion(api: AnyApi): boolean {
+function isReadOnly(api: AnyApi): boolean {
   return /^(ApiVersions|Describe|FindCoordinator|List|Metadata)/.test(apiNameOf(api));
 }
 

@@ -27,7 +27,7 @@ import {
 } from './wire.ts';
 
 /** The fraction of a SASL session's lifetime during which new requests are sent, leaving time for in-flight ones to finish. */
-const usedShare = 0.8;
+const usableSessionFraction = 0.8;
 /** The maximum number of in-flight requests on one connection. */
 export const maxPendingRequests = 10_000;
 
@@ -58,7 +58,7 @@ export class Connection {
   readonly #frames: FrameDecoder;
   #nextCorrelationId = 1;
   /** The monotonic time after which the SASL session is too close to expiry to use. Infinite if it never expires. */
-  #wornMs = Number.POSITIVE_INFINITY;
+  #reauthenticateAtMs = Number.POSITIVE_INFINITY;
   /** Keyed by API key. Empty until version negotiation completes. */
   #versions: ReadonlyMap<number, VersionRange> = new Map();
   #isRetired = false;
@@ -88,7 +88,7 @@ export class Connection {
     signal?.addEventListener('abort', onAbort, { once: true });
     try {
       await connection.#negotiate();
-      if (options.sasl !== undefined) connection.#noteLifetime(await authenticate(connection, options.sasl));
+      if (options.sasl !== undefined) connection.#setSessionLifetime(await authenticate(connection, options.sasl));
       return connection;
     } catch (error) {
       connection.close();
@@ -103,12 +103,13 @@ export class Connection {
   }
 
   /** True if the SASL session is about to expire (KIP-368). New requests should use a new connection. */
-  get isWorn(): boolean {
-    return this.#options.platform.clock.monotonicMs() > this.#wornMs;
+  get isSessionExpiring(): boolean {
+    return this.#options.platform.clock.monotonicMs() > this.#reauthenticateAtMs;
   }
 
-  #noteLifetime(lifetimeMs: number): void {
-    if (lifetimeMs > 0) this.#wornMs = this.#options.platform.clock.monotonicMs() + lifetimeMs * usedShare;
+  #setSessionLifetime(lifetimeMs: number): void {
+    if (lifetimeMs > 0)
+      this.#reauthenticateAtMs = this.#options.platform.clock.monotonicMs() + lifetimeMs * usableSessionFraction;
   }
 
   get pendingRequests(): number {

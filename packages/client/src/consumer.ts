@@ -31,15 +31,15 @@ interface PartitionState extends TopicPartition {
   fetchOffset: number;
   buffered: ConsumedRecord[];
   /** How many of the buffered records `poll` has returned. */
-  handedOut: number;
+  returnedCount: number;
   isFetching: boolean;
   isPaused: boolean;
   /** The high watermark from the last fetch, or -1 before the first. */
   highWatermark: number;
   /** The preferred read replica (KIP-392), and when that choice expires. */
-  nearest: { readonly nodeId: number; readonly untilMs: number } | null;
+  preferredReplica: { readonly nodeId: number; readonly untilMs: number } | null;
   /** After an error from the preferred read replica, fetch from the leader until this time. */
-  staysUntilMs: number;
+  leaderOnlyUntilMs: number;
 }
 
 /** Why a blocked `poll` resumed. */
@@ -48,7 +48,7 @@ type WakeReason = 'woken' | 'interrupted';
 type FetchPart = FetchResponse['responses'][number]['partitions'][number];
 
 /** How long to fetch from the leader after an error from the preferred read replica. */
-const stayMs = 1_000;
+const leaderOnlyMs = 1_000;
 
 let nextLane = 1;
 
@@ -63,7 +63,7 @@ export class Consumer {
   /** Thrown by the next `poll`. */
   #failure: Error | undefined;
   #wakeUps: ((reason: WakeReason) => void)[] = [];
-  #upkeep: Promise<void> | undefined;
+  #backgroundTask: Promise<void> | undefined;
   #consecutiveFailures = 0;
   #isClosed = false;
 
@@ -114,7 +114,7 @@ export class Consumer {
 
   /** Returns the offset of the next record that `poll` will return, or undefined until the start position is resolved. */
   position(topic: string, partition: number): number | undefined {
-    const { buffered, handedOut, start, fetchOffset } = this.#expect(topic, partition);
+    const { buffered, returnedCount: handedOut, start, fetchOffset } = this.#expect(topic, partition);
     if (typeof start === 'number') return start;
     return buffered[handedOut]?.offset ?? (start === undefined ? fetchOffset : undefined);
   }
@@ -154,7 +154,7 @@ export class Consumer {
     this.#isClosed = true;
     this.#cluster.closeLane(this.#lane);
     this.#wake('interrupted');
-    await this.#upkeep;
+    await this.#backgroundTask;
   }
 
   #expect(topic: string, partition: number): PartitionState {
@@ -166,9 +166,12 @@ export class Consumer {
   #takeBuffered(): ConsumedRecord[] {
     const taken: ConsumedRecord[] = [];
     for (const [key, state] of this.#partitions) {
-      if (state.isPaused || state.handedOut >= state.buffered.length) continue;
-      const records = state.buffered.slice(state.handedOut, state.handedOut + this.#options.maxPollRecords - taken.length);
-      state.handedOut += records.length;
+      if (state.isPaused || state.returnedCount >= state.buffered.length) continue;
+      const records = state.buffered.slice(
+        state.returnedCount,
+        state.returnedCount + this.#options.maxPollRecords - taken.length,
+      );
+      state.returnedCount += records.length;
       taken.push(...records);
       // Move the partition to the end of the map, so that a busy one cannot starve the others.
       this.#partitions.delete(key);
@@ -181,10 +184,10 @@ export class Consumer {
   /** Starts resolving unknown positions and leaders, and sends a fetch to every broker that has none in flight. */
   #startWork(): void {
     const fetchable = [...this.#partitions.values()].filter(
-      (state) => !state.isPaused && !state.isFetching && state.handedOut >= state.buffered.length,
+      (state) => !state.isPaused && !state.isFetching && state.returnedCount >= state.buffered.length,
     );
     const unknown = fetchable.filter((state) => state.start !== undefined);
-    if (unknown.length > 0) this.#doUpkeep(() => this.#resolveStarts(unknown));
+    if (unknown.length > 0) this.#runInBackground(() => this.#resolveStarts(unknown));
     const byLeader = new Map<number, PartitionState[]>();
     let lacksLeader = false;
     for (const state of fetchable) {
@@ -193,14 +196,15 @@ export class Consumer {
       if (source === undefined) lacksLeader = true;
       else if (!this.#busyNodes.has(source)) byLeader.set(source, [...(byLeader.get(source) ?? []), state]);
     }
-    if (lacksLeader) this.#doUpkeep(() => this.#refreshMetadata());
+    if (lacksLeader) this.#runInBackground(() => this.#refreshMetadata());
     for (const [leader, states] of byLeader) void this.#fetch(leader, states);
   }
 
   /** Returns the broker to fetch from: the preferred read replica if there is one, otherwise the leader. */
   #sourceOf(state: PartitionState): number | undefined {
-    if (state.nearest !== null && state.nearest.untilMs <= this.#platform.clock.monotonicMs()) state.nearest = null;
-    return state.nearest?.nodeId ?? this.#leaderOf(state);
+    if (state.preferredReplica !== null && state.preferredReplica.untilMs <= this.#platform.clock.monotonicMs())
+      state.preferredReplica = null;
+    return state.preferredReplica?.nodeId ?? this.#leaderOf(state);
   }
 
   #leaderOf({ topic, partition }: PartitionState): number | undefined {
@@ -208,13 +212,13 @@ export class Consumer {
   }
 
   /** Runs one background task at a time. A retriable failure is ignored; any other is thrown by the next `poll`. */
-  #doUpkeep(work: () => Promise<void>): void {
-    if (this.#upkeep !== undefined || this.#isClosed) return;
-    this.#upkeep = work()
+  #runInBackground(work: () => Promise<void>): void {
+    if (this.#backgroundTask !== undefined || this.#isClosed) return;
+    this.#backgroundTask = work()
       .then(() => undefined)
       .catch((error: unknown) => this.#onFailure(error))
       .finally(() => {
-        this.#upkeep = undefined;
+        this.#backgroundTask = undefined;
         this.#wake();
       });
   }
@@ -290,7 +294,7 @@ export class Consumer {
   #toRequest(states: readonly PartitionState[]): { draft: FetchRequestDraft; names: Map<string, string>; hasTopicIds: boolean } {
     const { maxWaitMs, minBytes, maxBytes, maxPartitionBytes, isolationLevel } = this.#options;
     const nowMs = this.#platform.clock.monotonicMs();
-    const rackId = states.some(({ staysUntilMs }) => staysUntilMs > nowMs) ? '' : this.#options.rack;
+    const rackId = states.some(({ leaderOnlyUntilMs: staysUntilMs }) => staysUntilMs > nowMs) ? '' : this.#options.rack;
     const topics = new Map<string, { partition: number; fetchOffset: number; partitionMaxBytes: number }[]>();
     for (const state of states) {
       const part = { partition: state.partition, fetchOffset: state.fetchOffset, partitionMaxBytes: maxPartitionBytes };
@@ -320,7 +324,7 @@ export class Consumer {
     }
     if (part.preferredReadReplica >= 0) {
       const untilMs = this.#platform.clock.monotonicMs() + this.#cluster.options.metadataMaxAgeMs;
-      state.nearest = { nodeId: part.preferredReadReplica, untilMs };
+      state.preferredReplica = { nodeId: part.preferredReadReplica, untilMs };
       return null;
     }
     state.highWatermark = part.highWatermark;
@@ -337,9 +341,9 @@ export class Consumer {
 
   /** Stops using the preferred read replica. Returns false if the consumer was already fetching from the leader. */
   #returnToLeader(state: PartitionState): boolean {
-    if (state.nearest === null) return false;
-    state.nearest = null;
-    state.staysUntilMs = this.#platform.clock.monotonicMs() + stayMs;
+    if (state.preferredReplica === null) return false;
+    state.preferredReplica = null;
+    state.leaderOnlyUntilMs = this.#platform.clock.monotonicMs() + leaderOnlyMs;
     return true;
   }
 
@@ -384,18 +388,18 @@ function newState({ topic, partition }: TopicPartition, start: StartPosition): P
     start,
     fetchOffset: 0,
     buffered: [],
-    handedOut: 0,
+    returnedCount: 0,
     isFetching: false,
     isPaused: false,
     highWatermark: -1,
-    nearest: null,
-    staysUntilMs: 0,
+    preferredReplica: null,
+    leaderOnlyUntilMs: 0,
   };
 }
 
 function takeRecords(state: PartitionState, { records, nextOffset }: FetchedRecords): void {
   state.buffered = records;
-  state.handedOut = 0;
+  state.returnedCount = 0;
   state.fetchOffset = nextOffset;
 }
 

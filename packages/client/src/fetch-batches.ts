@@ -9,7 +9,7 @@ import { expectSuccess, KafkaError } from './errors.ts';
 import type { AbortedTransaction } from './fetched-batches.ts';
 import { sleepUnlessAborted } from './sleep.ts';
 
-export interface BatchesWanted {
+export interface FetchBatchesParams {
   readonly topic: string;
   readonly from: readonly { readonly partition: number; readonly offset: number }[];
   readonly isolationLevel: 'read_uncommitted' | 'read_committed';
@@ -17,7 +17,7 @@ export interface BatchesWanted {
   readonly maxBytes: number;
 }
 
-export interface FetchedStretch {
+export interface FetchedRange {
   readonly partition: number;
   readonly offset: number;
   /**
@@ -36,36 +36,40 @@ export interface FetchedStretch {
 /** The minimum per-partition limit. With less, partitions that have large batches would be served only one per request. */
 const minShareBytes = 64 * 1024;
 
-type Place = BatchesWanted['from'][number];
+type FetchPosition = FetchBatchesParams['from'][number];
 
 /** Returns one result per entry of `from`, in order. Retries after leader changes until the client's deadline. */
-export async function fetchBatches(cluster: Cluster, wanted: BatchesWanted): Promise<FetchedStretch[]> {
-  const found = new Map<Place, FetchedStretch>();
-  await cluster.retrying(() => askLeaders(cluster, wanted, found), { what: `read ${wanted.topic}` });
-  return wanted.from.map((place) => found.get(place) as FetchedStretch);
+export async function fetchBatches(cluster: Cluster, params: FetchBatchesParams): Promise<FetchedRange[]> {
+  const found = new Map<FetchPosition, FetchedRange>();
+  await cluster.retrying(() => fetchFromLeaders(cluster, params, found), { what: `read ${params.topic}` });
+  return params.from.map((position) => found.get(position) as FetchedRange);
 }
 
 /** Fetches from all leaders in parallel. Waits for every response, then throws the first error. */
-async function askLeaders(cluster: Cluster, wanted: BatchesWanted, found: Map<Place, FetchedStretch>): Promise<void> {
-  const byLeader = new Map<number, Place[]>();
-  for (const place of wanted.from) {
-    if (found.has(place)) continue;
-    const leader = await cluster.leaderOf(wanted.topic, place.partition);
+async function fetchFromLeaders(
+  cluster: Cluster,
+  params: FetchBatchesParams,
+  found: Map<FetchPosition, FetchedRange>,
+): Promise<void> {
+  const byLeader = new Map<number, FetchPosition[]>();
+  for (const position of params.from) {
+    if (found.has(position)) continue;
+    const leader = await cluster.leaderOf(params.topic, position.partition);
     const ofLeader = byLeader.get(leader);
-    if (ofLeader === undefined) byLeader.set(leader, [place]);
-    else ofLeader.push(place);
+    if (ofLeader === undefined) byLeader.set(leader, [position]);
+    else ofLeader.push(position);
   }
-  const rounds = [...byLeader].map(([leader, from]) => askLeader(cluster, leader, { wanted: { ...wanted, from }, found }));
+  const rounds = [...byLeader].map(([leader, from]) => fetchFromLeader(cluster, leader, { params: { ...params, from }, found }));
   const failure = (await Promise.allSettled(rounds)).find((result) => result.status === 'rejected');
   if (failure !== undefined) throw failure.reason;
 }
 
-async function askLeader(
+async function fetchFromLeader(
   cluster: Cluster,
   leader: number,
-  { wanted, found }: { readonly wanted: BatchesWanted; readonly found: Map<Place, FetchedStretch> },
+  { params, found }: { readonly params: FetchBatchesParams; readonly found: Map<FetchPosition, FetchedRange> },
 ): Promise<void> {
-  const { topic, from, isolationLevel, maxBytes } = wanted;
+  const { topic, from, isolationLevel, maxBytes } = params;
   const topicId = cluster.cachedTopic(topic)?.topicId ?? zeroUuid;
   const partitionMaxBytes = Math.max(Math.min(minShareBytes, maxBytes), Math.floor(maxBytes / from.length));
   const partitions = from.map(({ partition, offset }) => ({ partition, fetchOffset: offset, partitionMaxBytes }));
@@ -79,32 +83,32 @@ async function askLeader(
     { watch: { topics: [topic], hasMoved }, ...(topicId === zeroUuid && { maxVersion: 12 }) },
   );
   expectSuccess(response.errorCode);
-  const answers = new Map(response.responses.flatMap((one) => one.partitions.map((part) => [part.partitionIndex, part])));
+  const results = new Map(response.responses.flatMap((one) => one.partitions.map((part) => [part.partitionIndex, part])));
   // A throttled fetch returns no partitions, so wait for the throttle time.
-  if (answers.size === 0) await sleepUnlessAborted(cluster.options.platform.scheduler, response.throttleTimeMs, undefined);
-  const hasData = [...answers.values()].some(({ records }) => (records?.length ?? 0) > 0);
-  for (const place of from) {
-    const part = answers.get(place.partition);
+  if (results.size === 0) await sleepUnlessAborted(cluster.options.platform.scheduler, response.throttleTimeMs, undefined);
+  const hasData = [...results.values()].some(({ records }) => (records?.length ?? 0) > 0);
+  for (const position of from) {
+    const part = results.get(position.partition);
     found.set(
-      place,
-      part === undefined ? { ...place, ...none, kind: 'later' } : stretchOf(place, part, { hasData, isCommittedOnly }),
+      position,
+      part === undefined ? { ...position, ...none, kind: 'later' } : toFetchedRange(position, part, { hasData, isCommittedOnly }),
     );
   }
 }
 
 type FetchPart = FetchResponse['responses'][number]['partitions'][number];
 
-function stretchOf(
-  place: Place,
+function toFetchedRange(
+  position: FetchPosition,
   part: FetchPart,
   { hasData, isCommittedOnly }: { readonly hasData: boolean; readonly isCommittedOnly: boolean },
-): FetchedStretch {
+): FetchedRange {
   const { errorCode, records, abortedTransactions: aborted, highWatermark, lastStableOffset } = part;
-  if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return { ...place, ...none, kind: 'outside' };
+  if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return { ...position, ...none, kind: 'outside' };
   if (errorCode !== 0) throw new KafkaError(errorCode);
   const end = isCommittedOnly ? lastStableOffset : highWatermark;
-  if (records !== null && records.length > 0) return { ...place, kind: 'data', bytes: records, aborted, end };
-  return { ...place, ...none, kind: hasData && place.offset < end ? 'later' : 'empty', end };
+  if (records !== null && records.length > 0) return { ...position, kind: 'data', bytes: records, aborted, end };
+  return { ...position, ...none, kind: hasData && position.offset < end ? 'later' : 'empty', end };
 }
 
 const none = { bytes: new Uint8Array(0), aborted: null, end: -1 };

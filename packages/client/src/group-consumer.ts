@@ -22,7 +22,7 @@ import { sleepUnlessAborted } from './sleep.ts';
 let nextLane = 1;
 
 /** The partition counts from which the group leader computed the assignment. Topics that did not exist are omitted. */
-interface Distributed {
+interface AssignmentSnapshot {
   readonly topics: readonly string[];
   readonly counts: ReadonlyMap<string, number>;
   /** When the counts were last compared with fresh metadata. */
@@ -41,13 +41,13 @@ export class GroupConsumer {
   #memberId = '';
   #generationId = -1;
   #isMember = false;
-  #holder: CommitMember = { memberId: '', generationId: -1, groupInstanceId: null };
+  #assignedMember: CommitMember = { memberId: '', generationId: -1, groupInstanceId: null };
   #needsJoin = true;
   #joining: Promise<void> | undefined;
   #heartbeatTimer: Timer | undefined;
   #lastCommitMs: number;
   /** The metadata behind the current assignment if this member is the group leader, and null otherwise. */
-  #distributed: Distributed | null = null;
+  #assignmentSnapshot: AssignmentSnapshot | null = null;
   #failure: Error | undefined;
   #isClosed = false;
 
@@ -77,7 +77,7 @@ export class GroupConsumer {
    * owner.
    */
   get member(): CommitMember {
-    return this.#holder;
+    return this.#assignedMember;
   }
 
   /** Returns the next records, or an empty list after `timeoutMs`. A rebalance in progress continues in the background. */
@@ -168,7 +168,7 @@ export class GroupConsumer {
 
   async #rejoin(): Promise<void> {
     this.#heartbeatTimer?.cancel();
-    await this.#giveUpPartitions();
+    await this.#revokePartitions();
     const deadlineMs = this.#rebalanceTimeoutMs + this.#cluster.options.deadlineMs;
     const partitions = await this.#cluster.retrying(() => this.#joinUntilAccepted(), {
       what: `join group ${this.#options.groupId}`,
@@ -177,11 +177,11 @@ export class GroupConsumer {
     if (this.#isClosed) return;
     // Start heartbeats first: fetching stable offsets waits for open transactions, which can outlast the session timeout.
     this.#scheduleHeartbeat();
-    await this.#takePartitions(partitions);
+    await this.#assignPartitions(partitions);
     this.#options.onAssigned?.(partitions);
   }
 
-  async #giveUpPartitions(): Promise<void> {
+  async #revokePartitions(): Promise<void> {
     const held = this.#consumer.assignment;
     if (held.length === 0) return;
     if (this.#isMember && this.#options.autoCommit !== false) await this.commit().catch(() => undefined);
@@ -189,9 +189,9 @@ export class GroupConsumer {
     this.#consumer.assign([]);
   }
 
-  async #takePartitions(partitions: readonly TopicPartition[]): Promise<void> {
+  async #assignPartitions(partitions: readonly TopicPartition[]): Promise<void> {
     const { groupInstanceId = null } = this.#options;
-    this.#holder = { memberId: this.#memberId, generationId: this.#generationId, groupInstanceId };
+    this.#assignedMember = { memberId: this.#memberId, generationId: this.#generationId, groupInstanceId };
     const committed = await fetchStableOffsets(this.#cluster, this.#options.groupId, partitions);
     this.#consumer.assign(
       partitions.map(({ topic, partition }) => {
@@ -261,7 +261,7 @@ export class GroupConsumer {
   async #sync(nodeId: number, joined: JoinGroupResponse): Promise<TopicPartition[]> {
     const isLeader = joined.leader === this.#memberId;
     const assignments = isLeader ? await this.#computeAssignments(joined) : [];
-    if (!isLeader) this.#distributed = null;
+    if (!isLeader) this.#assignmentSnapshot = null;
     const synced = await this.#cluster.callNode(
       nodeId,
       apis.syncGroup,
@@ -286,7 +286,7 @@ export class GroupConsumer {
     const members = joined.members.map(({ memberId, metadata }) => ({ memberId, topics: decodeSubscription(metadata) }));
     const topics = [...new Set(members.flatMap((member) => member.topics))];
     const counts = await this.#countPartitions(topics);
-    this.#distributed = { topics, counts, comparedMs: this.#nowMs() };
+    this.#assignmentSnapshot = { topics, counts, comparedMs: this.#nowMs() };
     const assignor: AssignorName = joined.protocolName === 'roundrobin' ? 'roundrobin' : 'range';
     const assignment = assignPartitions(assignor, members, counts);
     return [...assignment].map(([memberId, partitions]) => ({ memberId, assignment: encodeAssignment(partitions) }));
@@ -303,15 +303,15 @@ export class GroupConsumer {
    * A missing topic is checked at every heartbeat, and existing ones when the metadata expires.
    */
   async #compareTopics(): Promise<void> {
-    const distributed = this.#distributed;
-    if (distributed === null) return;
-    const isComplete = distributed.topics.every((name) => distributed.counts.has(name));
-    const isDue = this.#nowMs() - distributed.comparedMs >= this.#cluster.options.metadataMaxAgeMs;
+    const snapshot = this.#assignmentSnapshot;
+    if (snapshot === null) return;
+    const isComplete = snapshot.topics.every((name) => snapshot.counts.has(name));
+    const isDue = this.#nowMs() - snapshot.comparedMs >= this.#cluster.options.metadataMaxAgeMs;
     if (isComplete && !isDue) return;
-    const counts = await this.#countPartitions(distributed.topics);
-    if (this.#distributed !== distributed) return;
-    distributed.comparedMs = this.#nowMs();
-    if (distributed.topics.some((name) => counts.get(name) !== distributed.counts.get(name))) this.#needsJoin = true;
+    const counts = await this.#countPartitions(snapshot.topics);
+    if (this.#assignmentSnapshot !== snapshot) return;
+    snapshot.comparedMs = this.#nowMs();
+    if (snapshot.topics.some((name) => counts.get(name) !== snapshot.counts.get(name))) this.#needsJoin = true;
   }
 
   /** Throws on any error. A lost membership is reset first, so that the retry rejoins. */

@@ -18,7 +18,7 @@ export type {
 } from './consumer-options.ts';
 export { errorText } from './error-texts.ts';
 export { ConnectionError, isRetriable, KafkaError, TimeoutError, UnsupportedError } from './errors.ts';
-export { fetchBatches, type BatchesWanted, type FetchedStretch } from './fetch-batches.ts';
+export { fetchBatches, type FetchBatchesParams, type FetchedRange } from './fetch-batches.ts';
 export {
   eachFetchedBatch,
   maxDecompressedBytes,
@@ -60,7 +60,7 @@ export {
   describeCluster,
   alterReplicaLogDirs,
   describeLogDirs,
-  storageQuestions,
+  storageFanOut,
   type BrokerStorage,
   describeQuorum,
   electLeaders,
@@ -68,11 +68,11 @@ export {
   type ClusterDescription,
   type DescribedBroker,
   type LogDirDescription,
-  type ReplicaPlace,
+  type ReplicaLogDir,
   type QuorumDescription,
   type QuorumReplica,
 } from './admin/cluster-info.ts';
-export { BrokerQuestions, type OnSilent } from './admin/ask-brokers.ts';
+export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';
 export { aclText, createAcls, deleteAcls, listAcls, type Acl, type AclFilter, type AclOptions } from './admin/acls.ts';
 export {
   alterConfigs,
@@ -95,7 +95,7 @@ export {
   listMirrors,
   mirroredPartitions,
   mirroredTopics,
-  missingOf,
+  mirrorLag,
   problemOf,
   type MirroredPartition,
   type MirroredTopic,
@@ -104,7 +104,7 @@ export { addVoter, quorumRisk, removeVoter, type NewVoter, type VoterIdentity } 
 export {
   alterShareOffsets,
   describeShareGroup,
-  fetchPlaces,
+  fetchGroupPositions,
   fetchShareOffsets,
   type ShareGroupDescription,
   type ShareOffset,
@@ -151,7 +151,7 @@ export {
   listScheduledRecords,
   type ScheduledRecord,
   type ScheduledRecordsChange,
-  type ScheduledRecordsQuestion,
+  type ScheduledRecordsQuery,
 } from './admin/schedules.ts';
 export {
   deleteUser,
@@ -196,5 +196,5 @@ export { Producer } from './producer.ts';
 export { TransactionalProducer } from './transactional-producer.ts';
 export { Consumer } from './consumer.ts';
 export { GroupConsumer } from './group-consumer.ts';
-export { ShareConsumer, type Refusal } from './share-consumer.ts';
+export { ShareConsumer, type AcknowledgementFailure } from './share-consumer.ts';
 export type { SharedRecord } from './share-session.ts';

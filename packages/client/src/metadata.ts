@@ -80,12 +80,12 @@ export function findPartition({ partitions }: TopicMetadata, partition: number):
  * Merges new metadata with cached metadata, keeping the higher leader epoch for each partition. A partitioned broker may report
  * stale leaders. Epochs are not compared if the topic was re-created.
  */
-export function withNewerLeaders(told: TopicMetadata, known: TopicMetadata | undefined): TopicMetadata {
-  if (known === undefined || known.topicId !== told.topicId) return told;
+export function withNewerLeaders(received: TopicMetadata, known: TopicMetadata | undefined): TopicMetadata {
+  if (known === undefined || known.topicId !== received.topicId) return received;
   const byNumber = new Map(known.partitions.map((partition) => [partition.partition, partition]));
-  const partitions = told.partitions.map((partition) => {
+  const partitions = received.partitions.map((partition) => {
     const other = byNumber.get(partition.partition);
     return other !== undefined && other.leaderEpoch > partition.leaderEpoch ? other : partition;
   });
-  return { ...told, partitions };
+  return { ...received, partitions };
 }

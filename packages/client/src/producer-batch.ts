@@ -97,7 +97,7 @@ export class PartitionQueue {
   readonly inFlight = new Set<ProducerBatch>();
   nextSequence = 0;
   /** The id of the topic in which a batch was last acknowledged, proving that the broker has state for this producer. */
-  #knownIn: string | undefined;
+  #acknowledgedTopicId: string | undefined;
 
   constructor(topic: string, partition: number) {
     this.topic = topic;
@@ -126,17 +126,17 @@ export class PartitionQueue {
    * sequence number, so if it rejected one batch and accepted the next, the retry of the first could never succeed.
    */
   canPipeline(topicId: string): boolean {
-    return this.inFlight.size === 0 || this.#knownIn === topicId;
+    return this.inFlight.size === 0 || this.#acknowledgedTopicId === topicId;
   }
 
   onAcknowledged(batch: ProducerBatch): void {
-    this.#knownIn = batch.topicId;
+    this.#acknowledgedTopicId = batch.topicId;
   }
 
   /** Resets the sequence to 0 after the producer id or epoch has changed. */
-  startOver(): void {
+  resetSequence(): void {
     this.nextSequence = 0;
-    this.#knownIn = undefined;
+    this.#acknowledgedTopicId = undefined;
   }
 
   /** True while a batch with a smaller sequence number has not been acknowledged. */

@@ -40,7 +40,7 @@ interface SenderSetup {
 }
 
 /** The batches collected for one Produce request. */
-interface Load {
+interface RequestBatches {
   readonly batches: ProducerBatch[];
   sizeBytes: number;
   /** True if a ready batch did not fit. */
@@ -64,7 +64,7 @@ export class ProducerSender {
   readonly #idleWaiters: (() => void)[] = [];
   #identity: ProducerIdentity | undefined;
   /** The partitions that have been added to the current transaction. */
-  readonly #enlisted = new Set<PartitionQueue>();
+  readonly #addedPartitions = new Set<PartitionQueue>();
   /** The metadata refresh or InitProducerId call that currently blocks sending. */
   #pausedBy: Promise<void> | undefined;
   /** True if a new producer id is needed. It is requested once nothing is in flight. */
@@ -85,10 +85,10 @@ export class ProducerSender {
   beginTransaction(identity: ProducerIdentity): void {
     const { producerId, producerEpoch } = this.#identity ?? noIdentity;
     if (identity.producerId !== producerId || identity.producerEpoch !== producerEpoch) {
-      for (const queue of this.#setup.queues.values()) queue.startOver();
+      for (const queue of this.#setup.queues.values()) queue.resetSequence();
     }
     this.#identity = { ...identity, isTransactional: true };
-    this.#enlisted.clear();
+    this.#addedPartitions.clear();
   }
 
   /** Schedules the sender to run within `delayMs`. 0 means at the end of this event-loop turn. */
@@ -173,7 +173,7 @@ export class ProducerSender {
     for (const queue of this.#setup.queues.values()) {
       while (queue.ready[0] !== undefined && queue.ready[0].createdAtMs < oldestMs) {
         const batch = queue.ready.shift() as ProducerBatch;
-        this.#giveUp(batch, this.#expiryError(batch));
+        this.#failPermanently(batch, this.#expiryError(batch));
       }
     }
   }
@@ -188,11 +188,11 @@ export class ProducerSender {
   #sendReady(): void {
     if (this.#needsIdentity && this.#hasInFlight()) return;
     if (this.#identity === undefined || this.#needsIdentity) {
-      this.#pauseFor(() => this.#takeIdentity());
+      this.#pauseFor(() => this.#initProducerId());
       return;
     }
-    if (this.#mustEnlist()) return;
-    const byLeader = new Map<number, Load>();
+    if (this.#maybeAddPartitions()) return;
+    const byLeader = new Map<number, RequestBatches>();
     let lacksLeader = false;
     for (const queue of this.#setup.queues.values()) {
       if (!queue.canSend || !queue.canPipeline(this.#topicIdOf(queue.topic))) continue;
@@ -208,14 +208,14 @@ export class ProducerSender {
   }
 
   /** Starts adding new partitions to the transaction. Returns true if sending must wait for that. */
-  #mustEnlist(): boolean {
+  #maybeAddPartitions(): boolean {
     const { transaction, queues } = this.#setup;
     if (transaction === undefined || !transaction.addsPartitions()) return false;
-    const added = [...queues.values()].filter((queue) => queue.canSend && !this.#enlisted.has(queue));
+    const added = [...queues.values()].filter((queue) => queue.canSend && !this.#addedPartitions.has(queue));
     if (added.length === 0) return false;
     this.#pauseFor(async () => {
       await transaction.addPartitions(added);
-      for (const queue of added) this.#enlisted.add(queue);
+      for (const queue of added) this.#addedPartitions.add(queue);
     });
     return true;
   }
@@ -229,7 +229,7 @@ export class ProducerSender {
     }
   }
 
-  #gather(byLeader: Map<number, Load>, leader: number, queue: PartitionQueue): void {
+  #gather(byLeader: Map<number, RequestBatches>, leader: number, queue: PartitionQueue): void {
     if (this.#isBusy(leader)) return;
     let load = byLeader.get(leader);
     if (load === undefined) byLeader.set(leader, (load = { batches: [], sizeBytes: 0, isFull: false }));
@@ -282,7 +282,7 @@ export class ProducerSender {
         return;
       }
       const timeoutMs = options.requestTimeoutMs + 5_000;
-      const watch = { topics: topicsOf(batches), hasMoved: () => this.#areLedElsewhere(leader, batches) };
+      const watch = { topics: topicsOf(batches), hasMoved: () => this.#haveNewLeaders(leader, batches) };
       const callOptions = { ...limit, lane: this.lane, timeoutMs, watch };
       this.#onResponse(leader, batches, await cluster.callLeader(leader, apis.produce, request.draft, callOptions));
     } catch (error) {
@@ -296,7 +296,7 @@ export class ProducerSender {
     return hasTopicIds ? {} : { maxVersion: 12 };
   }
 
-  #areLedElsewhere(leader: number, batches: readonly ProducerBatch[]): boolean {
+  #haveNewLeaders(leader: number, batches: readonly ProducerBatch[]): boolean {
     return batches.every(({ queue }) => (this.#leaderOf(queue) ?? leader) !== leader);
   }
 
@@ -326,38 +326,38 @@ export class ProducerSender {
     };
   }
 
-  #onResponse(asked: number, batches: readonly ProducerBatch[], response: ProduceResponse): void {
+  #onResponse(sentTo: number, batches: readonly ProducerBatch[], response: ProduceResponse): void {
     const { cluster } = this.#setup;
     cluster.learnBrokers(response.nodeEndpoints);
     const byTopic = new Map(response.responses.map((one) => [one.name === '' ? one.topicId : one.name, one]));
     for (const batch of batches) {
       const { topic, partition } = batch.queue;
-      const answers = byTopic.get(topic) ?? byTopic.get(this.#topicIdOf(topic));
+      const topicResponse = byTopic.get(topic) ?? byTopic.get(this.#topicIdOf(topic));
       // If the topic was re-created in flight, its cached id no longer matches. A response with a single topic is still
       // unambiguous.
       const only = response.responses.length === 1 ? response.responses[0] : undefined;
-      const answer = (answers ?? only)?.partitionResponses.find((one) => one.index === partition);
-      if (answer === undefined) {
+      const result = (topicResponse ?? only)?.partitionResponses.find((one) => one.index === partition);
+      if (result === undefined) {
         this.#onFailure(
           batch,
           new KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `${topic}-${partition}: the broker's answer leaves it out`),
-          asked,
+          sentTo,
         );
-      } else if (answer.errorCode === 0 || answer.errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
-        this.#settle(batch, answer);
+      } else if (result.errorCode === 0 || result.errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
+        this.#settle(batch, result);
       } else {
-        cluster.learnLeader(topic, partition, answer.currentLeader);
-        this.#onFailure(batch, new KafkaError(answer.errorCode, answer.errorMessage), asked);
+        cluster.learnLeader(topic, partition, result.currentLeader);
+        this.#onFailure(batch, new KafkaError(result.errorCode, result.errorMessage), sentTo);
       }
     }
   }
 
-  #settle(batch: ProducerBatch, answer: { readonly baseOffset: number; readonly logAppendTimeMs: number } | undefined): void {
+  #settle(batch: ProducerBatch, result: { readonly baseOffset: number; readonly logAppendTimeMs: number } | undefined): void {
     this.#consecutiveFailures = 0;
     batch.queue.onAcknowledged(batch);
     batch.queue.inFlight.delete(batch);
     this.#setup.onReleased(batch.sizeBytes);
-    batch.succeed(answer?.baseOffset ?? -1, answer?.logAppendTimeMs ?? -1);
+    batch.succeed(result?.baseOffset ?? -1, result?.logAppendTimeMs ?? -1);
   }
 
   #finish(batch: ProducerBatch, error: Error): void {
@@ -369,7 +369,7 @@ export class ProducerSender {
   /**
    * Retries or fails a batch that was sent to broker `sentTo`. If the new leader is already known, the retry skips the backoff.
    */
-  #onFailure(batch: ProducerBatch, error: Error, asked: number): void {
+  #onFailure(batch: ProducerBatch, error: Error, sentTo: number): void {
     this.#lastError = error;
     batch.queue.inFlight.delete(batch);
     const code = error instanceof KafkaError ? error.code : undefined;
@@ -378,17 +378,17 @@ export class ProducerSender {
     const isExpired = this.#nowMs() - batch.createdAtMs > this.#setup.options.deliveryTimeoutMs;
     if (mayRetry && !isExpired) {
       batch.queue.requeue(batch);
-      if ((this.#leaderOf(batch.queue) ?? asked) === asked) this.#pauseFor(() => this.#refreshMetadata());
+      if ((this.#leaderOf(batch.queue) ?? sentTo) === sentTo) this.#pauseFor(() => this.#refreshMetadata());
       return;
     }
-    this.#giveUp(batch, isExpired && mayRetry ? this.#expiryError(batch) : error);
+    this.#failPermanently(batch, isExpired && mayRetry ? this.#expiryError(batch) : error);
   }
 
   /**
    * Fails a batch permanently. If it had a sequence number, the resulting gap requires a new producer id or a transaction
    * abort.
    */
-  #giveUp(batch: ProducerBatch, error: Error): void {
+  #failPermanently(batch: ProducerBatch, error: Error): void {
     if (this.#setup.transaction !== undefined) this.#setup.transaction.onFailure(error);
     else if (batch.baseSequence >= 0) this.#needsIdentity = true;
     this.#finish(batch, error);
@@ -424,7 +424,7 @@ export class ProducerSender {
   }
 
   /** Gets a new producer id with InitProducerId, and resets every partition's sequence to 0. */
-  async #takeIdentity(): Promise<void> {
+  async #initProducerId(): Promise<void> {
     const { cluster } = this.#setup;
     if (this.#consecutiveFailures > 0)
       await sleepUnlessAborted(this.#platform.scheduler, cluster.backoffMs(this.#consecutiveFailures - 1), undefined);
@@ -435,7 +435,7 @@ export class ProducerSender {
     this.#identity = { producerId: body.producerId, producerEpoch: body.producerEpoch };
     this.#needsIdentity = false;
     for (const queue of this.#setup.queues.values()) {
-      queue.startOver();
+      queue.resetSequence();
       for (const batch of queue.ready.filter((one) => one.baseSequence >= 0)) {
         queue.ready.splice(queue.ready.indexOf(batch), 1);
         this.#finish(batch, this.#lastError ?? new TimeoutError('the fate of the record is not known'));

@@ -21,12 +21,12 @@ export interface SearchedRecord {
 }
 
 /** Returns the first byte position at or after `from` that may belong to a matching record, or -1. */
-export type PlaceFinder = (from: number) => number;
+export type CandidateFinder = (from: number) => number;
 
 export interface RecordSearch {
   readonly matches: (record: SearchedRecord) => boolean;
   /** Returns a finder over uncompressed record bytes, or null if every record must be checked. */
-  readonly placesIn: (bytes: Buffer) => PlaceFinder | null;
+  readonly candidatesIn: (bytes: Buffer) => CandidateFinder | null;
 }
 
 const maxLength = 1_000;
@@ -41,21 +41,21 @@ export function recordSearch({ contains, where }: SearchTerms): RecordSearch | n
   if (first === undefined || second === undefined) return first ?? null;
   return {
     matches: (record) => first.matches(record) && second.matches(record),
-    placesIn: (bytes) => first.placesIn(bytes) ?? second.placesIn(bytes),
+    candidatesIn: (bytes) => first.candidatesIn(bytes) ?? second.candidatesIn(bytes),
   };
 }
 
 function containing(text: string): RecordSearch {
-  const wanted = text.toLowerCase();
-  const isIn = (bytes: Uint8Array | null): boolean => bytes !== null && textOf(bytes).toLowerCase().includes(wanted);
-  const unusual = unusualCapitals.filter(({ small }) => wanted.includes(small)).map(({ capital }) => Buffer.from(capital));
+  const needle = text.toLowerCase();
+  const isIn = (bytes: Uint8Array | null): boolean => bytes !== null && textOf(bytes).toLowerCase().includes(needle);
+  const unusual = unusualCapitals.filter(({ small }) => needle.includes(small)).map(({ capital }) => Buffer.from(capital));
   return {
     matches: ({ key, value, headers }) =>
-      isIn(value) || isIn(key) || headers.some((header) => header.key.toLowerCase().includes(wanted) || isIn(header.value)),
-    placesIn: (bytes) => {
+      isIn(value) || isIn(key) || headers.some((header) => header.key.toLowerCase().includes(needle) || isIn(header.value)),
+    candidatesIn: (bytes) => {
       // A byte scan can ignore case only for ASCII.
-      if (!isAscii(wanted) || unusual.some((capital) => bytes.includes(capital))) return null;
-      return placesIgnoringCase(bytes, wanted);
+      if (!isAscii(needle) || unusual.some((capital) => bytes.includes(capital))) return null;
+      return candidatesIgnoringCase(bytes, needle);
     },
   };
 }
@@ -68,8 +68,8 @@ const unusualCapitals = [
 const chunkBytes = 256 * 1024;
 
 /** Searches for lowercase ASCII text one chunk at a time, because a batch may be 100 MB. */
-function placesIgnoringCase(bytes: Buffer, wanted: string): PlaceFinder {
-  const pattern = new RegExp(wanted.replaceAll(/[^a-z0-9]/g, escaped), 'gi');
+function candidatesIgnoringCase(bytes: Buffer, needle: string): CandidateFinder {
+  const pattern = new RegExp(needle.replaceAll(/[^a-z0-9]/g, escaped), 'gi');
   let start = 0;
   let text = '';
   return (from) => {
@@ -79,10 +79,10 @@ function placesIgnoringCase(bytes: Buffer, wanted: string): PlaceFinder {
       const found = pattern.exec(text);
       if (found !== null) return start + found.index;
       // Overlap the chunks, because a match may span the boundary.
-      const next = Math.max(from, start + text.length - wanted.length + 1);
-      if (next + wanted.length > bytes.length) return -1;
+      const next = Math.max(from, start + text.length - needle.length + 1);
+      if (next + needle.length > bytes.length) return -1;
       start = next;
-      text = bytes.toString('latin1', start, Math.min(bytes.length, start + chunkBytes + wanted.length));
+      text = bytes.toString('latin1', start, Math.min(bytes.length, start + chunkBytes + needle.length));
     }
   };
 }
@@ -96,16 +96,16 @@ function having(condition: string): RecordSearch {
   const at = condition.indexOf('=');
   if (at <= 0) throw new RangeError(`where=${condition.slice(0, 60)}: write a path and a value, such as order.country=DE`);
   const path = condition.slice(0, at).trim().split('.');
-  const wanted = condition.slice(at + 1).trim();
+  const needle = condition.slice(at + 1).trim();
   // Numbers and arrays have several JSON spellings, so only strings can be found by a byte scan, and only without escapes.
-  const literal = wanted === '' || parsed(wanted) !== undefined ? null : Buffer.from(wanted);
+  const literal = needle === '' || parsed(needle) !== undefined ? null : Buffer.from(needle);
   return {
     matches: ({ value }) => {
       if (value === null || !mayBeJson(value)) return false;
       const found = valueAt(parsed(textOf(value)), path);
-      return (typeof found === 'string' ? found : JSON.stringify(found)) === wanted;
+      return (typeof found === 'string' ? found : JSON.stringify(found)) === needle;
     },
-    placesIn: (bytes) => (literal === null || bytes.includes('\\') ? null : (from) => bytes.indexOf(literal, from)),
+    candidatesIn: (bytes) => (literal === null || bytes.includes('\\') ? null : (from) => bytes.indexOf(literal, from)),
   };
 }
 

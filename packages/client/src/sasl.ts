@@ -30,15 +30,15 @@ export async function authenticate(connection: Connection, sasl: SaslOptions): P
     handshake.errorCode,
     handshake.errorCode === 0 ? null : `the broker offers ${handshake.mechanisms.join(', ') || 'no mechanism'}`,
   );
-  if (sasl.mechanism === 'OAUTHBEARER') return (await showToken(connection, await sasl.token())).lifetimeMs;
+  if (sasl.mechanism === 'OAUTHBEARER') return (await sendBearerToken(connection, await sasl.token())).lifetimeMs;
   if (sasl.mechanism !== 'PLAIN') return await scram(connection, sasl, sasl.mechanism);
   return (await exchange(connection, Buffer.from(`\0${sasl.username}\0${sasl.password}`))).lifetimeMs;
 }
 
 /** Sends a bearer token. If the server rejects it, RFC 7628 has the client acknowledge that before it receives the error. */
-async function showToken(connection: Connection, token: string): Promise<Answer> {
-  const answer = await exchange(connection, Buffer.from(`n,,\u0001auth=Bearer ${token}\u0001\u0001`));
-  return answer.bytes.length === 0 ? answer : await exchange(connection, Buffer.of(1));
+async function sendBearerToken(connection: Connection, token: string): Promise<SaslResponse> {
+  const response = await exchange(connection, Buffer.from(`n,,\u0001auth=Bearer ${token}\u0001\u0001`));
+  return response.bytes.length === 0 ? response : await exchange(connection, Buffer.of(1));
 }
 
 async function scram(connection: Connection, login: PasswordLogin, mechanism: ScramMechanism): Promise<number> {
@@ -75,12 +75,12 @@ function scramFields(text: string): Map<string, string> {
   return new Map(text.split(',').map((field) => [field.slice(0, 1), field.slice(2)]));
 }
 
-interface Answer {
+interface SaslResponse {
   readonly bytes: Buffer;
   readonly lifetimeMs: number;
 }
 
-async function exchange(connection: Connection, authBytes: Buffer): Promise<Answer> {
+async function exchange(connection: Connection, authBytes: Buffer): Promise<SaslResponse> {
   const response = await connection.call(apis.saslAuthenticate, { authBytes });
   expectSuccess(response.errorCode, response.errorMessage);
   return { bytes: Buffer.from(response.authBytes), lifetimeMs: response.sessionLifetimeMs };

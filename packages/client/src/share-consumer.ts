@@ -11,17 +11,23 @@ import type { AcknowledgeType, ShareConsumerOptions } from './consumer-options.t
 import { isRetriable, KafkaError } from './errors.ts';
 import type { ClientPlatform } from './platform.ts';
 import { partitionKey, type TopicPartition } from './records.ts';
-import { ShareSession, type SessionOptions, type SharedPartition, type SharedRecord, type TakenRecord } from './share-session.ts';
+import {
+  ShareSession,
+  type SessionOptions,
+  type SharedPartition,
+  type SharedRecord,
+  type AcquiredRecord,
+} from './share-session.ts';
 
 /** A failed acknowledgement. The record may be redelivered to any member. */
-export interface Refusal {
+export interface AcknowledgementFailure {
   readonly record: SharedRecord;
   readonly error: Error;
 }
 
 interface Holder {
   readonly session: ShareSession;
-  readonly taken: TakenRecord;
+  readonly taken: AcquiredRecord;
 }
 
 interface FetchLimits {
@@ -36,7 +42,7 @@ const firstHeartbeatMs = 1_000;
 const joinEpoch = 0;
 const leaveEpoch = -1;
 /** The backoff after a failed request. */
-const pauseMs = 100;
+const retryBackoffMs = 100;
 
 export class ShareConsumer {
   readonly memberId: string;
@@ -52,7 +58,7 @@ export class ShareConsumer {
   #memberEpoch = joinEpoch;
   #heartbeatMs = firstHeartbeatMs;
   #heartbeatTimer: Timer | undefined;
-  #beating: Promise<void> | undefined;
+  #heartbeatInFlight: Promise<void> | undefined;
   #assigned: readonly { readonly topicId: string; readonly partition: number }[] = [];
   #arrived: SharedRecord[] = [];
   #lastAsked = -1;
@@ -74,7 +80,7 @@ export class ShareConsumer {
 
   /** The partitions assigned to this member. Other members may be assigned the same ones. */
   get assignment(): TopicPartition[] {
-    return this.#places().map(({ topic, partition }) => ({ topic, partition }));
+    return this.#assignedPartitions().map(({ topic, partition }) => ({ topic, partition }));
   }
 
   /** The acquisition lock duration, or 0 before the first fetch response. */
@@ -99,30 +105,30 @@ export class ShareConsumer {
       const remainingMs = deadlineMs - this.#platform.clock.monotonicMs();
       if (records.length > 0 || remainingMs <= 0) return records;
       if (this.#memberEpoch === joinEpoch) this.#startHeartbeat();
-      else this.#askLeaders(maxRecords);
+      else this.#fetchFromLeaders(maxRecords);
       if (await this.#sleepUntilWoken(remainingMs)) return [];
     }
     return [];
   }
 
   /** Acknowledges records. Resolves once the brokers have responded, with the acknowledgements that failed. */
-  async acknowledge(records: readonly SharedRecord[], type: AcknowledgeType = 'accept'): Promise<Refusal[]> {
-    const bySession = new Map<ShareSession, TakenRecord[]>();
+  async acknowledge(records: readonly SharedRecord[], type: AcknowledgeType = 'accept'): Promise<AcknowledgementFailure[]> {
+    const bySession = new Map<ShareSession, AcquiredRecord[]>();
     for (const record of records) {
       const holder = this.#holders.get(record);
       if (holder === undefined) throw new RangeError('only records that this consumer has got can be acknowledged');
       bySession.set(holder.session, [...(bySession.get(holder.session) ?? []), holder.taken]);
     }
-    const refused = await Promise.all(
+    const failures = await Promise.all(
       Array.from(bySession, async ([session, taken]) => {
-        const refusals = await session.acknowledge(taken, type);
+        const errors = await session.acknowledge(taken, type);
         return taken.flatMap(({ record }) => {
-          const error = refusals.get(partitionKey(record.topic, record.partition));
+          const error = errors.get(partitionKey(record.topic, record.partition));
           return error === undefined ? [] : [{ record, error }];
         });
       }),
     );
-    return refused.flat();
+    return failures.flat();
   }
 
   /** Makes a waiting `poll` return. */
@@ -137,14 +143,14 @@ export class ShareConsumer {
     this.#heartbeatTimer?.cancel();
     this.#wake(true);
     await Promise.allSettled([...this.#sessions.values()].map((session) => session.close()));
-    await this.#beating;
-    if (this.#memberEpoch !== joinEpoch) await this.#beat(leaveEpoch).catch(() => undefined);
+    await this.#heartbeatInFlight;
+    if (this.#memberEpoch !== joinEpoch) await this.#heartbeat(leaveEpoch).catch(() => undefined);
     this.#cluster.closeLane(this.#sessionOptions.lane);
     this.#cluster.closeLane(this.#lane);
   }
 
   /** The assigned partitions whose topics are known by name. */
-  #places(): SharedPartition[] {
+  #assignedPartitions(): SharedPartition[] {
     const names = new Map(this.#options.topics.map((topic) => [this.#cluster.cachedTopic(topic)?.topicId, topic]));
     return this.#assigned.flatMap(({ topicId, partition }) => {
       const topic = names.get(topicId);
@@ -152,12 +158,12 @@ export class ShareConsumer {
     });
   }
 
-  #askLeaders(maxRecords: number): void {
+  #fetchFromLeaders(maxRecords: number): void {
     const byLeader = new Map<number, SharedPartition[]>();
-    const places = this.#places();
-    for (const place of places) {
-      const leader = this.#cluster.cachedLeaderOf(place.topic, place.partition);
-      if (leader !== undefined) byLeader.set(leader, [...(byLeader.get(leader) ?? []), place]);
+    const sharePartitions = this.#assignedPartitions();
+    for (const sharePartition of sharePartitions) {
+      const leader = this.#cluster.cachedLeaderOf(sharePartition.topic, sharePartition.partition);
+      if (leader !== undefined) byLeader.set(leader, [...(byLeader.get(leader) ?? []), sharePartition]);
     }
     const found = [...byLeader.values()].reduce((sum, list) => sum + list.length, 0);
     if (found < this.#assigned.length) this.#inBackground(-1, () => this.#refreshMetadata());
@@ -175,11 +181,11 @@ export class ShareConsumer {
     this.#take(next, byLeader.get(next) ?? [], { maxWaitMs: Math.ceil(maxWaitMs / leaders.length), maxRecords });
   }
 
-  #take(leader: number, places: readonly SharedPartition[], { maxWaitMs, maxRecords }: FetchLimits): void {
+  #take(leader: number, sharePartitions: readonly SharedPartition[], { maxWaitMs, maxRecords }: FetchLimits): void {
     this.#inBackground(leader, async () => {
       const session = this.#sessions.get(leader) ?? new ShareSession(this.#cluster, leader, this.#sessionOptions);
       this.#sessions.set(leader, session);
-      for (const taken of await session.take(places, maxWaitMs, maxRecords)) {
+      for (const taken of await session.take(sharePartitions, maxWaitMs, maxRecords)) {
         this.#holders.set(taken.record, { session, taken });
         this.#arrived.push(taken.record);
       }
@@ -188,7 +194,7 @@ export class ShareConsumer {
 
   async #refreshMetadata(): Promise<void> {
     await this.#cluster.fetchMetadata(this.#options.topics);
-    if (this.#places().length < this.#assigned.length) await this.#pause();
+    if (this.#assignedPartitions().length < this.#assigned.length) await this.#backOff();
   }
 
   /** Runs at most one request per broker; -1 means any broker. The next `poll` retries after a retriable error. */
@@ -200,7 +206,7 @@ export class ShareConsumer {
         if (this.#isClosed) return;
         if (!isRetriable(error)) this.#fail(error);
         for (const topic of this.#options.topics) this.#cluster.forgetTopic(topic);
-        await this.#pause();
+        await this.#backOff();
       })
       .finally(() => {
         this.#busyNodes.delete(nodeId);
@@ -208,8 +214,8 @@ export class ShareConsumer {
       });
   }
 
-  #pause(): Promise<void> {
-    return new Promise((resolve) => void this.#platform.scheduler.setTimer(pauseMs, resolve));
+  #backOff(): Promise<void> {
+    return new Promise((resolve) => void this.#platform.scheduler.setTimer(retryBackoffMs, resolve));
   }
 
   #fail(error: unknown): void {
@@ -217,16 +223,16 @@ export class ShareConsumer {
   }
 
   #startHeartbeat(): void {
-    if (this.#beating !== undefined || this.#isClosed) return;
+    if (this.#heartbeatInFlight !== undefined || this.#isClosed) return;
     this.#heartbeatTimer?.cancel();
-    this.#beating = this.#beat(this.#memberEpoch)
+    this.#heartbeatInFlight = this.#heartbeat(this.#memberEpoch)
       .catch((error: unknown) => {
         this.#cluster.forgetCoordinator('group', this.#options.groupId);
         if (!isRetriable(error) && !this.#isClosed) this.#fail(error);
-        return this.#pause();
+        return this.#backOff();
       })
       .finally(() => {
-        this.#beating = undefined;
+        this.#heartbeatInFlight = undefined;
         if (!this.#isClosed) {
           this.#heartbeatTimer = this.#platform.scheduler.setTimer(this.#heartbeatMs, () => this.#startHeartbeat());
         }
@@ -234,7 +240,7 @@ export class ShareConsumer {
       });
   }
 
-  async #beat(memberEpoch: number): Promise<void> {
+  async #heartbeat(memberEpoch: number): Promise<void> {
     const { groupId, topics, rack } = this.#options;
     const isJoining = memberEpoch === joinEpoch;
     const draft = {
@@ -243,17 +249,17 @@ export class ShareConsumer {
       subscribedTopicNames: isJoining ? [...topics] : null,
     };
     const nodeId = await this.#cluster.coordinatorOf('group', groupId);
-    const answer = await this.#cluster.callNode(nodeId, apis.shareGroupHeartbeat, draft, { lane: this.#lane });
-    if (answer.errorCode === ErrorCode.UNKNOWN_MEMBER_ID || answer.errorCode === ErrorCode.FENCED_MEMBER_EPOCH) {
+    const response = await this.#cluster.callNode(nodeId, apis.shareGroupHeartbeat, draft, { lane: this.#lane });
+    if (response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID || response.errorCode === ErrorCode.FENCED_MEMBER_EPOCH) {
       // The next heartbeat joins again.
       this.#memberEpoch = joinEpoch;
       return;
     }
-    if (answer.errorCode !== 0) throw new KafkaError(answer.errorCode, answer.errorMessage);
-    this.#memberEpoch = Math.max(answer.memberEpoch, joinEpoch);
-    this.#heartbeatMs = answer.heartbeatIntervalMs;
-    if (answer.assignment === null) return;
-    this.#assigned = answer.assignment.topicPartitions.flatMap(({ topicId, partitions }) =>
+    if (response.errorCode !== 0) throw new KafkaError(response.errorCode, response.errorMessage);
+    this.#memberEpoch = Math.max(response.memberEpoch, joinEpoch);
+    this.#heartbeatMs = response.heartbeatIntervalMs;
+    if (response.assignment === null) return;
+    this.#assigned = response.assignment.topicPartitions.flatMap(({ topicId, partitions }) =>
       partitions.map((partition) => ({ topicId, partition })),
     );
   }

@@ -22,17 +22,17 @@ export interface SharedPartition extends TopicPartition {
   readonly topicId: string;
 }
 
-export interface TakenRecord {
+export interface AcquiredRecord {
   readonly record: SharedRecord;
-  readonly place: SharedPartition;
+  readonly sharePartition: SharedPartition;
 }
 
 /** Acknowledgement errors, by partition. */
-export type Refusals = ReadonlyMap<string, Error>;
+export type AcknowledgementErrors = ReadonlyMap<string, Error>;
 
 /** One partition's pending acknowledgements: the type code for each offset. */
-interface PartitionWords {
-  readonly place: SharedPartition;
+interface PartitionAcknowledgements {
+  readonly sharePartition: SharedPartition;
   readonly types: Map<number, number>;
 }
 
@@ -56,8 +56,8 @@ export class ShareSession {
   /** The partitions that are currently in the session. */
   #partitions = new Map<string, SharedPartition>();
   /** The acknowledgements for the next request, by partition. */
-  #words = new Map<string, PartitionWords>();
-  #sending: Promise<Refusals> | undefined;
+  #pendingAcknowledgements = new Map<string, PartitionAcknowledgements>();
+  #sending: Promise<AcknowledgementErrors> | undefined;
   #turn: Promise<unknown> = Promise.resolve();
   /** The acquisition lock duration, or 0 before the first response. */
   lockTimeoutMs = 0;
@@ -69,16 +69,16 @@ export class ShareSession {
   }
 
   /** Acquires records, waiting up to `maxWaitMs` for the first. */
-  async take(wanted: readonly SharedPartition[], maxWaitMs: number, maxRecords: number): Promise<TakenRecord[]> {
-    const taken = await this.#inTurn(() => this.#fetch(wanted, maxWaitMs, maxRecords));
+  async take(requested: readonly SharedPartition[], maxWaitMs: number, maxRecords: number): Promise<AcquiredRecord[]> {
+    const taken = await this.#inTurn(() => this.#fetch(requested, maxWaitMs, maxRecords));
     // Send gap acknowledgements now, because the application never sees those offsets.
-    if (this.#words.size > 0) void this.#send();
+    if (this.#pendingAcknowledgements.size > 0) void this.#send();
     return taken;
   }
 
   /** Resolves when the leader has responded to the acknowledgements. */
-  acknowledge(taken: readonly TakenRecord[], type: AcknowledgeType): Promise<Refusals> {
-    for (const { record, place } of taken) this.#note(place, record.offset, typeCodes[type]);
+  acknowledge(taken: readonly AcquiredRecord[], type: AcknowledgeType): Promise<AcknowledgementErrors> {
+    for (const { record, sharePartition } of taken) this.#queueAcknowledgement(sharePartition, record.offset, typeCodes[type]);
     return this.#send();
   }
 
@@ -96,61 +96,79 @@ export class ShareSession {
     return done;
   }
 
-  #note(place: SharedPartition, offset: number, code: number): void {
-    const key = partitionKey(place.topic, place.partition);
-    const known = this.#words.get(key) ?? { place, types: new Map<number, number>() };
-    this.#words.set(key, known);
+  #queueAcknowledgement(sharePartition: SharedPartition, offset: number, code: number): void {
+    const key = partitionKey(sharePartition.topic, sharePartition.partition);
+    const known = this.#pendingAcknowledgements.get(key) ?? { sharePartition, types: new Map<number, number>() };
+    this.#pendingAcknowledgements.set(key, known);
     known.types.set(offset, code);
   }
 
-  #send(): Promise<Refusals> {
+  #send(): Promise<AcknowledgementErrors> {
     this.#sending ??= this.#inTurn(async () => {
-      const words = this.#words;
-      this.#words = new Map();
+      const acknowledgements = this.#pendingAcknowledgements;
+      this.#pendingAcknowledgements = new Map();
       this.#sending = undefined;
       try {
-        return await this.#callAcknowledge(this.#epoch, words);
+        return await this.#callAcknowledge(this.#epoch, acknowledgements);
       } catch (error) {
-        this.#begin();
+        this.#reset();
         const failure = error instanceof Error ? error : new Error(String(error));
-        return new Map([...words.keys()].map((key) => [key, failure]));
+        return new Map([...acknowledgements.keys()].map((key) => [key, failure]));
       }
     });
     return this.#sending;
   }
 
-  async #callAcknowledge(shareSessionEpoch: number, words: ReadonlyMap<string, PartitionWords>): Promise<Refusals> {
+  async #callAcknowledge(
+    shareSessionEpoch: number,
+    acknowledgements: ReadonlyMap<string, PartitionAcknowledgements>,
+  ): Promise<AcknowledgementErrors> {
     if (shareSessionEpoch === 0) throw new KafkaError(ErrorCode.SHARE_SESSION_NOT_FOUND);
     const { groupId, memberId, lane } = this.#options;
-    const isRenewAck = [...words.values()].some(({ types }) => [...types.values()].includes(typeCodes.renew));
-    const draft = { groupId, memberId, shareSessionEpoch, isRenewAck, topics: topicsOf([...words.values()].map(toWire)) };
-    const watch = this.#watch([...words.values()].map(({ place }) => place));
+    const isRenewAck = [...acknowledgements.values()].some(({ types }) => [...types.values()].includes(typeCodes.renew));
+    const draft = {
+      groupId,
+      memberId,
+      shareSessionEpoch,
+      isRenewAck,
+      topics: topicsOf([...acknowledgements.values()].map(toWire)),
+    };
+    const watch = this.#watch([...acknowledgements.values()].map(({ sharePartition }) => sharePartition));
     const response = await this.#cluster.callLeader(this.#nodeId, apis.shareAcknowledge, draft, { lane, watch });
     expectSuccess(response.errorCode, response.errorMessage);
     this.#epoch++;
-    const refusals = new Map<string, Error>();
-    const names = new Map([...words.values()].map(({ place }) => [place.topicId, place.topic]));
+    const errors = new Map<string, Error>();
+    const names = new Map(
+      [...acknowledgements.values()].map(({ sharePartition }) => [sharePartition.topicId, sharePartition.topic]),
+    );
     for (const { topicId, partitions } of response.responses) {
       for (const { partitionIndex, errorCode, errorMessage } of partitions) {
         const key = partitionKey(names.get(topicId) ?? '', partitionIndex);
-        if (errorCode !== 0) refusals.set(key, new KafkaError(errorCode, errorMessage));
+        if (errorCode !== 0) errors.set(key, new KafkaError(errorCode, errorMessage));
       }
     }
-    return refusals;
+    return errors;
   }
 
-  async #fetch(wanted: readonly SharedPartition[], maxWaitMs: number, maxRecords: number): Promise<TakenRecord[]> {
-    const next = new Map(wanted.map((place) => [`${place.topicId}/${place.partition}`, place]));
-    const added = [...next].flatMap(([key, place]) => (this.#partitions.has(key) ? [] : [place]));
-    const forgotten = [...this.#partitions].flatMap(([key, place]) => (next.has(key) ? [] : [place]));
+  async #fetch(requested: readonly SharedPartition[], maxWaitMs: number, maxRecords: number): Promise<AcquiredRecord[]> {
+    const next = new Map(
+      requested.map((sharePartition) => [`${sharePartition.topicId}/${sharePartition.partition}`, sharePartition]),
+    );
+    const added = [...next].flatMap(([key, sharePartition]) => (this.#partitions.has(key) ? [] : [sharePartition]));
+    const forgotten = [...this.#partitions].flatMap(([key, sharePartition]) => (next.has(key) ? [] : [sharePartition]));
     const { groupId, memberId, lane, maxBytes, acquireMode } = this.#options;
     const draft = {
       ...{ groupId, memberId, shareSessionEpoch: this.#epoch, maxWaitMs, minBytes: 1, maxBytes, maxRecords },
       ...{ batchSize: maxRecords, shareAcquireMode: acquireMode === 'record_limit' ? 1 : 0 },
-      topics: topicsOf(added.map((place) => ({ place, part: { partitionIndex: place.partition, acknowledgementBatches: [] } }))),
-      forgottenTopicsData: topicsOf(forgotten.map((place) => ({ place, part: place.partition }))),
+      topics: topicsOf(
+        added.map((sharePartition) => ({
+          sharePartition,
+          part: { partitionIndex: sharePartition.partition, acknowledgementBatches: [] },
+        })),
+      ),
+      forgottenTopicsData: topicsOf(forgotten.map((sharePartition) => ({ sharePartition, part: sharePartition.partition }))),
     };
-    const watch = { ...this.#watch(wanted), maxWaitMs };
+    const watch = { ...this.#watch(requested), maxWaitMs };
     const timeoutMs = maxWaitMs + this.#cluster.options.requestTimeoutMs;
     try {
       const response = await this.#cluster.callLeader(this.#nodeId, apis.shareFetch, draft, { lane, timeoutMs, watch });
@@ -161,39 +179,39 @@ export class ShareSession {
       this.#cluster.learnBrokers(response.nodeEndpoints);
       return response.responses.flatMap(({ topicId, partitions }) =>
         partitions.flatMap((part) => {
-          const place = next.get(`${topicId}/${part.partitionIndex}`);
-          return place === undefined ? [] : this.#read(place, part);
+          const sharePartition = next.get(`${topicId}/${part.partitionIndex}`);
+          return sharePartition === undefined ? [] : this.#read(sharePartition, part);
         }),
       );
     } catch (error) {
-      this.#begin();
+      this.#reset();
       throw error;
     }
   }
 
-  #watch(places: readonly SharedPartition[]): LeaderWatch {
-    const isElsewhere = ({ topic, partition }: SharedPartition): boolean => !this.#isLedHere(topic, partition);
-    const topics = [...new Set(places.map(({ topic }) => topic))];
-    return { topics, hasMoved: () => places.length > 0 && places.every(isElsewhere) };
+  #watch(sharePartitions: readonly SharedPartition[]): LeaderWatch {
+    const isElsewhere = ({ topic, partition }: SharedPartition): boolean => !this.#isStillLeader(topic, partition);
+    const topics = [...new Set(sharePartitions.map(({ topic }) => topic))];
+    return { topics, hasMoved: () => sharePartitions.length > 0 && sharePartitions.every(isElsewhere) };
   }
 
-  #isLedHere(topic: string, partition: number): boolean {
+  #isStillLeader(topic: string, partition: number): boolean {
     return (this.#cluster.cachedLeaderOf(topic, partition) ?? this.#nodeId) === this.#nodeId;
   }
 
-  #begin(): void {
+  #reset(): void {
     this.#epoch = 0;
     this.#partitions = new Map();
   }
 
   /** Returns the acquired records from the fetched batches. Acquired offsets without a record are acknowledged as gaps. */
-  #read(place: SharedPartition, part: FetchPart): TakenRecord[] {
-    const { topic, partition } = place;
+  #read(sharePartition: SharedPartition, part: FetchPart): AcquiredRecord[] {
+    const { topic, partition } = sharePartition;
     if (part.errorCode !== 0) {
       this.#cluster.learnLeader(topic, partition, part.currentLeader);
       const error = new KafkaError(part.errorCode, part.errorMessage);
       if (!error.isRetriable) throw error;
-      if (this.#isLedHere(topic, partition)) this.#cluster.forgetTopic(topic);
+      if (this.#isStillLeader(topic, partition)) this.#cluster.forgetTopic(topic);
       return [];
     }
     const counts = new Map<number, number>();
@@ -203,15 +221,15 @@ export class ShareSession {
     const fetched = { topic, partition, bytes: part.records ?? new Uint8Array(0), fromOffset: 0, aborted: null };
     const taken = readFetched(fetched, this.#cluster.options.codecs).records.flatMap((record) => {
       const deliveryCount = counts.get(record.offset);
-      return counts.delete(record.offset) ? [{ record: { ...record, deliveryCount: deliveryCount ?? 1 }, place }] : [];
+      return counts.delete(record.offset) ? [{ record: { ...record, deliveryCount: deliveryCount ?? 1 }, sharePartition }] : [];
     });
-    for (const offset of counts.keys()) this.#note(place, offset, gapCode);
+    for (const offset of counts.keys()) this.#queueAcknowledgement(sharePartition, offset, gapCode);
     return taken;
   }
 }
 
 /** Converts acknowledgements to their wire form, merging consecutive offsets into batches. */
-function toWire({ place, types }: PartitionWords) {
+function toWire({ sharePartition, types }: PartitionAcknowledgements) {
   const batches: { firstOffset: number; lastOffset: number; acknowledgeTypes: number[] }[] = [];
   for (const [offset, code] of [...types].toSorted(([a], [b]) => a - b)) {
     const last = batches.at(-1);
@@ -220,13 +238,14 @@ function toWire({ place, types }: PartitionWords) {
       last.acknowledgeTypes.push(code);
     } else batches.push({ firstOffset: offset, lastOffset: offset, acknowledgeTypes: [code] });
   }
-  return { place, part: { partitionIndex: place.partition, acknowledgementBatches: batches } };
+  return { sharePartition, part: { partitionIndex: sharePartition.partition, acknowledgementBatches: batches } };
 }
 
 function topicsOf<T>(
-  parts: readonly { readonly place: SharedPartition; readonly part: T }[],
+  parts: readonly { readonly sharePartition: SharedPartition; readonly part: T }[],
 ): { topicId: string; partitions: T[] }[] {
   const topics = new Map<string, T[]>();
-  for (const { place, part } of parts) topics.set(place.topicId, [...(topics.get(place.topicId) ?? []), part]);
+  for (const { sharePartition, part } of parts)
+    topics.set(sharePartition.topicId, [...(topics.get(sharePartition.topicId) ?? []), part]);
   return Array.from(topics, ([topicId, partitions]) => ({ topicId, partitions }));
 }

@@ -37,13 +37,13 @@ export class TopicCache {
   }
 
   /** Caches a topic from a Metadata response. A topic with an error is removed, along with its leader epochs. */
-  remember(told: TopicMetadata): void {
-    if (told.errorCode !== 0) {
-      this.#topics.delete(told.name);
-      this.#newest.delete(told.name);
+  remember(received: TopicMetadata): void {
+    if (received.errorCode !== 0) {
+      this.#topics.delete(received.name);
+      this.#newest.delete(received.name);
       return;
     }
-    this.#set(withNewerLeaders(told, this.#newest.get(told.name)), this.#clock.monotonicMs());
+    this.#set(withNewerLeaders(received, this.#newest.get(received.name)), this.#clock.monotonicMs());
   }
 
   /** Updates one partition's leader if the epoch is higher than the cached one. */

@@ -17,7 +17,7 @@ import type { Delivery, ProducerRecord, TopicPartition } from './records.ts';
 /** `failed`: the transaction can only be aborted. `fenced`: another producer has taken over the transactional id. */
 type State = 'idle' | 'open' | 'failed' | 'fenced';
 
-const firstVersionWithOwnEpochs = 2;
+const transactionV2Level = 2;
 /** The last API versions that use the protocol from before KIP-890. */
 const classicVersions = { endTxn: 4, txnOffsetCommit: 4 } as const;
 const fencedCodes: ReadonlySet<number> = new Set([
@@ -31,7 +31,7 @@ export class TransactionalProducer {
   readonly #options: TransactionalProducerOptions;
   readonly #producer: Producer;
   #identity: ProducerIdentity = { producerId: -1, producerEpoch: -1 };
-  #hasOwnEpochs = false;
+  #usesTransactionV2 = false;
   #state: State = 'idle';
   #failure: Error | undefined;
   /** True once the transaction has sent records or offsets, so that the coordinator may know about it. */
@@ -42,7 +42,7 @@ export class TransactionalProducer {
     this.#options = options;
     this.#producer = new Producer(cluster, options, {
       transactionalId: options.transactionalId,
-      addsPartitions: () => !this.#hasOwnEpochs,
+      addsPartitions: () => !this.#usesTransactionV2,
       addPartitions: (partitions) => this.#addPartitions(partitions),
       failure: () => (this.#state === 'failed' || this.#state === 'fenced' ? this.#failure : undefined),
       onFailure: (error) => this.#fail(error),
@@ -74,7 +74,7 @@ export class TransactionalProducer {
     this.#hasBegun = true;
     const { transactionalId } = this.#options;
     try {
-      if (!this.#hasOwnEpochs) {
+      if (!this.#usesTransactionV2) {
         await this.#atCoordinator('add a group', async (nodeId) => {
           const draft = { transactionalId, ...this.#identity, groupId };
           expectSuccess((await this.#cluster.callNode(nodeId, apis.addOffsetsToTxn, draft)).errorCode);
@@ -104,7 +104,7 @@ export class TransactionalProducer {
     this.#fail(new KafkaError(ErrorCode.TRANSACTION_ABORTABLE, 'the transaction was aborted'));
     await this.#producer.flush();
     // Before KIP-890, a failed batch leaves a sequence gap that only an epoch bump resets (KIP-360).
-    if (hadFailed && !this.#hasOwnEpochs) await this.#initialize(this.#identity);
+    if (hadFailed && !this.#usesTransactionV2) await this.#initialize(this.#identity);
     else await this.#end(false);
   }
 
@@ -127,7 +127,7 @@ export class TransactionalProducer {
 
   async #initialize(expected: ProducerIdentity | null): Promise<void> {
     const { transactionalId, transactionTimeoutMs = 60_000 } = this.#options;
-    this.#hasOwnEpochs = await this.#findProtocol();
+    this.#usesTransactionV2 = await this.#findProtocol();
     const identity = await this.#atCoordinator('initialize', async (nodeId) => {
       const draft = { transactionalId, transactionTimeoutMs, ...(expected ?? { producerId: -1, producerEpoch: -1 }) };
       const body = await this.#cluster.callNode(nodeId, apis.initProducerId, draft);
@@ -141,7 +141,7 @@ export class TransactionalProducer {
     const draft = { clientSoftwareName: 'jackdaw-client', clientSoftwareVersion: '1' };
     const { finalizedFeatures } = await this.#cluster.callAny(apis.apiVersions, draft);
     const level = finalizedFeatures.find(({ name }) => name === 'transaction.version')?.maxVersionLevel ?? 0;
-    return level >= firstVersionWithOwnEpochs;
+    return level >= transactionV2Level;
   }
 
   async #end(committed: boolean): Promise<void> {
@@ -150,7 +150,7 @@ export class TransactionalProducer {
     try {
       const identity = await this.#atCoordinator(committed ? 'commit' : 'abort', async (nodeId) => {
         const draft = { transactionalId, ...this.#identity, committed };
-        const options = this.#hasOwnEpochs ? {} : { maxVersion: classicVersions.endTxn };
+        const options = this.#usesTransactionV2 ? {} : { maxVersion: classicVersions.endTxn };
         const body = await this.#cluster.callNode(nodeId, apis.endTxn, draft, options);
         expectSuccess(body.errorCode);
         return body.producerId < 0 ? this.#identity : { producerId: body.producerId, producerEpoch: body.producerEpoch };
@@ -212,7 +212,7 @@ export class TransactionalProducer {
       })),
     };
     // Version 6 identifies topics only by id.
-    const maxVersion = this.#hasOwnEpochs ? 5 : classicVersions.txnOffsetCommit;
+    const maxVersion = this.#usesTransactionV2 ? 5 : classicVersions.txnOffsetCommit;
     await this.#retrying('send offsets', { kind: 'group', key: groupId }, async (nodeId) => {
       const body = await this.#cluster.callNode(nodeId, apis.txnOffsetCommit, draft, { maxVersion });
       for (const { partitions } of body.topics) for (const { errorCode } of partitions) expectSuccess(errorCode);

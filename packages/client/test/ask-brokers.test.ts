@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { ApiKey } from '@jackdaw/protocol';
-import { storageQuestions } from '../src/admin/cluster-info.ts';
+import { storageFanOut } from '../src/admin/cluster-info.ts';
 import { Cluster } from '../src/cluster.ts';
 import { systemClientPlatform } from '../src/system-client-platform.ts';
 import { startFakeBroker, type FakeBroker, type FakeRequest } from './fake-broker.ts';
@@ -45,7 +45,7 @@ test('the answers of the living are there although a broker hangs and another on
   const cluster = await Cluster.connect({ bootstrapServers: brokers[0]?.address ?? '', ...options });
   context.after(() => cluster.close());
   await brokers[2]?.close();
-  const questions = storageQuestions(cluster);
+  const questions = storageFanOut(cluster);
   for (let round = 0; round < 2; round++) {
     const silent: number[] = [];
     const answers = await questions.ask([1, 2, 3, 4], (id) => silent.push(id));

@@ -54,7 +54,7 @@ test('no place that matches is left out, whatever the letters', () => {
       const search = recordSearch(terms);
       if (search === null) return;
       const parts = values.map((value) => Buffer.from(value));
-      const findPlace = search.placesIn(Buffer.concat(parts));
+      const findPlace = search.candidatesIn(Buffer.concat(parts));
       let start = 0;
       for (const [i, part] of parts.entries()) {
         const place = findPlace?.(start) ?? start;
@@ -71,7 +71,7 @@ test('places are found beyond the first chunk, and where one chunk meets the nex
   const bytes = Buffer.alloc(1_000_000, 'x');
   const places = [3, 262_140, 262_150, 999_990];
   for (const place of places) bytes.write('Needle', place);
-  const findPlace = recordSearch({ contains: 'needle', where: '' })?.placesIn(bytes);
+  const findPlace = recordSearch({ contains: 'needle', where: '' })?.candidatesIn(bytes);
   let from = 0;
   for (const place of places) {
     assert.equal(findPlace?.(from), place);

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   alterConfigs,
   listTopics,
-  storageQuestions,
+  storageFanOut,
   type Cluster,
   type ConfigChange,
   type OngoingReassignment,
@@ -44,7 +44,7 @@ export async function followDrain(
   { ids, intervalMs }: { readonly ids: readonly number[]; readonly intervalMs: number },
 ): Promise<boolean> {
   const meter = new ProgressMeter(cluster);
-  const questions = storageQuestions(cluster);
+  const questions = storageFanOut(cluster);
   let left = Number.POSITIVE_INFINITY;
   await watch(context, intervalMs, async (paint) => {
     const situation = await readBalance(cluster, questions);
@@ -68,7 +68,7 @@ export async function waitForDrain(
   { signal, tell }: { readonly signal: AbortSignal; readonly tell: (line: string) => void },
 ): Promise<boolean> {
   const told = new Set<string>();
-  const questions = storageQuestions(cluster);
+  const questions = storageFanOut(cluster);
   for (let looks = 1; ; looks++) {
     if (replicasOn(await listTopics(cluster), [id]) === 0) return true;
     if (signal.aborted) return false;

@@ -10,8 +10,8 @@ import {
   describeFeatures,
   partitionKey,
   readBalancePace,
-  storageQuestions,
-  type BrokerQuestions,
+  storageFanOut,
+  type BrokerFanOut,
   type BrokerStorage,
   type Cluster,
   type DescribedBroker,
@@ -68,7 +68,7 @@ export const balanceKeys = {
 /** `questions` are those of the last reading, for whoever reads again and again: one that hangs is waited for only once. */
 export async function readBalance(
   cluster: Cluster,
-  questions: BrokerQuestions<BrokerStorage> = storageQuestions(cluster),
+  questions: BrokerFanOut<BrokerStorage> = storageFanOut(cluster),
 ): Promise<BalanceSituation> {
   const { brokers, controllerId } = await describeCluster(cluster);
   const { topics: all, ongoing } = await readMovingTopics(cluster);

@@ -1,7 +1,7 @@
 /**
  * The progress of mirrored topics, and how it is listed.
  */
-import { missingOf, problemOf, type MirroredTopic } from '@jackdaw/client';
+import { mirrorLag, problemOf, type MirroredTopic } from '@jackdaw/client';
 import type { Listing } from '../output/output.ts';
 import { formatDuration } from '../input/quantities.ts';
 
@@ -26,7 +26,7 @@ function endOf({ partitions }: MirroredTopic): number {
 
 export function mirrorListing(rows: readonly MirrorRow[]): Listing<MirrorRow> {
   const timeLeft = (row: MirrorRow): string | null => {
-    const missing = missingOf(row);
+    const missing = mirrorLag(row);
     if (missing === null || missing === 0 || row.rate === null || row.rate === 0) return null;
     return formatDuration((missing / row.rate) * 1_000);
   };
@@ -37,7 +37,7 @@ export function mirrorListing(rows: readonly MirrorRow[]): Listing<MirrorRow> {
       { header: 'TOPIC', value: ({ topic }) => topic },
       { header: 'STATE', value: ({ state }) => state },
       { header: 'PARTITIONS', align: 'right', value: ({ partitionCount }) => partitionCount },
-      { header: 'MISSING', align: 'right', value: missingOf },
+      { header: 'MISSING', align: 'right', value: mirrorLag },
       { header: 'RECORDS/S', align: 'right', value: ({ rate }) => (rate === null ? null : Math.round(rate)) },
       { header: 'LEFT', align: 'right', value: timeLeft },
       { header: 'PROBLEM', value: problemOf, tone: () => 'bad' },
@@ -45,7 +45,7 @@ export function mirrorListing(rows: readonly MirrorRow[]): Listing<MirrorRow> {
     name: ({ topic }) => topic,
     data: ({ partitions, partitionCount, rate, ...row }) => ({
       ...row,
-      missing: missingOf({ ...row, partitions, partitionCount }),
+      missing: mirrorLag({ ...row, partitions, partitionCount }),
       recordsPerSecond: rate,
       partitions,
     }),

@@ -6,7 +6,7 @@
  */
 import {
   alterConfigs,
-  BrokerQuestions,
+  BrokerFanOut,
   describeConfigs,
   type Cluster,
   type ConfigChange,
@@ -65,7 +65,7 @@ export async function readLimits(
 ): Promise<Limits> {
   const configOf = async (id: number): Promise<DescribedConfigs[]> =>
     describeConfigs(cluster, [{ type: 'broker', name: String(id) }], { keys: [...rateKeys] });
-  const ofBrokers = await new BrokerQuestions(cluster, configOf).ask(brokers, () => undefined);
+  const ofBrokers = await new BrokerFanOut(cluster, configOf).ask(brokers, () => undefined);
   const ofTopics = await describeConfigs(
     cluster,
     topics.map((name) => ({ type: 'topic' as const, name })),

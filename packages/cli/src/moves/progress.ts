@@ -4,9 +4,9 @@
  * Brokers tell sizes, not rates. The rate is that of the last looks, so the first one knows none.
  */
 import {
-  storageQuestions,
+  storageFanOut,
   partitionKey,
-  type BrokerQuestions,
+  type BrokerFanOut,
   type BrokerStorage,
   type Cluster,
   type OngoingReassignment,
@@ -38,12 +38,12 @@ export interface Told {
 }
 
 export class ProgressMeter {
-  readonly #questions: BrokerQuestions<BrokerStorage>;
+  readonly #questions: BrokerFanOut<BrokerStorage>;
   #looks: Look[] = [];
   #told: Told = { storage: new Map(), silent: new Set() };
 
   constructor(cluster: Cluster) {
-    this.#questions = storageQuestions(cluster);
+    this.#questions = storageFanOut(cluster);
   }
 
   /** What the last look was made of. */

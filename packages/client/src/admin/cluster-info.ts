@@ -6,7 +6,7 @@ import type { Cluster } from '../cluster.ts';
 import type { VersionRange } from '../connection.ts';
 import { expectSuccess, UnsupportedError, type KafkaError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
-import { BrokerQuestions } from './ask-brokers.ts';
+import { BrokerFanOut } from './broker-fan-out.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 
 export interface ClusterDescription {
@@ -120,8 +120,8 @@ export interface BrokerStorage {
 }
 
 /** Returns a reusable DescribeLogDirs fan-out that does not wait for unreachable brokers. */
-export function storageQuestions(cluster: Cluster): BrokerQuestions<BrokerStorage> {
-  return new BrokerQuestions(cluster, (nodeId) => storageOf(cluster, nodeId));
+export function storageFanOut(cluster: Cluster): BrokerFanOut<BrokerStorage> {
+  return new BrokerFanOut(cluster, (nodeId) => storageOf(cluster, nodeId));
 }
 
 async function storageOf(cluster: Cluster, nodeId: number): Promise<BrokerStorage> {
@@ -147,7 +147,7 @@ async function storageOf(cluster: Cluster, nodeId: number): Promise<BrokerStorag
 }
 
 /** The target log directory for one of a broker's replicas. */
-export interface ReplicaPlace extends TopicPartition {
+export interface ReplicaLogDir extends TopicPartition {
   /** Absolute path of one of the broker's log directories. */
   readonly path: string;
 }
@@ -156,9 +156,13 @@ export interface ReplicaPlace extends TopicPartition {
  * Moves replicas between a broker's log directories while they stay online; `describeLogDirs` shows the progress.
  * REPLICA_NOT_AVAILABLE means that the broker has no such replica yet, and will use the directory if it gets one.
  */
-export async function alterReplicaLogDirs(cluster: Cluster, nodeId: number, places: readonly ReplicaPlace[]): Promise<Outcome[]> {
-  const dirs = [...new Set(places.map(({ path }) => path))].map((path) => {
-    const here = places.filter((place) => place.path === path);
+export async function alterReplicaLogDirs(
+  cluster: Cluster,
+  nodeId: number,
+  replicas: readonly ReplicaLogDir[],
+): Promise<Outcome[]> {
+  const dirs = [...new Set(replicas.map(({ path }) => path))].map((path) => {
+    const here = replicas.filter((replica) => replica.path === path);
     const topics = [...new Set(here.map(({ topic }) => topic))].map((name) => ({
       name,
       partitions: here.filter(({ topic }) => topic === name).map(({ partition }) => partition),

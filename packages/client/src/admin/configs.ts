@@ -86,9 +86,9 @@ export async function describeConfigs(
     };
     const body = await cluster.retrying(
       async () => {
-        const answer = await callNodeOrAny(cluster, nodeId, apis.describeConfigs, draft);
-        expectNoRetriable(answer.results);
-        return answer;
+        const response = await callNodeOrAny(cluster, nodeId, apis.describeConfigs, draft);
+        expectNoRetriable(response.results);
+        return response;
       },
       { what: 'describe configs' },
     );

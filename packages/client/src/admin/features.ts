@@ -4,7 +4,7 @@
 import { apis, type ApiVersionsResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { ConnectionError, expectSuccess } from '../errors.ts';
-import { askBrokers, type OnSilent } from './ask-brokers.ts';
+import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
 import { describeCluster } from './cluster-info.ts';
 
 export interface FeatureDescription {
@@ -44,25 +44,25 @@ const upgradeTypes = { none: 1, safe: 2, unsafe: 3 } as const;
  */
 export async function describeFeatures(
   cluster: Cluster,
-  { onSilent }: { readonly onSilent?: OnSilent } = {},
+  { onSilent }: { readonly onSilent?: OnUnreachable } = {},
 ): Promise<FeatureDescriptions> {
   const { brokers } = await describeCluster(cluster);
   const live = brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
   const draft = { clientSoftwareName: 'jackdaw-client', clientSoftwareVersion: '1' };
   const ask = (nodeId: number): Promise<ApiVersionsResponse> => cluster.callNode(nodeId, apis.apiVersions, draft);
-  const told = await askBrokers(cluster, live, { ask, what: 'describe the features', onSilent });
-  if (told.size === 0) throw new ConnectionError('every broker', 'no broker has answered what it supports');
-  const answers = [...told.values()];
-  const newest = answers.reduce((a, b) => (b.finalizedFeaturesEpoch > a.finalizedFeaturesEpoch ? b : a));
+  const byBroker = await askBrokers(cluster, live, { ask, what: 'describe the features', onSilent });
+  if (byBroker.size === 0) throw new ConnectionError('every broker', 'no broker has answered what it supports');
+  const responses = [...byBroker.values()];
+  const newest = responses.reduce((a, b) => (b.finalizedFeaturesEpoch > a.finalizedFeaturesEpoch ? b : a));
   const finalized = new Map(newest.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]));
-  const supported = answers.map(
-    (answer) => new Map(answer.supportedFeatures.map(({ name, minVersion: min, maxVersion: max }) => [name, { min, max }])),
+  const supported = responses.map(
+    (response) => new Map(response.supportedFeatures.map(({ name, minVersion: min, maxVersion: max }) => [name, { min, max }])),
   );
   const names = new Set([...finalized.keys(), ...supported.flatMap((features) => [...features.keys()])]);
   const features = [...names].sort().map((name) => {
     const { min, max } = commonLevels(supported, name);
     const newestMax = Math.max(...supported.map((one) => one.get(name)?.max ?? 0));
-    const heldBackBy = [...told.keys()].filter((_, i) => (supported[i]?.get(name)?.max ?? 0) < newestMax);
+    const heldBackBy = [...byBroker.keys()].filter((_, i) => (supported[i]?.get(name)?.max ?? 0) < newestMax);
     return { name, level: finalized.get(name) ?? 0, minSupported: min, maxSupported: max, heldBackBy };
   });
   return { epoch: newest.finalizedFeaturesEpoch, features };

@@ -12,7 +12,7 @@ import {
 import type { Cluster } from '../cluster.ts';
 import { KafkaError, expectSuccess, UnsupportedError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
-import { askBrokers, type OnSilent } from './ask-brokers.ts';
+import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 
 export interface ListedGroup {
@@ -30,7 +30,7 @@ export interface GroupFilter {
   /**
    * Called for each unreachable broker, whose groups are then missing from the list. Without it, such a broker fails the call.
    */
-  readonly onSilent?: OnSilent;
+  readonly onSilent?: OnUnreachable;
 }
 
 /** Lists the groups of all coordinators, sorted by group id. */
@@ -115,7 +115,7 @@ async function describeConsumerGroup(cluster: Cluster, groupId: string): Promise
       });
       const group = body.groups[0];
       if (group === undefined) throw new KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR);
-      expectNotMoved(group.errorCode);
+      throwIfRetriable(group.errorCode);
       if (group.errorCode === ErrorCode.GROUP_ID_NOT_FOUND || group.errorCode === ErrorCode.UNSUPPORTED_VERSION) return null;
       if (group.errorCode !== 0) return { ...outcomeOf(groupId, group.errorCode, group.errorMessage), group: undefined };
       return { name: groupId, error: undefined, group: assignedGroup(group, nodeId) };
@@ -164,7 +164,7 @@ function describeClassicGroup(cluster: Cluster, groupId: string): Promise<Descri
     const body = await cluster.callNode(nodeId, apis.describeGroups, { groups: [groupId] });
     const group = body.groups[0];
     if (group === undefined) throw new KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR);
-    expectNotMoved(group.errorCode);
+    throwIfRetriable(group.errorCode);
     if (group.errorCode !== 0) return { ...outcomeOf(groupId, group.errorCode, group.errorMessage), group: undefined };
     const members = group.members.map((member) => ({
       memberId: member.memberId,
@@ -297,7 +297,7 @@ export async function commitOffsets(
       topic.partitions.map((part) => ({ name: `${topic.name}-${part.partitionIndex}`, errorCode: part.errorCode })),
     );
     for (const part of parts)
-      if (isRetriableCode(part.errorCode) && part.errorCode !== ErrorCode.REBALANCE_IN_PROGRESS) expectNotMoved(part.errorCode);
+      if (isRetriableCode(part.errorCode) && part.errorCode !== ErrorCode.REBALANCE_IN_PROGRESS) throwIfRetriable(part.errorCode);
     return parts.map((part) => outcomeOf(part.name, part.errorCode));
   });
 }
@@ -328,7 +328,7 @@ export async function deleteGroups(cluster: Cluster, groupIds: readonly string[]
       await atCoordinator(cluster, groupId, async (nodeId) => {
         const body = await cluster.callNode(nodeId, apis.deleteGroups, { groupsNames: [groupId] });
         const errorCode = body.results[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-        expectNotMoved(errorCode);
+        throwIfRetriable(errorCode);
         return outcomeOf(groupId, errorCode);
       }),
     );
@@ -352,7 +352,7 @@ export function atCoordinator<T>(cluster: Cluster, groupId: string, call: (nodeI
 }
 
 /** Throws retriable error codes so that the request is retried. Other codes are results for the caller. */
-function expectNotMoved(errorCode: number): void {
+function throwIfRetriable(errorCode: number): void {
   if (errorCode !== 0 && isRetriableCode(errorCode)) throw new KafkaError(errorCode);
 }
 

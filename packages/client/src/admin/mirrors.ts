@@ -7,7 +7,7 @@ import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
-import { askBrokers, type OnSilent } from './ask-brokers.ts';
+import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
 import { describeConfigs } from './configs.ts';
 import { listTopics } from './topics.ts';
 
@@ -33,21 +33,21 @@ export async function listMirrors(cluster: Cluster): Promise<string[]> {
   return body.configResources.map(({ resourceName }) => resourceName).sort();
 }
 
-export interface ProgressQuestion {
+export interface ProgressQuery {
   /** Defaults to all topics of all mirrors. */
   readonly topics?: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
-  readonly onSilent?: OnSilent;
+  readonly onSilent?: OnUnreachable;
 }
 
 /** Returns the progress of mirrored partitions. Leaderless partitions are omitted. */
 export async function mirroredPartitions(
   cluster: Cluster,
-  { topics, onSilent }: ProgressQuestion = {},
+  { topics, onSilent }: ProgressQuery = {},
 ): Promise<MirroredPartition[]> {
-  const wanted = topics?.map(({ topic, partitions }) => ({ topic, partitions: [...partitions] })) ?? null;
+  const requested = topics?.map(({ topic, partitions }) => ({ topic, partitions: [...partitions] })) ?? null;
   await cluster.fetchMetadata([]);
   const ask = async (nodeId: number): Promise<MirroredPartition[]> => {
-    const body = await cluster.callNode(nodeId, apis.describeLogDirs, { topics: wanted, wantsMirrors: true });
+    const body = await cluster.callNode(nodeId, apis.describeLogDirs, { topics: requested, wantsMirrors: true });
     expectSuccess(body.errorCode);
     return body.results.flatMap((directory) =>
       directory.topics.flatMap(({ name: topic, partitions }) =>
@@ -55,8 +55,8 @@ export async function mirroredPartitions(
       ),
     );
   };
-  const answers = await askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'progress of mirrors', onSilent });
-  return [...answers.values()]
+  const responses = await askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'progress of mirrors', onSilent });
+  return [...responses.values()]
     .flat()
     .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
 }
@@ -80,16 +80,22 @@ export async function mirroredTopics(cluster: Cluster, mirror: string | null): P
     const valueOf = (key: string): string => configs[i]?.entries.find(({ name }) => name === key)?.value ?? '';
     const owner = valueOf('mirror.name');
     if (owner === '' || (mirror !== null && owner !== mirror)) return [];
-    const own = progress.get(topic) ?? [];
+    const topicProgress = progress.get(topic) ?? [];
     const state = valueOf('mirror.topic.state');
     return [
-      { topic, mirror: owner, state: state === '' ? 'mirroring' : state, partitions: own, partitionCount: partitions.length },
+      {
+        topic,
+        mirror: owner,
+        state: state === '' ? 'mirroring' : state,
+        partitions: topicProgress,
+        partitionCount: partitions.length,
+      },
     ];
   });
 }
 
 /** Returns the mirror's lag in offsets, or null until it is known for every partition. */
-export function missingOf({ partitions, partitionCount }: MirroredTopic): number | null {
+export function mirrorLag({ partitions, partitionCount }: MirroredTopic): number | null {
   if (partitions.length < partitionCount || partitions.some(({ sourceEndOffset }) => sourceEndOffset < 0)) return null;
   return partitions.reduce((sum, { logEndOffset, sourceEndOffset }) => sum + Math.max(0, sourceEndOffset - logEndOffset), 0);
 }

@@ -37,7 +37,7 @@ export async function listOffsets(
 ): Promise<FoundOffset[]> {
   const found = new Map<OffsetQuery, FoundOffset>();
   const retry = options.deadlineMs === undefined ? {} : { deadlineMs: options.deadlineMs };
-  await cluster.retrying(() => askLeaders(cluster, { queries, found, options }), { what: 'list offsets', ...retry });
+  await cluster.retrying(() => queryLeaders(cluster, { queries, found, options }), { what: 'list offsets', ...retry });
   return queries.map((query) => found.get(query) as FoundOffset);
 }
 
@@ -48,19 +48,19 @@ interface Search {
 }
 
 /** Sends each unresolved query to its partition's leader. Waits for all responses, then throws the first error. */
-async function askLeaders(cluster: Cluster, search: Search): Promise<void> {
+async function queryLeaders(cluster: Cluster, search: Search): Promise<void> {
   const byLeader = new Map<number, OffsetQuery[]>();
   for (const query of search.queries) {
     if (search.found.has(query)) continue;
     const leader = await cluster.leaderOf(query.topic, query.partition);
     byLeader.set(leader, [...(byLeader.get(leader) ?? []), query]);
   }
-  const rounds = [...byLeader].map(([leader, queries]) => askLeader(cluster, leader, { ...search, queries }));
+  const rounds = [...byLeader].map(([leader, queries]) => queryLeader(cluster, leader, { ...search, queries }));
   const failure = (await Promise.allSettled(rounds)).find((result) => result.status === 'rejected');
   if (failure !== undefined) throw failure.reason;
 }
 
-async function askLeader(cluster: Cluster, leader: number, { queries, found, options }: Search): Promise<void> {
+async function queryLeader(cluster: Cluster, leader: number, { queries, found, options }: Search): Promise<void> {
   // A partition may be queried twice (earliest and latest), but may appear only once in a request.
   for (const batch of withoutRepeats(queries)) {
     const topics = [...new Set(batch.map((query) => query.topic))].map((name) => ({
@@ -77,15 +77,15 @@ async function askLeader(cluster: Cluster, leader: number, { queries, found, opt
       topics,
       timeoutMs: cluster.options.requestTimeoutMs,
     });
-    const answers = new Map(
+    const results = new Map(
       body.topics.flatMap((topic) => topic.partitions.map((part) => [partitionKey(topic.name, part.partitionIndex), part])),
     );
     for (const query of batch) {
-      const answer = answers.get(partitionKey(query.topic, query.partition));
-      const errorCode = answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-      if (answer === undefined || errorCode !== 0) throw new KafkaError(errorCode);
+      const result = results.get(partitionKey(query.topic, query.partition));
+      const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+      if (result === undefined || errorCode !== 0) throw new KafkaError(errorCode);
       const { topic, partition } = query;
-      found.set(query, { topic, partition, offset: answer.offset, timestamp: answer.timestamp, leaderEpoch: answer.leaderEpoch });
+      found.set(query, { topic, partition, offset: result.offset, timestamp: result.timestamp, leaderEpoch: result.leaderEpoch });
     }
   }
 }

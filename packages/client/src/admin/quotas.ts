@@ -58,13 +58,13 @@ export async function alterQuotas(
   );
 }
 
-const words: Readonly<Record<QuotaEntityType, string>> = { user: 'user', 'client-id': 'client', ip: 'address' };
+const entityLabels: Readonly<Record<QuotaEntityType, string>> = { user: 'user', 'client-id': 'client', ip: 'address' };
 
 /** Describes an entity, for example `user alice, every client`. */
 export function quotaEntityText(entity: QuotaEntity): string {
   return partsOf(entity)
     .map(({ entityType, entityName }) =>
-      entityName === null ? `every ${words[entityType]}` : `${words[entityType]} ${entityName}`,
+      entityName === null ? `every ${entityLabels[entityType]}` : `${entityLabels[entityType]} ${entityName}`,
     )
     .join(', ');
 }

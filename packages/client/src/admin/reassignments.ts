@@ -29,8 +29,8 @@ export async function alterReassignments(
   if (reassignments.length === 0) return [];
   const topics = new Map<string, { partitionIndex: number; replicas: number[] | null }[]>();
   for (const { topic, partition, replicas } of reassignments) {
-    const wanted = { partitionIndex: partition, replicas: replicas === null ? null : [...replicas] };
-    topics.set(topic, [...(topics.get(topic) ?? []), wanted]);
+    const target = { partitionIndex: partition, replicas: replicas === null ? null : [...replicas] };
+    topics.set(topic, [...(topics.get(topic) ?? []), target]);
   }
   const draft = {
     timeoutMs: cluster.options.requestTimeoutMs,
@@ -39,18 +39,18 @@ export async function alterReassignments(
   };
   const body = await cluster.retrying(
     async () => {
-      const answer = await cluster.callController(apis.alterPartitionReassignments, draft);
-      expectNoRetriable([answer]);
-      expectSuccess(answer.errorCode, answer.errorMessage);
-      return answer;
+      const response = await cluster.callController(apis.alterPartitionReassignments, draft);
+      expectNoRetriable([response]);
+      expectSuccess(response.errorCode, response.errorMessage);
+      return response;
     },
     { what: 'reassign partitions' },
   );
-  const answers = new Map(body.responses.map(({ name, partitions }) => [name, partitions]));
+  const responses = new Map(body.responses.map(({ name, partitions }) => [name, partitions]));
   return reassignments.map(({ topic, partition }) => {
-    const answer = answers.get(topic)?.find(({ partitionIndex }) => partitionIndex === partition);
-    const errorCode = answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-    return { topic, partition, ...outcomeOf(`${topic}-${partition}`, errorCode, answer?.errorMessage) };
+    const response = responses.get(topic)?.find(({ partitionIndex }) => partitionIndex === partition);
+    const errorCode = response?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+    return { topic, partition, ...outcomeOf(`${topic}-${partition}`, errorCode, response?.errorMessage) };
   });
 }
 
@@ -65,9 +65,9 @@ export interface OngoingReassignment extends TopicPartition {
 export async function listReassignments(cluster: Cluster): Promise<OngoingReassignment[]> {
   const body = await cluster.retrying(
     async () => {
-      const answer = await cluster.callController(apis.listPartitionReassignments, { topics: null });
-      expectSuccess(answer.errorCode, answer.errorMessage);
-      return answer;
+      const response = await cluster.callController(apis.listPartitionReassignments, { topics: null });
+      expectSuccess(response.errorCode, response.errorMessage);
+      return response;
     },
     { what: 'list reassignments' },
   );

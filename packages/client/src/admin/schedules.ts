@@ -6,7 +6,7 @@ import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
-import { askBrokers, type OnSilent } from './ask-brokers.ts';
+import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 
 export interface ScheduledRecord extends TopicPartition {
@@ -21,20 +21,20 @@ export interface ScheduledRecord extends TopicPartition {
   readonly sizeInBytes: number;
 }
 
-export interface ScheduledRecordsQuestion {
+export interface ScheduledRecordsQuery {
   /** Defaults to all topics. */
   readonly topic?: string;
   readonly limit: number;
   /**
    * Called for each unreachable broker, whose records are then missing from the list. Without it, such a broker fails the call.
    */
-  readonly onSilent?: OnSilent;
+  readonly onSilent?: OnUnreachable;
 }
 
 /** Lists up to `limit` pending records, sorted by due time. */
 export async function listScheduledRecords(
   cluster: Cluster,
-  { topic, limit, onSilent }: ScheduledRecordsQuestion,
+  { topic, limit, onSilent }: ScheduledRecordsQuery,
 ): Promise<ScheduledRecord[]> {
   const lists = topic === undefined ? await listAll(cluster, limit, onSilent) : await listTopic(cluster, topic, limit);
   return lists
@@ -43,7 +43,7 @@ export async function listScheduledRecords(
     .slice(0, limit);
 }
 
-async function listAll(cluster: Cluster, limit: number, onSilent: OnSilent | undefined): Promise<ScheduledRecord[][]> {
+async function listAll(cluster: Cluster, limit: number, onSilent: OnUnreachable | undefined): Promise<ScheduledRecord[][]> {
   await cluster.fetchMetadata([]);
   const ask = (nodeId: number): Promise<ScheduledRecord[]> => list(cluster, nodeId, { topics: null, limit });
   return [...(await askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'scheduled records', onSilent })).values()];
@@ -67,9 +67,9 @@ async function listTopic(cluster: Cluster, name: string, limit: number): Promise
 async function list(
   cluster: Cluster,
   nodeId: number,
-  wanted: { readonly topics: { name: string; partitions: number[] }[] | null; readonly limit: number },
+  params: { readonly topics: { name: string; partitions: number[] }[] | null; readonly limit: number },
 ): Promise<ScheduledRecord[]> {
-  const draft = { ...wanted, timeoutMs: cluster.options.requestTimeoutMs };
+  const draft = { ...params, timeoutMs: cluster.options.requestTimeoutMs };
   const body = await cluster.callNode(nodeId, apis.listScheduledRecords, draft);
   expectSuccess(body.errorCode, body.errorMessage);
   return body.topics.flatMap(({ name: topic, partitions }) =>
@@ -118,11 +118,11 @@ async function changePartition(cluster: Cluster, { action, topic, partition, off
     const leader = await cluster.leaderOf(topic, partition);
     attempts++;
     const body = await cluster.callNode(leader, apis.alterScheduledRecords, draft);
-    const answer = body.topics[0]?.partitions[0];
-    expectSuccess(answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, answer?.errorMessage);
-    const refused = new Map(answer?.refused.map((one) => [one.offset, one]));
+    const result = body.topics[0]?.partitions[0];
+    expectSuccess(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, result?.errorMessage);
+    const rejected = new Map(result?.refused.map((one) => [one.offset, one]));
     return offsets.map((offset) => {
-      const { errorCode = 0, errorMessage = null } = refused.get(offset) ?? {};
+      const { errorCode = 0, errorMessage = null } = rejected.get(offset) ?? {};
       const more =
         attempts > 1 && errorCode !== 0 ? '. An earlier attempt failed on its way, and may have done it all the same' : '';
       return outcomeOf(nameOf(offset), errorCode, `${errorMessage ?? ''}${more}`);

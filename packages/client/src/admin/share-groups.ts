@@ -72,7 +72,10 @@ export function fetchShareOffsets(cluster: Cluster, groupId: string): Promise<Sh
 }
 
 /** Returns where a group resumes: a consumer group's committed offsets, or a share group's start offsets. */
-export async function fetchPlaces(cluster: Cluster, groupId: string): Promise<(TopicPartition & { readonly offset: number })[]> {
+export async function fetchGroupPositions(
+  cluster: Cluster,
+  groupId: string,
+): Promise<(TopicPartition & { readonly offset: number })[]> {
   const committed = await fetchOffsets(cluster, groupId);
   if (committed.length > 0 || (await describeShareGroup(cluster, groupId)) === null) return committed;
   return (await fetchShareOffsets(cluster, groupId)).flatMap(({ topic, partition, startOffset: offset }) =>

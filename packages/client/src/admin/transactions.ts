@@ -6,7 +6,7 @@ import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
-import { askBrokers, type OnSilent } from './ask-brokers.ts';
+import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
 
 export interface ListedTransaction {
   readonly transactionalId: string;
@@ -25,7 +25,7 @@ export interface TransactionFilter {
    * Called for each unreachable broker, whose transactions are then missing from the list. Without it, such a broker fails the
    * call.
    */
-  readonly onSilent?: OnSilent;
+  readonly onSilent?: OnUnreachable;
 }
 
 /** Lists the transactional ids of all coordinators. */

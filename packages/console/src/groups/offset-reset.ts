@@ -5,7 +5,7 @@ import {
   alterShareOffsets,
   commitOffsets,
   describeShareGroup,
-  fetchPlaces,
+  fetchGroupPositions,
   listOffsets,
   partitionKey,
   type Cluster,
@@ -25,7 +25,7 @@ export interface ResetRequest {
 
 export async function planReset(cluster: Cluster, groupId: string, request: ResetRequest): Promise<OffsetChange[]> {
   const target = targetOf(request.to);
-  const committed = await fetchPlaces(cluster, groupId);
+  const committed = await fetchGroupPositions(cluster, groupId);
   const wanted = request.topic === null ? committed : await partitionsOf(cluster, request.topic, request.partitions);
   if (wanted.length === 0) throw notFound(`group ${groupId} has committed nothing yet: name a topic`);
   const offsetsAt = async (at: 'earliest' | 'latest' | { readonly timestamp: number }): Promise<number[]> => {

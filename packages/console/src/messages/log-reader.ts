@@ -4,7 +4,7 @@
  * Whoever searches takes a step at a time, and a few steps are taken at once, and users take turns. So many
  * people can search, the memory for it has a limit, and a search ends with its step when nobody waits for it any more.
  */
-import { fetchBatches, listOffsets, type Cluster, type FetchedStretch } from '@jackdaw/client';
+import { fetchBatches, listOffsets, type Cluster, type FetchedRange } from '@jackdaw/client';
 import { ApiError } from '@jackdaw/http';
 import type { ConsoleHost } from '../host.ts';
 import type { Stretch } from './positions.ts';
@@ -78,7 +78,7 @@ export class LogReader {
     const isolationLevel = isCommittedOnly ? 'read_committed' : 'read_uncommitted';
     const fetched = await fetchBatches(cluster, { topic, from: wanted, isolationLevel, maxBytes });
     const withData = wanted.flatMap((stretch, i) => {
-      const { kind, bytes, aborted } = fetched[i] as FetchedStretch;
+      const { kind, bytes, aborted } = fetched[i] as FetchedRange;
       return kind === 'data' ? [{ ...stretch, bytes, aborted }] : [];
     });
     const scanned = withData.length === 0 ? [] : await this.#host.scan({ ...request, parts: withData }, owner);
@@ -86,7 +86,7 @@ export class LogReader {
     const within = fetched.some(({ kind }) => kind === 'outside') ? await boundsOf(cluster, topic, wanted) : null;
     return wanted.map((stretch, i): SteppedPart => {
       const { partition, from, to, offset } = stretch;
-      const { kind, end } = fetched[i] as FetchedStretch;
+      const { kind, end } = fetched[i] as FetchedRange;
       const untouched = { partition, found: [], matched: 0, scanned: 0, from, to, missingFrom: null, bytesPerOffset: 0, end };
       if (kind === 'data') return { ...untouched, ...byPartition.get(partition) };
       if (kind === 'outside') return { ...untouched, ...clamped(stretch, within?.[i]) };

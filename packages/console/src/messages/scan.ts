@@ -258,7 +258,7 @@ function matchesIn(
   const { isBackward, isCounting = false } = request;
   const { from, to } = part;
   const most = Math.max(0, wanted) + 1;
-  const findPlace = search?.placesIn(records) ?? null;
+  const findPlace = search?.candidatesIn(records) ?? null;
   let next = findPlace?.(0) ?? 0;
   // Most batches have nothing in them, and no record of theirs is looked at.
   if (next < 0 && header.baseOffset >= from && header.lastOffset < to) {

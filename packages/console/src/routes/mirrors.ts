@@ -4,7 +4,7 @@
  */
 import {
   alterConfigs,
-  missingOf,
+  mirrorLag,
   mirroredPartitions,
   problemOf,
   type Cluster,
@@ -85,12 +85,12 @@ async function mirrorsOf(call: Call): Promise<Mirrors> {
       mirror: ({ mirror }) => mirror,
       state: ({ state }) => state,
       // What is not known may be the most.
-      missing: (topic) => missingOf(topic) ?? Number.MAX_SAFE_INTEGER,
+      missing: (topic) => mirrorLag(topic) ?? Number.MAX_SAFE_INTEGER,
       problem: (topic) => (problemOf(topic) === null ? 1 : 0),
     },
     rowOf: (topic): MirroredTopicRow => ({
       ...{ topic: topic.topic, mirror: topic.mirror, state: topic.state, partitions: topic.partitionCount },
-      missing: missingOf(topic),
+      missing: mirrorLag(topic),
       copied: topic.partitions.reduce((sum, { logEndOffset }) => sum + logEndOffset, 0),
       problem: problemOf(topic),
     }),

@@ -6,7 +6,7 @@ import {
   alterConfigs,
   alterReassignments,
   partitionKey,
-  storageQuestions,
+  storageFanOut,
   type Cluster,
   type ConfigChange,
   type Reassignment,
@@ -131,7 +131,7 @@ async function movesOf(call: Call): Promise<Moves> {
 
 /** What replicas have on the disks of these brokers. One that does not answer is left out, and not waited for. */
 async function sizesOn(cluster: Cluster, brokers: readonly number[]): Promise<Map<number, ReadonlyMap<string, number>>> {
-  const told = await storageQuestions(cluster).ask(brokers, () => undefined);
+  const told = await storageFanOut(cluster).ask(brokers, () => undefined);
   return new Map(
     [...told].map(([id, { directories }]) => {
       const partitions = directories.flatMap((directory) => directory.partitions);

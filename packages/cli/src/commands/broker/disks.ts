@@ -1,7 +1,7 @@
 /**
  * `jackdaw broker disks [ID]`: the log directories of one broker, or of all: size, free space, partitions, state.
  */
-import { describeCluster, storageQuestions, type Cluster, type LogDirDescription } from '@jackdaw/client';
+import { describeCluster, storageFanOut, type Cluster, type LogDirDescription } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { CommandError } from '../../failure.ts';
 import { formatBytes, parseInteger } from '../../input/quantities.ts';
@@ -30,7 +30,7 @@ export const command = defineCommand({
     const cluster = await context.connect();
     const ids = await brokerIds(cluster, args.id === undefined ? null : parseInteger(args.id, 'id', { min: 0 }));
     const silent = new SilentBrokers();
-    const told = await storageQuestions(cluster).ask(ids, silent.onSilent);
+    const told = await storageFanOut(cluster).ask(ids, silent.onSilent);
     if (told.size === 0) throw new CommandError('BROKER_NOT_AVAILABLE', `${brokersText(ids)}: no answer`);
     const disks = [...told].flatMap(([id, { directories }]) => disksOf(id, directories));
     await context.out.listing({

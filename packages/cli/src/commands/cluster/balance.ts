@@ -3,7 +3,7 @@
  *
  * All of it is configuration in the metadata, so that every controller sees it and no command has to stay.
  */
-import { storageQuestions, type Cluster } from '@jackdaw/client';
+import { storageFanOut, type Cluster } from '@jackdaw/client';
 import { changeBalance } from '../../balance/drain.ts';
 import { overviewOf, overviewSheet } from '../../balance/overview.ts';
 import { balanceKeys, expectBalancer, readBalance, type BalanceSituation } from '../../balance/situation.ts';
@@ -65,7 +65,7 @@ async function fillAll({ out }: Context, cluster: Cluster, { brokers, drain, isP
 
 async function follow(context: Context, cluster: Cluster, intervalMs: number): Promise<void> {
   const meter = new ProgressMeter(cluster);
-  const questions = storageQuestions(cluster);
+  const questions = storageFanOut(cluster);
   const { format, isForPeople } = context.out;
   await watch(context, intervalMs, async (paint) => {
     const situation = await readBalance(cluster, questions);

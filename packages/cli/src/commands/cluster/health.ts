@@ -5,7 +5,7 @@
  * are in sync and at least min.insync.replicas of them. Replicas that a move is only bringing do not count. `--exit-code` makes
  * an unhealthy cluster a failure, for scripts and health checks. A quorum that no voter may leave is healthy, with a warning.
  */
-import { describeCluster, describeQuorum, quorumRisk, storageQuestions, type BrokerStorage, type Cluster } from '@jackdaw/client';
+import { describeCluster, describeQuorum, quorumRisk, storageFanOut, type BrokerStorage, type Cluster } from '@jackdaw/client';
 import { settingsOfBrokers } from '../../broker-settings.ts';
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
@@ -130,7 +130,7 @@ async function findOpenDoors(cluster: Cluster): Promise<OpenDoor[]> {
 
 /** Nothing of a broker that has just gone or hangs, and nothing where this user is told nothing. */
 async function failedDisksOn(cluster: Cluster, brokers: readonly number[]): Promise<string[]> {
-  const told = await storageQuestions(cluster)
+  const told = await storageFanOut(cluster)
     .ask(brokers, () => undefined)
     .catch(() => new Map<number, BrokerStorage>());
   return [...told].flatMap(([id, { directories }]) =>

@@ -1,7 +1,7 @@
 /**
  * `jackdaw group delete`: groups without members, with their offsets.
  */
-import { deleteGroups, describeShareGroup, fetchPlaces, type Cluster } from '@jackdaw/client';
+import { deleteGroups, describeShareGroup, fetchGroupPositions, type Cluster } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
 import { confirm, placeOf } from '../../input/confirm.ts';
 import { expectNames, repeated } from '../../input/options.ts';
@@ -35,7 +35,7 @@ export const command = defineCommand({
 
 /** Scripts have always deleted groups without a question, as with Kafka's tool, so only a person is asked. */
 async function confirmGroup(context: Context, cluster: Cluster, name: string): Promise<void> {
-  const committed = await fetchPlaces(cluster, name).catch(() => []);
+  const committed = await fetchGroupPositions(cluster, name).catch(() => []);
   if (committed.length === 0) return;
   const amount = `committed offsets of ${committed.length} partition(s)`;
   const warning = `group "${name}" at ${placeOf(context, cluster)} has ${amount}, which will be gone for good`;

@@ -8,7 +8,7 @@ import {
   commitOffsets,
   describeGroup,
   describeShareGroup,
-  fetchPlaces,
+  fetchGroupPositions,
   partitionKey,
   type Cluster,
   type TopicPartition,
@@ -134,7 +134,7 @@ async function partitionsOf(
 ): Promise<TopicPartition[]> {
   if (args['from-file'] !== undefined && args.topic === undefined) return [...readPlanFile(args['from-file']).values()];
   if (args['all-topics']) {
-    const committed = await fetchPlaces(cluster, args.group);
+    const committed = await fetchGroupPositions(cluster, args.group);
     const topics = [...new Set(committed.map((one) => one.topic))];
     return (await Promise.all(topics.map((topic) => allPartitions(cluster, topic)))).flat();
   }

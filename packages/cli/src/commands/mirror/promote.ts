@@ -7,7 +7,7 @@ import {
   alterConfigs,
   describeConfigs,
   mirroredTopics,
-  missingOf,
+  mirrorLag,
   problemOf,
   type Cluster,
   type MirroredTopic,
@@ -98,7 +98,7 @@ async function whenOpen(
 }
 
 function whatIsMissing(topic: MirroredTopic): string {
-  const records = missingOf(topic);
+  const records = mirrorLag(topic);
   // If that takes long, the brokers' logs say why.
   if (records === 0) return 'all records are there; the last committed offsets of groups follow';
   return `${records ?? 'unknown'} record(s) missing`;

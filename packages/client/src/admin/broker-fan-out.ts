@@ -10,62 +10,62 @@ import { ConnectionError, TimeoutError } from '../errors.ts';
 import { overdueAfterMs } from '../leader-watch.ts';
 
 /** Called for each broker that did not respond. */
-export type OnSilent = (nodeId: number) => void;
+export type OnUnreachable = (nodeId: number) => void;
 
-export class BrokerQuestions<Answer> {
+export class BrokerFanOut<Result> {
   readonly #cluster: Cluster;
-  readonly #ask: (nodeId: number) => Promise<Answer>;
+  readonly #send: (nodeId: number) => Promise<Result>;
   /** Brokers with an outstanding request. */
-  readonly #open = new Set<number>();
+  readonly #outstanding = new Set<number>();
 
   /** `ask` sends the request once; this class handles retries. */
-  constructor(cluster: Cluster, ask: (nodeId: number) => Promise<Answer>) {
+  constructor(cluster: Cluster, ask: (nodeId: number) => Promise<Result>) {
     this.#cluster = cluster;
-    this.#ask = ask;
+    this.#send = ask;
   }
 
   /** Retries retriable error codes, but not connection errors. */
-  async #askPatiently(nodeId: number): Promise<Answer> {
-    const attempt = async (): Promise<{ value: Answer } | { silence: ConnectionError }> => {
+  async #sendWithRetries(nodeId: number): Promise<Result> {
+    const attempt = async (): Promise<{ value: Result } | { silence: ConnectionError }> => {
       try {
-        return { value: await this.#ask(nodeId) };
+        return { value: await this.#send(nodeId) };
       } catch (error) {
         if (error instanceof ConnectionError) return { silence: error };
         throw error;
       }
     };
-    const answer = await this.#cluster.retrying(attempt, { what: `ask broker ${nodeId}` });
-    if ('silence' in answer) throw answer.silence;
-    return answer.value;
+    const response = await this.#cluster.retrying(attempt, { what: `ask broker ${nodeId}` });
+    if ('silence' in response) throw response.silence;
+    return response.value;
   }
 
   /** Returns the responses by broker id. Rejects if a broker responds with an error. */
-  async ask(nodeIds: Iterable<number>, onSilent: OnSilent): Promise<ReadonlyMap<number, Answer>> {
-    const wanted = [...nodeIds];
+  async ask(nodeIds: Iterable<number>, onSilent: OnUnreachable): Promise<ReadonlyMap<number, Result>> {
+    const requested = [...nodeIds];
     // A broker that is missing from the cached metadata may have restarted.
-    if (wanted.some((id) => !this.#cluster.brokers.has(id))) await this.#cluster.fetchMetadata([]);
-    const answers = await this.#gather(wanted.filter((id) => !this.#open.has(id)));
-    for (const id of wanted) if (!answers.has(id)) onSilent(id);
-    return answers;
+    if (requested.some((id) => !this.#cluster.brokers.has(id))) await this.#cluster.fetchMetadata([]);
+    const responses = await this.#gather(requested.filter((id) => !this.#outstanding.has(id)));
+    for (const id of requested) if (!responses.has(id)) onSilent(id);
+    return responses;
   }
 
   /** Waits until every broker has responded or failed, or until `overdueAfterMs` after the first response. */
-  #gather(nodeIds: readonly number[]): Promise<ReadonlyMap<number, Answer>> {
-    const answers = new Map<number, Answer>();
+  #gather(nodeIds: readonly number[]): Promise<ReadonlyMap<number, Result>> {
+    const responses = new Map<number, Result>();
     return new Promise((resolve, reject) => {
       let timer: Timer | undefined;
       const finish = (): void => {
         timer?.cancel();
         // Copy the map so that late responses do not change the result.
-        resolve(new Map([...answers].sort(([a], [b]) => a - b)));
+        resolve(new Map([...responses].sort(([a], [b]) => a - b)));
       };
-      const asked = nodeIds.map(async (id) => {
-        const answer = await this.#answerOf(id);
-        if (answer === null) return;
-        answers.set(id, answer.value);
+      const requests = nodeIds.map(async (id) => {
+        const response = await this.#responseFrom(id);
+        if (response === null) return;
+        responses.set(id, response.value);
         timer ??= this.#cluster.options.platform.scheduler.setTimer(overdueAfterMs, finish);
       });
-      Promise.all(asked).then(finish, (error: unknown) => {
+      Promise.all(requests).then(finish, (error: unknown) => {
         timer?.cancel();
         reject(error instanceof Error ? error : new Error(String(error)));
       });
@@ -73,22 +73,22 @@ export class BrokerQuestions<Answer> {
   }
 
   /** Returns null if the broker is unreachable. */
-  async #answerOf(nodeId: number): Promise<{ readonly value: Answer } | null> {
+  async #responseFrom(nodeId: number): Promise<{ readonly value: Result } | null> {
     if (!this.#cluster.brokers.has(nodeId)) return null;
-    this.#open.add(nodeId);
+    this.#outstanding.add(nodeId);
     try {
-      return { value: await this.#askPatiently(nodeId).catch((error: unknown) => this.#askAgain(nodeId, error)) };
+      return { value: await this.#sendWithRetries(nodeId).catch((error: unknown) => this.#retryOnNewConnection(nodeId, error)) };
     } catch (error) {
       if (error instanceof ConnectionError || error instanceof TimeoutError) return null;
       throw error;
     } finally {
-      this.#open.delete(nodeId);
+      this.#outstanding.delete(nodeId);
     }
   }
 
   /** Retries once after a connection error, because the cached connection may predate a broker restart. */
-  #askAgain(nodeId: number, error: unknown): Promise<Answer> {
-    if (error instanceof ConnectionError && !this.#cluster.isClosed) return this.#askPatiently(nodeId);
+  #retryOnNewConnection(nodeId: number, error: unknown): Promise<Result> {
+    if (error instanceof ConnectionError && !this.#cluster.isClosed) return this.#sendWithRetries(nodeId);
     throw error;
   }
 }
@@ -97,14 +97,14 @@ export class BrokerQuestions<Answer> {
  * Sends one request to each broker. Without `onSilent`, every broker must respond before the client's deadline, because a
  * partial list would be misleading.
  */
-export async function askBrokers<Answer>(
+export async function askBrokers<Result>(
   cluster: Cluster,
   nodeIds: readonly number[],
-  { ask, what, onSilent }: { ask: (nodeId: number) => Promise<Answer>; what: string; onSilent: OnSilent | undefined },
-): Promise<ReadonlyMap<number, Answer>> {
-  if (onSilent !== undefined) return new BrokerQuestions(cluster, ask).ask(nodeIds, onSilent);
-  const answers = nodeIds.map(
+  { ask, what, onSilent }: { ask: (nodeId: number) => Promise<Result>; what: string; onSilent: OnUnreachable | undefined },
+): Promise<ReadonlyMap<number, Result>> {
+  if (onSilent !== undefined) return new BrokerFanOut(cluster, ask).ask(nodeIds, onSilent);
+  const responses = nodeIds.map(
     async (id) => [id, await cluster.retrying(() => ask(id), { what: `${what} of broker ${id}` })] as const,
   );
-  return new Map(await Promise.all(answers));
+  return new Map(await Promise.all(responses));
 }
