@@ -1,30 +1,30 @@
 /**
- * Who the voters are on disk: the leader records each voter's data directory, and, while the configuration says who votes,
- * re-admits a wiped one (E9). In a set of the log a wiped one is replaced as voter-changes.ts says.
+ * Tracks each voter's identity, which is the id of its data directory. The leader records identities in the log. With a static
+ * voter set, it also re-admits a voter whose disk was wiped (E9); voter-changes.ts handles that case for a dynamic set.
  *
- * The ids stay, so this is Raft's membership change reduced to one case: under one id, a directory d is replaced by d′. Old and
- * new majorities need not share a member that keeps its memory (id 2 under d and under d′ are not the same memory), so Raft's
- * one-server argument does not carry over as it is. What makes it safe:
+ * Re-admission is a special membership change: the node ids stay the same, but one node's directory d is replaced by d′. The
+ * usual argument for single-server changes does not apply, because the old and new majorities may overlap only in that node,
+ * which has lost its state. The change is safe for these reasons:
  *
- *  1. d is gone: it will never promise anything again. Its promises from before the wipe stay true of the majorities
- *     they were part of.
- *  2. The entry X that replaces d by d′ is proposed only after an entry of the leader's own term is committed, with
- *     no other identities entry uncommitted, and when d′ has acknowledged (durably) everything that was committed.
- *     So d′ holds every committed entry that d may have been needed for.
- *  3. X, and whatever the leader commits before X, is committed by a majority of the OLD identities, that is without
- *     d and d′. Take any majority Q of old ids that d was part of before the wipe, for a leader of term T or for an
- *     entry of term T. X's majority shares an id i ≠ d with Q. If T is above X's term and i joined Q first, then i
- *     never acknowledged X; if it acknowledged X first, then Q's candidate held X, which is younger than the wipe, so
- *     d was not in Q. If T is X's term or below, X's leader holds what Q committed. Either way a majority that counts
- *     d′ (and it counts d′ only when it knows that X is committed) does not miss what Q decided.
- *  4. A candidate or leader that does not know yet that X is committed counts by the old identities (VoterBook).
- *     Its majorities consist of intact disks only, so they share an intact id with every newer majority.
+ * 1. d is gone and will never vote or acknowledge again. Its earlier votes and acknowledgements remain valid for the majorities
+ *    that it was part of.
+ * 2. The leader proposes the entry X that replaces d with d′ only after it has committed an entry in its own term, when no
+ *    other identities entry is uncommitted, and when d′ has durably acknowledged every committed entry. So d′ holds everything
+ *    that was committed with d's help.
+ * 3. X, and everything before it, is committed by a majority of the OLD identities, without d or d′. Take any old majority Q
+ *    that included d and that elected a leader or committed an entry in term T. X's majority shares a node i ≠ d with Q.
+ *    Suppose that T is above X's term. If i joined Q first, it cannot have acknowledged X. If i acknowledged X first, Q's
+ *    candidate held X, which is newer than the wipe, so d cannot have been in Q. So T is at most X's term, and X's leader holds
+ *    whatever Q committed. A majority counts d′ only once X is known to be committed, and therefore never misses a decision of
+ *    Q.
+ * 4. A candidate or leader that does not yet know that X is committed counts the old identities (see voter-history.ts). Its
+ *    majorities contain only intact disks, so they share an intact node with every newer majority.
  *
- * A voter without a record is taken as it comes: a cluster has to begin somewhere. Its disk is protected once its
- * record has reached the other voters' logs, normally one round trip after it was first heard.
+ * A voter with no recorded identity is accepted with any directory, so that a new cluster can form. It is protected once its
+ * record has been replicated, normally one round trip after first contact.
  *
- * A replaced voter can lead or vote only after X is known to be committed. If X's leader dies in the moment between,
- * the remaining ones may have to wait for it: the same as if the wiped voter had not come back yet.
+ * A re-admitted voter can vote or lead only after X is known to be committed. If X's leader fails just before that, the other
+ * voters may have to wait for it, as if the wiped voter had not returned yet.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -34,15 +34,15 @@ import { appendAsLeader, expectLeader } from './replication.ts';
 import type { Identities, Voter, Voters } from './types.ts';
 
 /**
- * Whether this leader may write the next entry about voters (E8). Two leaders that changed the same set, each by one voter, would
- * leave majorities without a common member; an entry of the own term that is committed shows that no other one can do that.
+ * Whether the leader may append the next voter-set entry (E8). If two leaders each changed the same set by one voter, their
+ * majorities might not overlap. Committing an entry in the current term first rules out such a competing change.
  */
 export function mayChangeVoters(core: RaftCore, leader: LeaderState): boolean {
   if (core.log.commitIndex < leader.termStartIndex) return false;
   return core.log.latestVotersIndex <= core.log.commitIndex && leader.transfer === null;
 }
 
-/** Records the next directories when that is due. Called after each event on a leader. */
+/** Appends an entry that records new or re-admitted identities, if there are any. Called after each event on a leader. */
 export function maybeProposeIdentities(core: RaftCore): void {
   const leader = expectLeader(core);
   if (!mayChangeVoters(core, leader)) return;
@@ -61,7 +61,10 @@ function withIdentities(voters: Voters, identities: Identities): Voters {
   return new Map(entries);
 }
 
-/** First records may share one entry: each only narrows "anybody" to the one that is there. */
+/**
+ * Adds the voters that have no recorded identity yet. They can share one entry, because each only restricts which directory
+ * counts.
+ */
 function withNewVoters(core: RaftCore, leader: LeaderState): Identities | null {
   const { identities: recorded, ids } = core.log.votersInForce();
   const next = new Map(recorded);
@@ -72,7 +75,7 @@ function withNewVoters(core: RaftCore, leader: LeaderState): Identities | null {
   return next.size > recorded.size ? next : null;
 }
 
-/** One at a time, and only one that holds everything committed. */
+/** Re-admits at most one wiped voter, and only if it has replicated every committed entry. */
 function withOneReadmitted(core: RaftCore, leader: LeaderState): Identities | null {
   for (const [id, progress] of leader.peers) {
     const { directoryId, matchIndex, silentTicks } = progress;
@@ -84,7 +87,10 @@ function withOneReadmitted(core: RaftCore, leader: LeaderState): Identities | nu
   return null;
 }
 
-/** Remembers under which identity a voter was heard; returns whether what it says counts. */
+/**
+ * Tracks voters whose directory id differs from the recorded one. Returns whether the sender's votes and acknowledgements
+ * count.
+ */
 export function noteIdentity(core: RaftCore, id: NodeId, directoryId: string): boolean {
   const isKnown = isCounted(core, id, directoryId);
   if (isKnown) core.strangers.delete(id);

@@ -1,5 +1,5 @@
 /**
- * What follows from another set of voters in the log: roles, and of whom a leader keeps a progress.
+ * Applies a change of the voter set to this node's role and, on a leader, to its replication progress table.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -15,7 +15,7 @@ export function createProgress(core: RaftCore, nextIndex: number): Progress {
   });
 }
 
-/** Called when entries may have come or gone. */
+/** Called whenever entries may have been appended or truncated. */
 export function arrangeVoters(core: RaftCore): void {
   const { ids, identities } = core.log.votersInForce();
   if (identities.has(core.id)) core.isToldWiped = false;
@@ -29,7 +29,7 @@ export function arrangeVoters(core: RaftCore): void {
   if (core.leader !== null) arrangePeers(core, core.leader, ids);
 }
 
-/** One that comes or goes keeps its progress: as an observer it still has to hear that it was removed. */
+/** Moves progress between the voter and observer tables. A removed voter stays an observer so that it learns of its removal. */
 function arrangePeers(core: RaftCore, leader: LeaderState, ids: readonly NodeId[]): void {
   for (const [id, progress] of leader.peers) {
     if (ids.includes(id)) continue;

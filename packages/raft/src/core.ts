@@ -1,12 +1,11 @@
 /**
- * The state of one node, shared by the modules that act on it:
+ * The state of one Raft node, shared by the modules that operate on it.
  *
- *   step.ts dispatches to elections.ts (votes), follower.ts (what a leader sends), replication.ts (what a follower
- *   answers), admission.ts (identities), voter-changes.ts (who votes), observers.ts, reads.ts; leadership.ts holds what a
- *   leader does as time goes by, roles.ts the changes of role, outbox.ts the two lists of messages. RaftNode wraps it all for a
- *   driver.
+ * step.ts dispatches messages to elections.ts (votes), follower.ts (messages from the leader) and replication.ts (responses
+ * from followers). admission.ts, voter-changes.ts, observers.ts and reads.ts each implement one feature. leadership.ts holds
+ * the leader's timers, roles.ts the role transitions, and outbox.ts the outgoing messages. RaftNode wraps them for a driver.
  *
- * Only these modules write the fields; the rules they keep stand at the fields.
+ * Only those modules modify these fields. Each field's comment states its invariant.
  */
 
 import { assert, type NodeId, type RaftIndex, type Term, buggify } from '@jackdaw/base';
@@ -18,47 +17,47 @@ import type { HardState, RaftOptions, RaftRole, ReadOutcome, VoterChange, VoterC
 
 export interface PendingRead {
   readonly readId: number;
-  /** What must be applied for the read to be fresh. */
+  /** The index that must be applied before the read is served. */
   readonly index: RaftIndex;
-  /** The heartbeat round whose answers by a quorum prove that this node still led after the read was asked. */
+  /** The heartbeat round that a quorum must acknowledge to prove that this node was still the leader after the read arrived. */
   readonly round: number;
 }
 
-/** A change of voters that was asked for. */
+/** A requested voter change that has not completed. */
 export interface PendingChange {
   readonly changeId: number;
   readonly change: VoterChange;
-  /** Of its entry; null before that is in the log. */
+  /** The index of the change's entry, or null until it is appended. */
   index: RaftIndex | null;
-  /** Ticks for which the new voter was not heard. */
+  /** Ticks since the new voter was last heard from. */
   silentTicks: number;
-  /** A new voter catches up in rounds: each has to bring what was in the log when it began. */
+  /** A new voter catches up in rounds. Each round ends when it has all entries that existed at the round's start. */
   round: number;
   roundEndIndex: RaftIndex;
   roundTicks: number;
 }
 
-/** Lives as long as one leadership. */
+/** State that exists only while this node is the leader. */
 export interface LeaderState {
-  /** The other voters, counted or not. */
+  /** The other voters, including those whose identity does not count. */
   readonly peers: Map<NodeId, Progress>;
-  /** Whoever announced itself and was heard of late; never counted. */
+  /** The recently active observers. They never count toward a quorum. */
   readonly observers: Map<NodeId, Progress>;
-  /** Processes under the id of a node that another one is, by their directories (duplicates.ts). */
+  /** Processes that claim a node id that another process holds, keyed by directory id (see duplicates.ts). */
   readonly duplicates: Map<string, Duplicate>;
-  /** Index of the no-op that opened the term: committed = all earlier terms' entries are (paper §5.4.2). */
+  /** The index of this term's initial no-op. Once it is committed, so are all entries of earlier terms (paper §5.4.2). */
   readonly termStartIndex: RaftIndex;
   heartbeatElapsedTicks: number;
-  /** Number of the newest heartbeat broadcast. */
+  /** The number of the latest heartbeat round. */
   round: number;
   reads: PendingRead[];
-  /** Bytes of entries above commitIndex. */
+  /** The total size of the entries above the commit index. */
   uncommittedBytes: number;
-  /** A hand-over under way; `isOrdered` once the other was told to campaign. */
+  /** The leadership transfer in progress. `isOrdered` is set once TimeoutNow has been sent. */
   transfer: { readonly to: NodeId; elapsedTicks: number; isOrdered: boolean } | null;
-  /** One at a time (statement E8). */
+  /** The voter change in progress. There is at most one (E8). */
   change: PendingChange | null;
-  /** Its removal is committed, and it has told a successor. */
+  /** True once this leader's own removal is committed and it has tried to transfer leadership. */
   hasLeft: boolean;
 }
 
@@ -67,50 +66,50 @@ export interface RaftCore {
   readonly id: NodeId;
   readonly log: RaftLog;
 
-  /** Never falls. */
+  /** Never decreases. */
   term: Term;
-  /** Set at most once in a term. */
+  /** The candidate that this node voted for. Set at most once per term. */
   vote: NodeId | null;
   role: RaftRole;
   leaderId: NodeId | null;
-  /** Not null exactly while the role is `leader`. */
+  /** Non-null if and only if the role is `leader`. */
   leader: LeaderState | null;
 
-  /** Ticks since the leader was heard, a vote was granted or an election was begun, whichever is latest. */
+  /** Ticks since this node last heard from the leader, granted a vote or started an election. */
   electionElapsedTicks: number;
-  /** When the next election is due; drawn again at each change of role. */
+  /** The randomized election timeout. A new one is chosen at each role change. */
   electionTimeoutTicks: number;
-  /** Answers to the election under way, by voters whose identity counts. */
+  /** The votes received in the current election, from voters whose identity counts. */
   readonly votes: Map<NodeId, boolean>;
-  /** Voters that answered any pre-vote since the start (see genesisGraceElections). */
+  /** The voters that have replied to any pre-vote since startup (see `genesisGraceElections`). */
   readonly answered: Set<NodeId>;
   ticksSinceStart: number;
 
-  /** Voters last heard under another identity than the one on record. */
+  /** The voters whose last reported directory id differs from the recorded one, with that reported id. */
   readonly strangers: Map<NodeId, string>;
-  /** A voter said that it knows this id under another directory, and the own log has no record either way. */
+  /** True if another voter has recorded a different directory for this node, and the local log has no record of its own. */
   isToldWiped: boolean;
-  /** A voter does not count this one among the voters: there may be a leader that has removed it. */
+  /** True if another voter does not consider this node a voter, which suggests that it has been removed. */
   isDoubted: boolean;
-  /** `ids` of the voters in force by which roles and progresses were last arranged (voter-changes.ts). */
+  /** The voter ids for which the role and the progress table were last updated. */
   arrangedIds: readonly NodeId[];
-  /** Where the voters of the configuration are reached; not null once the log is to say who votes. */
+  /** The endpoints of the statically configured voters. Non-null once the voter set is to be stored in the log. */
   firstVoters: ReadonlyMap<NodeId, Uint8Array> | null;
-  /** Nodes beside the known voters that may know a leader. */
+  /** Bootstrap nodes that may know the leader, in addition to the known voters. */
   contacts: readonly NodeId[];
 
-  /** For an observer without a leader: when it last asked, whom it asks next, whether it may follow a hint. */
+  /** Leader discovery on an observer: ticks since the last query, the next node to query, and whether a hint may be followed. */
   observeElapsedTicks: number;
   observeTurn: number;
   mayFollowHint: boolean;
 
-  /** May leave at once. */
+  /** Messages that may be sent immediately. */
   outbox: RaftMessage[];
-  /** May leave only when the state as of now is durable. */
+  /** Messages that may be sent only after the current state is durable. */
   outboxAfterPersist: RaftMessage[];
   readOutcomes: ReadOutcome[];
   changeState: VoterChangeState[];
-  /** The hard state that the driver last confirmed; the own vote counts once it is in here. */
+  /** The last hard state that the driver has persisted. A candidate's vote for itself counts only once it is here. */
   durable: HardState;
 }
 
@@ -138,7 +137,7 @@ export function createCore(options: RaftOptions): RaftCore {
     arrangedIds: log.votersInForce().ids,
     firstVoters: null,
     contacts: [],
-    // The first tick of an observer asks at once.
+    // An observer queries for the leader on its first tick.
     observeElapsedTicks: observeIntervalTicks(options),
     observeTurn: options.prng.below(Math.max(1, options.voters.length)),
     mayFollowHint: false,
@@ -160,18 +159,18 @@ function expectSaneOptions(options: RaftOptions): void {
   assert(options.directoryId !== '', 'a node has a directory id');
 }
 
-/** A new random timeout in [electionTicks, 2·electionTicks): two nodes seldom campaign at once (paper §5.2). */
+/** Picks a random timeout in [electionTicks, 2·electionTicks), so that nodes rarely campaign at the same time (paper §5.2). */
 export function drawElectionTimeout(core: RaftCore): void {
   const extraTicks = core.options.prng.below(core.options.electionTicks);
   core.electionTimeoutTicks = core.options.electionTicks + (buggify('raft: shortest election timeout') ? 0 : extraTicks);
 }
 
-/** How often a node without a leader that may not campaign asks for one. */
+/** The interval at which a node that cannot campaign queries for the leader. */
 export function observeIntervalTicks(options: RaftOptions): number {
   return Math.max(1, Math.floor(options.electionTicks / 2));
 }
 
-/** Whether this node may campaign and votes: also while its removal is not known to be committed. */
+/** Whether this node may vote and campaign. A removed voter still may until it knows that its removal is committed. */
 export function isVoter(core: RaftCore): boolean {
   const { ids, leaving } = core.log.votersInForce();
   if (ids.includes(core.id)) return true;
@@ -182,7 +181,7 @@ export function otherVoters(core: RaftCore): NodeId[] {
   return core.log.votersInForce().ids.filter((id) => id !== core.id);
 }
 
-/** Whether what `id` promises under `directoryId` counts: the identity on record, or none on record yet. */
+/** Whether votes and acknowledgements from this voter count: its directory id is the recorded one, or none is recorded yet. */
 export function isCounted(core: RaftCore, id: NodeId, directoryId: string | null): boolean {
   const { ids, identities } = core.log.votersInForce();
   if (!ids.includes(id)) return false;
@@ -190,7 +189,7 @@ export function isCounted(core: RaftCore, id: NodeId, directoryId: string | null
   return recorded === undefined || recorded === directoryId;
 }
 
-/** Whether this voter runs on a wiped disk that was not taken in again: it may not vote or campaign (E9). */
+/** Whether this voter's disk was wiped and it has not been re-admitted. It must then neither vote nor campaign (E9). */
 export function isOwnDiskWiped(core: RaftCore): boolean {
   const recorded = core.log.votersInForce().identities.get(core.id);
   return recorded === undefined ? core.isToldWiped : recorded !== core.options.directoryId;

@@ -1,12 +1,14 @@
 /**
- * Two processes under one node id: a configuration was copied, a replacement began too early, or a node that stood still goes on
- * after it was replaced.
+ * Handles two processes that use the same node id. That happens when a config is copied, a replacement is started too early, or
+ * a paused node resumes after it was replaced.
  *
- * One of them is the node: of a voter that whose directory is on record, else the one that was there first. It stays the node
- * for as long as the leader hears it. The other one, a duplicate, follows like an observer, so that it learns who has its id. It
- * takes the place when the first one has been silent for some time or is known to be gone: then it is a node whose disk was
- * replaced (admission.ts, voter-changes.ts). Without this rule the answers of two disks would be counted as one voter's, and a
- * living voter would be replaced, although the argument of admission.ts needs one that is gone.
+ * One process owns the id: for a voter, the one with the recorded directory, and otherwise the one that connected first. It
+ * keeps the id while the leader hears from it. The duplicate replicates like an observer, so that it can learn of the conflict.
+ * It takes over only when the owner has been silent for a while or is known to be down, and is then treated as a node with a
+ * replaced disk (admission.ts, voter-changes.ts).
+ *
+ * Without this rule, acknowledgements from two disks would count as one voter's, and a live voter could be replaced, which
+ * would break the safety argument in admission.ts.
  */
 
 import { sometimes, type NodeId } from '@jackdaw/base';
@@ -25,19 +27,19 @@ interface Sender {
   readonly directoryId: string;
 }
 
-/** Of the process that is the node. */
+/** Returns the progress of the process that owns the node id. */
 export function progressOf(leader: LeaderState, id: NodeId): Progress | undefined {
   return leader.peers.get(id) ?? leader.observers.get(id);
 }
 
-/** Everybody who follows this leader, the duplicates too. */
+/** Iterates over all voters, observers and duplicates that this leader replicates to. */
 export function* followersOf(leader: LeaderState): Generator<readonly [NodeId, Progress]> {
   yield* leader.peers;
   yield* leader.observers;
   for (const { id, progress } of leader.duplicates.values()) yield [id, progress];
 }
 
-/** What the leader knows of the sender; undefined of one that it does not know yet. */
+/** Returns the sender's progress, registering or promoting a duplicate as needed. Undefined for an unknown observer. */
 export function progressOfSender(core: RaftCore, leader: LeaderState, sender: Sender): Progress | undefined {
   const { from, directoryId } = sender;
   const known = leader.duplicates.get(directoryId);
@@ -56,7 +58,7 @@ export function progressOfSender(core: RaftCore, leader: LeaderState, sender: Se
   return progress;
 }
 
-/** Whether another process is the node that the sender says to be. */
+/** Whether a different process currently owns the sender's node id. */
 export function isDuplicate(core: RaftCore, leader: LeaderState, { from, directoryId }: Sender): boolean {
   const progress = progressOf(leader, from);
   if (progress === undefined || progress.directoryId === directoryId || progress.isGone) return false;

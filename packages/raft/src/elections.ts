@@ -1,17 +1,16 @@
 /**
- * Votes: pre-vote, vote, and who may ask (paper §5.2 and §5.4.1, thesis §4.2.3 and §9.6).
+ * Leader election (paper §5.2 and §5.4.1, thesis §4.2.3 and §9.6), with three additions to the paper's rules:
  *
- * Three things besides the paper's rules keep elections quiet and safe:
- *  - pre-vote: the term rises only after a majority said that it would vote (E5);
- *  - lease: a voter that heard its leader within one election timeout does not answer (E5). It protects the leader
- *    from disturbance, nothing is read on its word (reads.ts);
- *  - identities: who runs on a wiped disk neither asks nor votes, and is told so (E9). A voter that finds no record
- *    of itself in its log cannot know whether its disk was wiped. So before it founds a cluster it wants the answers of
- *    all voters, and goes on with a majority only after a grace: if anybody remembers a quorum, its answer says so.
+ * - Pre-vote: a node increments its term only after a majority has indicated that it would vote for it (E5).
+ * - Leader lease: a voter that has heard from its leader within the election timeout ignores vote requests (E5). The lease only
+ *   prevents disruption; reads never rely on it (reads.ts).
+ * - Identities: a voter with a wiped disk neither campaigns nor votes, and the others report the mismatch to it (E9). A voter
+ *   with no record of itself cannot tell a new cluster from a wiped disk. Before it forms a cluster, it therefore waits for
+ *   replies from all voters, and settles for a majority only after a grace period.
  *
- * Where the log says who votes, it may do so later here than elsewhere. So whoever is asked votes, a voter in its own eyes or
- * not, and for a candidate that it has never heard of; whose votes count is the candidate's business (thesis §4.1). One that was
- * removed and does not know it learns from the refusals of those who hear a leader that it has to look for that leader.
+ * With a dynamic voter set, this node's view of the set may be out of date. It therefore votes even if it believes that it is
+ * not a voter, and even for an unknown candidate; the candidate decides whose votes count (thesis §4.1). A removed voter that
+ * has not learned of its removal gets rejections from the others, which make it look for the leader.
  */
 
 import { type NodeId, sometimes } from '@jackdaw/base';
@@ -23,7 +22,7 @@ import type { PreVote, PreVoteReply, Vote, VoteReply } from './messages.ts';
 import { send, toProcess } from './outbox.ts';
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts';
 
-/** Time passed without a leader. */
+/** Starts a pre-vote when the election timeout expires. */
 export function tickElection(core: RaftCore): void {
   if (!mayCampaign(core)) return;
   if (core.electionElapsedTicks >= core.electionTimeoutTicks) startPreElection(core);
@@ -85,27 +84,27 @@ function refusePreVote(core: RaftCore, request: PreVote): void {
 }
 
 /**
- * An observer of configured voters is never asked in earnest, and a wiped disk has no vote. Where the log says who votes, this
- * node may be behind it: whether its vote counts, and under which directory, whoever asks knows.
+ * With a static voter set, observers and wiped voters do not vote. With a dynamic set this node's log may be behind, so it
+ * always votes, and the candidate decides whether the vote counts.
  */
 function mayVote(core: RaftCore): boolean {
   return core.log.votersInForce().voters !== null || (isVoter(core) && !isOwnDiskWiped(core));
 }
 
 /**
- * Whether a candidate is judged by its log. One that this node does not count may know of a newer set of voters, if its log is
- * newer.
+ * Whether to consider this candidate at all. An unknown candidate qualifies if its log is at least as up to date, because that
+ * log may contain a newer voter set.
  */
 function isRecognized(core: RaftCore, { from, directoryId, lastTerm, lastIndex }: PreVote | Vote): boolean {
   const isKnown = noteIdentity(core, from, directoryId);
   return isKnown || (core.log.votersInForce().voters !== null && core.log.isUpToDate(lastTerm, lastIndex));
 }
 
-/** Vote at most once in a term, and only for a log that holds at least what the own one holds (E4). */
+/** Grants at most one vote per term, and only to a candidate whose log is at least as up to date as the local one (E4). */
 export function handleVote(core: RaftCore, request: Vote): void {
   const isKnown = isRecognized(core, request);
   if (!isVoter(core) && !mayVote(core)) return;
-  // A wiped voter may not even raise the term; a fresh leader is not to be disturbed, unless it asked for it.
+  // A wiped voter must not even raise the term. A leader with a valid lease is protected, unless it requested the election.
   if (!isKnown || request.term < core.term) {
     if (isKnown) sometimes('raft: vote of an old term refused');
     else sometimes('raft: vote refused to an unknown identity');
@@ -135,9 +134,9 @@ function replyToVote(core: RaftCore, request: Vote, answer: { isGranted: boolean
 }
 
 /**
- * The driver knows that nothing runs any more where `id` ran. If that was the leader, its lease is over, and an election
- * is due within a heartbeat interval, at a random tick of it so that not all begin at once. A wrong word costs an
- * election, nothing else: the lease only keeps elections quiet.
+ * Called when the driver knows that the process of node `id` has exited. If it was the leader, the lease ends and an election
+ * starts at a random tick within one heartbeat interval. A false report only causes a needless election, because safety does
+ * not depend on the lease.
  */
 export function onNodeGone(core: RaftCore, id: NodeId): void {
   if (core.leaderId !== id || core.role === 'leader') return;
@@ -147,7 +146,7 @@ export function onNodeGone(core: RaftCore, id: NodeId): void {
   core.electionTimeoutTicks = Math.min(core.electionTimeoutTicks, dueTicks);
 }
 
-/** The own leader, or the own leadership, was confirmed within the shortest election timeout. */
+/** Whether this node is the leader, or has heard from the leader within the minimum election timeout. */
 function isLeaderFresh(core: RaftCore): boolean {
   if (core.role === 'leader') return true;
   return core.leaderId !== null && core.electionElapsedTicks < core.options.electionTicks;
@@ -158,7 +157,7 @@ export function handlePreVoteReply(core: RaftCore, reply: PreVoteReply): void {
   noteRefusedIdentity(core, reply);
   core.answered.add(reply.from);
   const isKnown = noteIdentity(core, reply.from, reply.directoryId);
-  // A granted reply carries the asked term; a refusal from a higher one brings this node up to it.
+  // A grant carries the proposed term. A rejection with a higher term makes this node adopt that term.
   if (!reply.isGranted && reply.term > core.term && isKnown) {
     sometimes('raft: pre-vote refused from a higher term');
     becomeFollower(core, reply.term, null);
@@ -178,7 +177,7 @@ export function handleVoteReply(core: RaftCore, reply: VoteReply): void {
   countVotes(core);
 }
 
-/** The driver has made (term, vote) durable: a candidate may now count its own vote (E2, a single node too). */
+/** Called when the term and vote are durable. Only then may a candidate count its own vote, even as the sole voter (E2). */
 export function onVotePersisted(core: RaftCore): void {
   if (core.role !== 'candidate' || core.votes.has(core.id)) return;
   if (core.durable.term !== core.term || core.durable.vote !== core.id) return;
@@ -203,7 +202,7 @@ function countPreVotes(core: RaftCore): void {
 
 function countVotes(core: RaftCore): void {
   const { quorumSize } = core.log.votersInForce();
-  // The others alone may be a majority while the driver still applies the Ready that has this node's vote.
+  // The other voters alone may form a majority before this node's own vote has been persisted.
   const hasOwnVote = core.durable.term === core.term && core.durable.vote === core.id;
   if (hasOwnVote && countOf(core, true) >= quorumSize) becomeLeader(core);
   else if (countOf(core, false) >= quorumSize) {
@@ -212,7 +211,7 @@ function countVotes(core: RaftCore): void {
   }
 }
 
-/** Of the voters' answers: a candidate that is being removed does not count itself. */
+/** Counts grants or rejections from current voters. A candidate that is being removed does not count itself. */
 function countOf(core: RaftCore, isGranted: boolean): number {
   let count = 0;
   for (const id of core.log.votersInForce().ids) if (core.votes.get(id) === isGranted) count += 1;
@@ -225,11 +224,14 @@ function mayFoundCluster(core: RaftCore): boolean {
   return core.ticksSinceStart >= genesisGraceElections * core.options.electionTicks;
 }
 
-/** Told that this id is on record under another directory: only the own log can contradict that. */
+/**
+ * Handles a reply that says this node's identity is unknown. The node believes that its disk was wiped unless its own log
+ * records it.
+ */
 function noteRefusedIdentity(core: RaftCore, reply: PreVoteReply | VoteReply): void {
   if (!reply.isUnknownIdentity || !isCounted(core, reply.from, reply.directoryId)) return;
   const { identities, voters } = core.log.votersInForce();
-  // Its own log counts it: perhaps it was removed since.
+  // The local log lists this node as a voter, so it may have been removed since.
   core.isDoubted = voters !== null || identities.has(core.id);
   if (core.isDoubted) return;
   sometimes('raft: told that the own disk was wiped');

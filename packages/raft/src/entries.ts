@@ -1,16 +1,16 @@
 /**
- * Small facts about entries: how large one is for the limits, and where it lies.
+ * Helper functions for log entries and voter sets.
  */
 
 import type { NodeId } from '@jackdaw/base';
 import type { Entry, Identities, Voters } from './types.ts';
 
-/** What an entry costs beside its data: index, term and kind on the wire and in memory, roughly. */
+/** The approximate size of an entry's index, term and kind. */
 const entryOverheadBytes = 24;
-/** One voter id and one uuid as text. */
+/** The size of a voter id plus its directory UUID as text. */
 const identityBytes = 44;
 
-/** Bytes that an entry counts for in every limit. */
+/** Returns the size of an entry, as counted against all byte limits. */
 export function entryBytes(entry: Entry): number {
   switch (entry.kind) {
     case 'normal':
@@ -33,14 +33,14 @@ export function totalBytes(entries: readonly Entry[]): number {
   return bytes;
 }
 
-/** The directories of the voters that have one on record. */
+/** Returns the directory ids of the active voters that have one recorded. */
 export function identitiesOfVoters(voters: Voters): Identities {
   const identities = new Map<NodeId, string>();
   for (const [id, { directoryId, isVacant }] of voters) if (directoryId !== null && !isVacant) identities.set(id, directoryId);
   return identities;
 }
 
-/** Those whose votes count. */
+/** Returns the ids of the voters whose votes count, excluding vacant ones. */
 export function votingIds(voters: Voters): NodeId[] {
   return [...voters.keys()].filter((id) => voters.get(id)?.isVacant === false);
 }

@@ -1,5 +1,5 @@
 /**
- * What a follower or an observer does with its leader's messages. step.ts has checked the term already.
+ * Handles the leader's messages on a follower or an observer. step.ts has already checked the term.
  */
 
 import { assert, sometimes } from '@jackdaw/base';
@@ -8,7 +8,9 @@ import type { Append, AppendRejection, Heartbeat, InstallSnapshot } from './mess
 import { send } from './outbox.ts';
 import type { RaftIndex } from '@jackdaw/base';
 
-/** Accepts entries that follow one both logs hold; else says where the logs may still agree (paper §5.3). */
+/**
+ * Appends the entries if the preceding entry matches. Otherwise rejects them with a hint where the logs may match (paper §5.3).
+ */
 export function handleAppend(core: RaftCore, append: Append): void {
   const { log } = core;
   if (!isWellFormed(append) || log.tailBytes > maxTailBytes(core)) return;
@@ -26,7 +28,7 @@ export function handleAppend(core: RaftCore, append: Append): void {
   }
   log.appendAfterMatch(append.entries);
   const lastNewIndex = append.prevIndex + append.entries.length;
-  // What follows lastNewIndex here may be another leader's: only up to there the logs are known to agree.
+  // Local entries after lastNewIndex may be from another leader, so they must not be committed.
   log.commitTo(Math.min(append.commitIndex, lastNewIndex));
   acknowledge(core, append, lastNewIndex);
 }
@@ -39,7 +41,9 @@ export function handleHeartbeat(core: RaftCore, heartbeat: Heartbeat): void {
   send(core, { kind: 'heartbeatReply', from: id, to: heartbeat.from, term, directoryId: options.directoryId, round });
 }
 
-/** Old and doubled snapshots change nothing; one whose last entry is here already only raises the commit index (E7). */
+/**
+ * Ignores stale and duplicate snapshots. If the log already has the snapshot's last entry, only the commit index advances (E7).
+ */
 export function handleInstallSnapshot(core: RaftCore, message: InstallSnapshot): void {
   const { log } = core;
   const { index, term } = message.snapshot.metadata;
@@ -54,7 +58,7 @@ export function handleInstallSnapshot(core: RaftCore, message: InstallSnapshot):
   acknowledge(core, message, log.commitIndex);
 }
 
-/** Leaves after the write: it says that everything up to `matchIndex` is durable here (E2). */
+/** The reply is sent after the write, because it states that everything up to `matchIndex` is durable (E2). */
 function acknowledge(core: RaftCore, to: Append | InstallSnapshot, matchIndex: RaftIndex): void {
   reply(core, to, { matchIndex, rejection: null });
 }
@@ -76,8 +80,8 @@ function reply(core: RaftCore, to: Append | InstallSnapshot, answer: AppendAnswe
 }
 
 /**
- * A leader holds every committed entry, so below the commit index its log is this one. If not, then a majority was
- * wiped and has begun another history; going on would mix the two.
+ * Asserts that the leader's log matches the locally committed entries. A mismatch means that a majority was wiped and started a
+ * new history, and continuing would mix the two.
  */
 function expectSameHistory(core: RaftCore, append: Append): void {
   const ownTerm = core.log.term(append.prevIndex);
@@ -85,7 +89,7 @@ function expectSameHistory(core: RaftCore, append: Append): void {
   assert(isSame, `leader ${append.from} has another history: entry ${append.prevIndex} is committed here in term ${ownTerm}`);
 }
 
-/** Indexes without a gap and terms that never fall, none above the sender's. */
+/** Checks that indexes are consecutive, and that terms never decrease or exceed the sender's term. */
 function isWellFormed(append: Append): boolean {
   let { prevTerm: term, prevIndex: index } = append;
   for (const entry of append.entries) {
@@ -96,7 +100,10 @@ function isWellFormed(append: Append): boolean {
   return true;
 }
 
-/** What may wait for the own disk: a leader's full window, twice for a change of leaders. Beyond it, appends are lost. */
+/**
+ * The limit on entries waiting for the local disk: two full in-flight windows, to allow for a leader change. Further appends
+ * are dropped.
+ */
 function maxTailBytes(core: RaftCore): number {
   const { maxInflightMessages, maxMessageBytes, maxEntryBytes } = core.options;
   return 2 * (core.options.maxInflightBytes ?? maxInflightMessages * maxMessageBytes) + maxEntryBytes;

@@ -1,6 +1,6 @@
 /**
- * The quorum: a Raft state machine without I/O. Start reading at raft-node.ts (the driver's view), then core.ts (the
- * state and which module acts on it); types.ts and messages.ts are the vocabulary.
+ * The metadata quorum's Raft state machine, without I/O. Start reading at raft-node.ts (the driver's API), then core.ts (the
+ * state). types.ts and messages.ts define the data types.
  */
 
 export { entryBytes, identitiesOfVoters, votingIds } from './entries.ts';

@@ -1,5 +1,6 @@
 /**
- * What a leader does beside the log: taking office, heartbeats, check-quorum, hand-over, observers that fall silent.
+ * The leader's duties other than replication: starting its term, heartbeats, check-quorum, leadership transfer and observer
+ * expiry.
  */
 
 import { assert, expectDefined, type NodeId, type RaftIndex, sometimes } from '@jackdaw/base';
@@ -12,7 +13,10 @@ import { send, toProcess } from './outbox.ts';
 import { appendAsLeader, expectLeader, sendAppends } from './replication.ts';
 import { becomeFollower } from './roles.ts';
 
-/** A majority has voted. The first thing is an entry of the own term: only by counting it may anything commit (E3). */
+/**
+ * Makes an elected candidate the leader. It first appends a no-op, because it can commit only through an entry of its own term
+ * (E3).
+ */
 export function becomeLeader(core: RaftCore): void {
   assert(core.role === 'candidate', 'only a candidate is elected');
   assert(core.durable.term === core.term && core.durable.vote === core.id, "a leader's own vote is durable");
@@ -46,7 +50,7 @@ export function tickLeader(core: RaftCore): void {
   }
   if (leader.transfer !== null) {
     leader.transfer.elapsedTicks += 1;
-    // A hand-over that takes longer has failed; serve again.
+    // Abort a transfer that takes longer than an election timeout, and accept proposals again.
     if (leader.transfer.elapsedTicks >= core.options.electionTicks) {
       leader.transfer = null;
     }
@@ -72,21 +76,24 @@ function tickPeers(core: RaftCore, leader: LeaderState): void {
 }
 
 /**
- * Check-quorum (thesis §6.2): a leader that has not heard a majority within one election timeout steps down. Counted
- * for each voter from its last word, so the bound holds at every tick and not only at the end of a period (E5).
+ * Check-quorum (thesis §6.2): a leader that has not heard from a majority within one election timeout steps down. Silence is
+ * measured per voter, so the bound holds at every tick and not only at the end of a period (E5).
  */
 function hasQuorumContact(core: RaftCore, leader: LeaderState): boolean {
   const { ids, quorumSize } = core.log.votersInForce();
   let inContact = ids.includes(core.id) ? 1 : 0;
   for (const [id, progress] of leader.peers) {
-    // One not heard from since the election is in its grace period, whoever it may turn out to be.
+    // A voter that has not replied since the election counts during its grace period, although its identity is unknown.
     const mayCount = progress.directoryId === null || isCounted(core, id, progress.directoryId);
     if (mayCount && progress.silentTicks < core.options.electionTicks) inContact += 1;
   }
   return inContact >= quorumSize;
 }
 
-/** Opens a new round: it keeps followers from campaigning, brings the commit index, confirms pending reads. */
+/**
+ * Starts a heartbeat round, which resets the followers' election timers, propagates the commit index and confirms pending
+ * reads.
+ */
 export function broadcastHeartbeat(core: RaftCore): void {
   const leader = expectLeader(core);
   leader.heartbeatElapsedTicks = 0;
@@ -108,8 +115,8 @@ export function broadcastHeartbeat(core: RaftCore): void {
 }
 
 /**
- * Hands leadership to `to`: bring it up to date, then tell it to campaign at once (thesis §3.10). Proposals are `busy`
- * meanwhile, else it might never catch up. False when this node does not lead or `to` may not.
+ * Starts a leadership transfer: replicate the whole log to `to`, then send TimeoutNow (thesis §3.10). Proposals return `busy`
+ * meanwhile, so that the target can catch up. Returns false if this node is not the leader or `to` is not eligible.
  */
 export function transferLeadership(core: RaftCore, to: NodeId): boolean {
   const leader = core.leader;
@@ -122,7 +129,7 @@ export function transferLeadership(core: RaftCore, to: NodeId): boolean {
   return true;
 }
 
-/** Who would lead soonest after a hand-over: the voter in contact that holds most of the log; null when there is none. */
+/** Returns the best transfer target: the reachable voter with the highest match index. Null if there is none. */
 export function successorOf(core: RaftCore): NodeId | null {
   let best: { readonly id: NodeId; readonly matchIndex: RaftIndex } | null = null;
   for (const [id, { directoryId, silentTicks, matchIndex }] of core.leader?.peers ?? []) {
@@ -132,7 +139,7 @@ export function successorOf(core: RaftCore): NodeId | null {
   return best?.id ?? null;
 }
 
-/** Sends the last word of a hand-over once the other holds the whole log. */
+/** Sends TimeoutNow once the transfer target has the whole log. */
 export function maybeFinishTransfer(core: RaftCore): void {
   const { leader } = core;
   const transfer = leader?.transfer ?? null;

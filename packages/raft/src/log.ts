@@ -1,11 +1,11 @@
 /**
- * The log as the algorithm sees it: the durable part (storage) followed by a tail that is not known to be durable.
+ * The Raft log: the durable entries in storage, followed by an in-memory tail that has not been persisted yet.
  *
  *   storage: [firstIndex .. tailStart − 1]   tail: [tailStart .. lastIndex]
- *   appliedIndex ≤ commitIndex ≤ lastIndex, and what is handed out for applying is durable here.
  *
- * A received snapshot that is not durable yet stands in the place of the whole storage. The driver's writes complete
- * out of step with new messages, so `persisted` believes only what still agrees with the tail.
+ * appliedIndex ≤ commitIndex ≤ lastIndex, and only locally durable entries are applied. A received snapshot that is not yet
+ * durable supersedes the whole storage. Writes complete asynchronously, so a completed write is ignored if a new leader has
+ * replaced its entries in the meantime.
  */
 
 import { assert, expectDefined, type RaftIndex, type Term, sometimes } from '@jackdaw/base';
@@ -21,7 +21,10 @@ export class RaftLog {
   #tail: Entry[] = [];
   #tailStart: RaftIndex;
   #tailBytes = 0;
-  /** Received but not durable; then #tailStart > its index, and the storage's own entries are void. */
+  /**
+   * A received snapshot that is not durable yet. While it is set, #tailStart is above its index and the stored entries are
+   * obsolete.
+   */
   #pendingSnapshot: Snapshot | null = null;
   #commitIndex: RaftIndex;
   #appliedIndex: RaftIndex;
@@ -49,7 +52,7 @@ export class RaftLog {
     return this.#appliedIndex;
   }
 
-  /** The last entry known to be durable here. */
+  /** The index of the last entry that is durable on this node. */
   get durableIndex(): RaftIndex {
     return this.#tailStart - 1;
   }
@@ -62,12 +65,12 @@ export class RaftLog {
     return this.#pendingSnapshot;
   }
 
-  /** Of the newest snapshot, received or stored; 0 without one. */
+  /** The index of the latest snapshot, pending or stored, or 0 if there is none. */
   get snapshotIndex(): RaftIndex {
     return this.#pendingSnapshot?.metadata.index ?? this.#storage.snapshotMetadata().index;
   }
 
-  /** Of the newest entry about voters, committed or not. */
+  /** The index of the latest voter-set or identities entry, committed or not. */
   get latestVotersIndex(): RaftIndex {
     return this.#book.latestIndex();
   }
@@ -84,7 +87,7 @@ export class RaftLog {
     return expectDefined(this.term(this.lastIndex()), 'the last entry has a term');
   }
 
-  /** Term of an entry of [firstIndex − 1, lastIndex]; null outside. */
+  /** Returns the term of an entry in [firstIndex − 1, lastIndex], or null outside that range. */
   term(index: RaftIndex): Term | null {
     if (index >= this.#tailStart) return this.#tail[index - this.#tailStart]?.term ?? null;
     if (this.#pendingSnapshot === null) return this.#storage.term(index);
@@ -95,18 +98,18 @@ export class RaftLog {
     return this.term(index) === term;
   }
 
-  /** Whether a log that ends with (lastTerm, lastIndex) holds at least what this one holds (paper §5.4.1, E4). */
+  /** Whether a log that ends at (lastTerm, lastIndex) is at least as up to date as this one (paper §5.4.1, E4). */
   isUpToDate(lastTerm: Term, lastIndex: RaftIndex): boolean {
     const ownTerm = this.lastTerm();
     return lastTerm > ownTerm || (lastTerm === ownTerm && lastIndex >= this.lastIndex());
   }
 
-  /** Entries from `low` on, up to `maxBytes` but at least one. */
+  /** Returns the entries from `low` onward, up to `maxBytes` but at least one. */
   entriesFrom(low: RaftIndex, maxBytes: number): Entry[] {
     return this.#slice(low, this.lastIndex() + 1, maxBytes);
   }
 
-  /** Appends entries that follow the last one: the leader's way. */
+  /** Appends entries directly after the last one. */
   append(entries: readonly Entry[]): void {
     for (const entry of entries) {
       assert(entry.index === this.lastIndex() + 1, 'an entry is appended out of order');
@@ -117,8 +120,8 @@ export class RaftLog {
   }
 
   /**
-   * Appends what a leader sent after an entry that both logs hold: entries that are there already are skipped, the
-   * first conflict cuts the log (paper §5.3). A late message with fewer entries therefore removes nothing.
+   * Appends a leader's entries after a matching entry. Existing entries are skipped, and the log is truncated at the first
+   * conflict (paper §5.3). A delayed message with fewer entries therefore truncates nothing.
    */
   appendAfterMatch(entries: readonly Entry[]): void {
     const firstNew = entries.findIndex((entry) => !this.matches(entry.index, entry.term));
@@ -135,7 +138,7 @@ export class RaftLog {
     this.#commitIndex = index;
   }
 
-  /** The highest index ≤ `index` whose term is ≤ `term`: above it the two logs cannot agree. */
+  /** Returns the highest index ≤ `index` whose term is ≤ `term`. The two logs cannot match above it. */
   lastIndexAtOrBelowTerm(index: RaftIndex, term: Term): RaftIndex {
     let candidate = Math.min(index, this.lastIndex());
     while (candidate >= this.firstIndex()) {
@@ -146,7 +149,7 @@ export class RaftLog {
     return candidate;
   }
 
-  /** Puts a received snapshot in the place of the log. */
+  /** Replaces the log with a received snapshot. */
   restore(snapshot: Snapshot): void {
     assert(snapshot.metadata.index > this.#commitIndex, 'a snapshot may not undo committed entries');
     this.#pendingSnapshot = snapshot;
@@ -161,7 +164,7 @@ export class RaftLog {
     return this.#tail.slice();
   }
 
-  /** The driver wrote entries up to (index, term). Nothing happens if a new leader has replaced that entry meanwhile. */
+  /** Marks the entries up to (index, term) as durable, unless a new leader has replaced that entry in the meantime. */
   entriesPersisted(index: RaftIndex, term: Term): void {
     if (index < this.#tailStart || !this.matches(index, term)) {
       sometimes('raft: written entries were replaced meanwhile');
@@ -172,13 +175,13 @@ export class RaftLog {
     this.#tailBytes -= totalBytes(persisted);
   }
 
-  /** The driver wrote a snapshot and restored the application from it. A newer one may be pending already. */
+  /** Called when the driver has persisted and restored a snapshot. A newer snapshot may already be pending. */
   snapshotPersisted(index: RaftIndex): void {
     if (this.#pendingSnapshot?.metadata.index === index) this.#pendingSnapshot = null;
     this.#appliedIndex = Math.max(this.#appliedIndex, index);
   }
 
-  /** Durable committed entries that were not applied yet, up to `maxBytes` but at least one if there is any. */
+  /** Returns the durable, committed entries that have not been applied, up to `maxBytes` but at least one if any exist. */
   committedEntries(maxBytes: number): Entry[] {
     const high = Math.min(this.#commitIndex, this.durableIndex);
     if (this.#pendingSnapshot !== null || high <= this.#appliedIndex) return [];
@@ -202,7 +205,7 @@ export class RaftLog {
     return this.#book.at(index);
   }
 
-  /** A snapshot at `index` exists: the book needs no records below it. */
+  /** Discards the voter history that a snapshot at `index` covers. */
   compactVoters(index: RaftIndex): void {
     this.#book.compact(index);
   }

@@ -1,8 +1,8 @@
 /**
- * What nodes of a quorum say to each other: one type for each kind, with only that kind's fields.
+ * The messages between quorum nodes, with one type per kind.
  *
- * The driver carries them as protobuf (protos/raft.proto); they may be lost, doubled, reordered and late without harm
- * (E10). `directoryId` is always the sender's: a promise counts only under the identity that made it (E9).
+ * The driver sends them as protobuf (protos/raft.proto). They may safely be lost, duplicated, reordered or delayed (E10).
+ * `directoryId` is always the sender's, because a vote or acknowledgement counts only for the disk that stores it (E9).
  */
 
 import type { NodeId, RaftIndex, Term } from '@jackdaw/base';
@@ -10,7 +10,7 @@ import type { Entry, Snapshot } from './types.ts';
 
 export interface Addressee {
   readonly to: NodeId;
-  /** Directory of the process that is meant, should two use the id (duplicates.ts). For the driver; not on the wire. */
+  /** Selects the recipient if two processes use the node id (duplicates.ts). Used by the driver, and not sent on the wire. */
   readonly toDirectoryId?: string;
 }
 
@@ -31,12 +31,12 @@ export interface PreVote extends OfTerm {
   readonly lastTerm: Term;
 }
 
-/** A grant repeats the asked term; a refusal carries the sender's own. */
+/** A grant carries the proposed term, and a rejection carries the sender's own term. */
 export interface PreVoteReply extends OfTerm {
   readonly kind: 'preVoteReply';
   readonly directoryId: string;
   readonly isGranted: boolean;
-  /** The identity on record for the asker is another one: its disk was wiped, it must not campaign or vote. */
+  /** True if the sender has recorded a different identity for the candidate, whose disk must have been wiped. */
   readonly isUnknownIdentity: boolean;
 }
 
@@ -45,7 +45,7 @@ export interface Vote extends OfTerm {
   readonly directoryId: string;
   readonly lastIndex: RaftIndex;
   readonly lastTerm: Term;
-  /** The leader itself asked for this election, so its lease does not stand in the way. */
+  /** True if the leader requested this election for a transfer, so its lease does not apply. */
   readonly isTransfer: boolean;
 }
 
@@ -56,21 +56,21 @@ export interface VoteReply extends OfTerm {
   readonly isUnknownIdentity: boolean;
 }
 
-/** `entries` follow the entry (prevIndex, prevTerm) without a gap; none = a probe. */
+/** `entries` directly follow the entry (prevIndex, prevTerm). An empty list is a probe. */
 export interface Append extends OfTerm {
   readonly kind: 'append';
   readonly prevIndex: RaftIndex;
   readonly prevTerm: Term;
   readonly entries: readonly Entry[];
-  /** The leader's; the receiver's log may end before it. */
+  /** The leader's commit index, which may be beyond the end of the receiver's log. */
   readonly commitIndex: RaftIndex;
 }
 
-/** Where to look for the last common entry after a refusal of (rejectedIndex, its term). */
+/** A follower's hint for finding the last matching entry after it has rejected an append. */
 export interface AppendRejection {
-  /** `prevIndex` of the refused append. */
+  /** The `prevIndex` of the rejected append. */
   readonly rejectedIndex: RaftIndex;
-  /** The sender's highest entry that could agree with the leader's log, and its term. */
+  /** The follower's highest entry that may match the leader's log, and that entry's term. */
   readonly hintIndex: RaftIndex;
   readonly hintTerm: Term;
 }
@@ -78,17 +78,17 @@ export interface AppendRejection {
 export interface AppendReply extends OfTerm {
   readonly kind: 'appendReply';
   readonly directoryId: string;
-  /** Everything up to here equals the leader's log and is durable; meaningless in a rejection. */
+  /** The follower's log durably matches the leader's up to this index. Ignored in a rejection. */
   readonly matchIndex: RaftIndex;
   readonly rejection: AppendRejection | null;
 }
 
 export interface Heartbeat extends OfTerm {
   readonly kind: 'heartbeat';
-  /** The leader's. The receiver believes it only if its own log holds this very entry, so a rewritten one is harmless. */
+  /** The leader's commit index. The receiver adopts it only if its own entry at that index has `commitTerm`. */
   readonly commitIndex: RaftIndex;
   readonly commitTerm: Term;
-  /** Counts up within a term; the reply repeats it, which confirms pending reads (E6). */
+  /** Increases within a term. The reply echoes it, which confirms pending reads (E6). */
   readonly round: number;
 }
 
@@ -98,18 +98,20 @@ export interface HeartbeatReply extends OfTerm {
   readonly round: number;
 }
 
-/** Replaces the receiver's log up to `snapshot.metadata.index`. The driver moves it in chunks and steps it whole. */
+/**
+ * Replaces the receiver's log up to `snapshot.metadata.index`. The driver transfers it in chunks and passes it to `step` whole.
+ */
 export interface InstallSnapshot extends OfTerm {
   readonly kind: 'snapshot';
   readonly snapshot: Snapshot;
 }
 
-/** "Campaign at once": the last step of a leadership transfer. */
+/** Makes the receiver start an election immediately. This is the last step of a leadership transfer. */
 export interface TimeoutNow extends OfTerm {
   readonly kind: 'timeoutNow';
 }
 
-/** An observer, or a voter that may not campaign, looks for the leader. Carries no term: it must not disturb one. */
+/** A leader discovery request from a node that cannot campaign. It carries no term, so it cannot disrupt the quorum. */
 export interface Observe extends Addressed {
   readonly kind: 'observe';
   readonly directoryId: string;
@@ -117,7 +119,7 @@ export interface Observe extends Addressed {
   readonly lastTerm: Term;
 }
 
-/** What a node that does not lead answers to `observe`. */
+/** A non-leader's reply to `observe`. */
 export interface LeaderHint extends Addressed {
   readonly kind: 'leaderHint';
   readonly leaderId: NodeId | null;

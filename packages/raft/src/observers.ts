@@ -1,9 +1,8 @@
 /**
- * Observers: brokers that follow the log without a vote. They look for the leader, it keeps a progress for each.
+ * Observers are brokers that replicate the log but do not vote. They discover the leader, which then tracks their progress.
  *
- * A voter that may not campaign (its disk was wiped) looks for the leader in the same way, and so does one that others do not
- * count among the voters any more. `observe` and `leaderHint` carry no term: whoever asks from outside must not be able to raise
- * one.
+ * A voter with a wiped disk, or one that may have been removed, discovers the leader in the same way. `observe` and
+ * `leaderHint` carry no term, because a node outside the quorum must not be able to raise it.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -17,7 +16,7 @@ import { send, toProcess } from './outbox.ts';
 import { maybeSendAppend } from './replication.ts';
 import type { NodeId } from '@jackdaw/base';
 
-/** Notices that the leader fell silent, and asks one voter after the other who leads. */
+/** Detects a silent leader, and then queries the known nodes in turn for the new one. */
 export function tickObserver(core: RaftCore): void {
   if (isVoter(core) && !isOwnDiskWiped(core) && !core.isDoubted) return;
   if (core.leaderId !== null && core.electionElapsedTicks >= core.options.electionTicks) {
@@ -35,7 +34,7 @@ export function tickObserver(core: RaftCore): void {
   if (to !== undefined && to !== core.id) sendObserve(core, to);
 }
 
-/** One hint an interval is followed at once; two voters that name each other cannot make this node spin. */
+/** Follows at most one hint per interval, so that two voters that name each other cannot cause a busy loop. */
 export function handleLeaderHint(core: RaftCore, hint: LeaderHint): void {
   if (hint.leaderId === null || hint.leaderId === core.id || core.leaderId !== null || !core.mayFollowHint) return;
   core.mayFollowHint = false;

@@ -1,11 +1,12 @@
 /**
- * The two lists of outgoing messages. Which list a kind goes to is decided here and nowhere else (E2).
+ * Sorts outgoing messages by whether they must wait for the local write (E2).
  *
- * After the write: whatever states that something is durable. That is each granted vote and each acknowledgement, and
- * also the request for votes: it names the end of the candidate's log, and if that end were lost in a crash, votes
- * given for it could elect the restarted candidate in the same term with a shorter log.
- * At once: what a crash cannot make false. Appends may leave before the leader's own write (thesis §10.2.1), because
- * the leader counts itself only after it; a pre-vote promises nothing.
+ * Sent after the write: votes and acknowledgements, which claim that something is durable. Vote requests wait too. They name
+ * the end of the candidate's log, and if a crash lost that end, the votes could elect the restarted candidate with a shorter
+ * log.
+ *
+ * Sent immediately: messages that a crash cannot invalidate. Appends may precede the leader's own write (thesis §10.2.1),
+ * because the leader counts itself only afterwards. A pre-vote commits the sender to nothing.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -18,7 +19,7 @@ export function send(core: RaftCore, message: RaftMessage): void {
   if (list.length < maxOutboxMessages) list.push(message);
 }
 
-/** Null while it is not known which directory the addressee has. */
+/** Addresses a message to a node. `directoryId` is null if the node's directory is not known yet. */
 export function toProcess(to: NodeId, directoryId: string | null): Addressee {
   return directoryId === null ? { to } : { to, toDirectoryId: directoryId };
 }

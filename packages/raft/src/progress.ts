@@ -1,11 +1,11 @@
 /**
- * What a leader knows of one peer's log, and how fast it may send: every transition is in this file.
+ * The leader's view of one peer's log, and the flow control for it. All state transitions are in this file.
  *
- *   probe      the peer's last index is not known: one append at a time, until one is accepted
+ *   probe      the peer's last index is unknown: send one append at a time until one is accepted
  *   replicate  appends are pipelined, bounded by count and bytes; nextIndex runs ahead of matchIndex
- *   snapshot   the peer needs entries that are gone: nothing is sent until the snapshot's fate is known
+ *   snapshot   the peer needs compacted entries: send nothing until the snapshot has succeeded or failed
  *
- * Invariant: matchIndex < nextIndex, and matchIndex never falls while the peer keeps its data directory and what is in it.
+ * Invariant: matchIndex < nextIndex, and matchIndex never decreases unless the peer loses data.
  */
 
 import { assert, buggify, type RaftIndex, sometimes } from '@jackdaw/base';
@@ -16,7 +16,7 @@ class Inflights {
   #sent: { lastIndex: RaftIndex; bytes: number }[] = [];
   #bytes = 0;
   readonly #maxMessages: number;
-  /** How many there may be now. */
+  /** The current limit on in-flight appends. */
   #window: number;
   readonly #maxBytes: number;
 
@@ -68,19 +68,19 @@ export class Progress {
   #state: ProgressState = 'probe';
   #matchIndex: RaftIndex = 0;
   #nextIndex: RaftIndex;
-  /** In `probe`: one append is on its way, wait for its answer or for the next heartbeat's. */
+  /** In `probe`: an append is in flight, so wait for its reply or for the next heartbeat reply. */
   #isProbeSent = false;
-  /** In `snapshot`: the index being sent, and for how long. */
+  /** In `snapshot`: the index of the snapshot being sent, and the ticks since it was sent. */
   #pendingSnapshotIndex: RaftIndex = 0;
   #snapshotTicks = 0;
-  /** In `snapshot`: where an append was sent after it; null: none was. */
+  /** In `snapshot`: the `prevIndex` of the probe that was sent after the snapshot, or null if there was none. */
   #snapshotProbeIndex: RaftIndex | null = null;
   #directoryId: string | null = null;
-  /** Nothing runs where the peer was last reached, as far as is known. */
+  /** True if the driver has reported that the peer's process exited. */
   #isGone = false;
-  /** Ticks since the peer was last heard in this term; it starts at 0, as a grace for a new leader. */
+  /** Ticks since the peer was last heard from. It starts at 0, which gives a new leader a grace period. */
   #silentTicks = 0;
-  /** The highest heartbeat round that the peer answered. */
+  /** The highest heartbeat round that the peer has acknowledged. */
   #confirmedRound = 0;
   readonly #inflights: Inflights;
 
@@ -121,7 +121,7 @@ export class Progress {
     return this.#inflights.count;
   }
 
-  /** One tick without a word from the peer; a snapshot that was not reported on for `snapshotRetryTicks` is given up. */
+  /** Advances the peer's timers. Abandons a snapshot that has had no outcome for `snapshotRetryTicks`. */
   tick(snapshotRetryTicks: number): void {
     this.#silentTicks += 1;
     if (this.#state !== 'snapshot') return;
@@ -129,7 +129,7 @@ export class Progress {
     if (this.#snapshotTicks >= snapshotRetryTicks) this.becomeProbe();
   }
 
-  /** The peer was heard. Another data directory is another peer: nothing that was known of the old one holds. */
+  /** Records a message from the peer. A new directory id means a new disk, so all progress is reset. */
   onContact(directoryId: string, lastIndex: RaftIndex): void {
     this.#silentTicks = 0;
     this.#isGone = false;
@@ -148,7 +148,7 @@ export class Progress {
     this.#confirmedRound = Math.max(this.#confirmedRound, round);
   }
 
-  /** A heartbeat was answered: the path works, so a probe that was lost may be repeated. */
+  /** Called on a heartbeat reply. The connection works, so a lost probe may be resent. */
   resumeProbe(): void {
     this.#isProbeSent = false;
   }
@@ -168,7 +168,7 @@ export class Progress {
     }
   }
 
-  /** True when the acknowledgement taught something: a higher match, or the end of a probe. */
+  /** Handles an acknowledgement. Returns true if it advanced the match index or ended a probe. */
   onAccepted(index: RaftIndex, firstIndex: RaftIndex): boolean {
     const isHigher = index > this.#matchIndex;
     if (!isHigher && !(index === this.#matchIndex && this.#state === 'probe')) return false;
@@ -177,14 +177,14 @@ export class Progress {
     if (this.#state === 'probe') this.#becomeReplicate();
     else if (this.#state === 'replicate') this.#inflights.freeTo(index);
     else if (index + 1 >= firstIndex) this.#becomeReplicate();
-    // It has arrived, and the log has been cut again meanwhile: a newer one has to follow.
+    // The snapshot arrived, but the log was compacted again in the meantime, so the peer needs a newer snapshot.
     else if (index >= this.#pendingSnapshotIndex) this.becomeProbe();
     return true;
   }
 
-  /** True when the refusal is news; `nextIndex` then went back to `fallbackIndex` + 1 at most. */
+  /** Handles a rejection by lowering `nextIndex` to at most `fallbackIndex` + 1. Returns false if the rejection is stale. */
   onRejected(rejectedIndex: RaftIndex, fallbackIndex: RaftIndex): boolean {
-    // Nothing comes before the first entry, so an append of it has nothing that could be refused: the peer is wrong.
+    // An append of the first entry has no predecessor to mismatch, so this rejection is invalid.
     if (rejectedIndex < 1 || fallbackIndex < 0) return false;
     if (this.#state === 'replicate') {
       if (rejectedIndex <= this.#matchIndex) return false;
@@ -192,17 +192,18 @@ export class Progress {
       return true;
     }
     if (this.#state === 'snapshot' && rejectedIndex === this.#snapshotProbeIndex) {
-      // What was sent after the snapshot has arrived, and the snapshot has not.
+      // The probe that followed the snapshot arrived, so the snapshot itself was lost.
       this.#nextIndex = rejectedIndex + 1;
       this.#enter('probe');
     }
-    // While probing, the refusal must be of the probe that is out: anything else is late.
+    // Only a rejection of the outstanding probe counts; any other is stale.
     if (this.#state === 'snapshot' || rejectedIndex !== this.#nextIndex - 1) {
       sometimes('raft: late refusal ignored');
       return false;
     }
     if (rejectedIndex <= this.#matchIndex) {
-      // It has not what it had acknowledged: an older image of its disk was put back. To insist would be to ask for ever.
+      // The peer has lost acknowledged entries, for example through a disk restore. Lower the match index, or probing would
+      // never end.
       sometimes('raft: peer has lost what it had acknowledged');
       this.#matchIndex = Math.min(this.#matchIndex, fallbackIndex, rejectedIndex - 1);
     }
@@ -212,7 +213,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // After a snapshot went out, probing above it shows whether it arrived.
+    // After a snapshot, probe above its index to find out whether it arrived.
     const known = this.#state === 'snapshot' ? Math.max(this.#matchIndex, this.#pendingSnapshotIndex) : this.#matchIndex;
     this.#nextIndex = known + 1;
     this.#enter('probe');
@@ -224,8 +225,8 @@ export class Progress {
   }
 
   /**
-   * Where an append would show what became of a snapshot that should have been acknowledged by now; null while it may well be
-   * on its way. The snapshot or its acknowledgement can be lost without a word, and nobody would ask for either again.
+   * Returns the index at which to probe for the outcome of an overdue snapshot, or null if it is not overdue. The snapshot or
+   * its acknowledgement can be lost silently, and neither side would otherwise resend it.
    */
   probeSnapshot(overdueTicks: number, firstKnownIndex: RaftIndex): RaftIndex | null {
     if (this.#state !== 'snapshot' || this.#snapshotTicks < overdueTicks) return null;
@@ -233,7 +234,7 @@ export class Progress {
     return this.#snapshotProbeIndex;
   }
 
-  /** The driver's report. After a failure the probe starts from what the peer is known to hold. */
+  /** Handles the driver's report on a snapshot transfer. After a failure, probing restarts from the match index. */
   onSnapshotReported(isDelivered: boolean): void {
     if (this.#state !== 'snapshot') return;
     if (!isDelivered) {
@@ -241,7 +242,7 @@ export class Progress {
       this.#pendingSnapshotIndex = 0;
     }
     this.becomeProbe();
-    // Wait for the peer's own answer, or for a heartbeat's, in place of probing into an installation.
+    // Do not probe while the peer installs the snapshot. Wait for its reply or for a heartbeat reply.
     this.#isProbeSent = true;
   }
 

@@ -1,15 +1,15 @@
 /**
- * The quorum's state machine as a driver sees it: events go in, a Ready comes out, nothing happens by itself.
+ * The Raft state machine as its driver sees it. Events go in and a Ready comes out; the node does nothing on its own.
  *
  *   for each event:  node.tick() | node.step(message) | node.propose(data)
- *                    send(node.takeMessages())               optional: lets heartbeats pass a slow disk
+ *                    send(node.takeMessages())               optional: lets heartbeats bypass a slow disk
  *   while (node.hasReady()):
  *     ready = node.ready()      → send ready.messages
  *     write hardState, snapshot, entries in one batch; sync if mustSync; put them into the RaftStorage
  *     send ready.messagesAfterPersist; apply ready.committedEntries
  *     node.advance(ready)
  *
- * Events may come while a Ready is being written; they go into the next one.
+ * Events may arrive while a Ready is being written. Their effects appear in the next one.
  */
 
 import { assert, type NodeId, type RaftIndex, sometimes } from '@jackdaw/base';
@@ -49,12 +49,15 @@ export class RaftNode {
     this.#lastSoftState = softStateOf(this.#core);
   }
 
-  /** One step of time. */
+  /** Advances logical time by one tick. */
   tick(): void {
     tick(this.#core);
   }
 
-  /** The ticks before this one only count: a driver may sleep through them, and give them before the next event. */
+  /**
+   * The number of ticks until one has an effect. A driver may sleep until then, and deliver the skipped ticks before the next
+   * event.
+   */
   get ticksToNextAction(): number {
     return ticksToNextAction(this.#core);
   }
@@ -63,13 +66,16 @@ export class RaftNode {
     step(this.#core, message);
   }
 
-  /** Appends to the log if this node leads. Accepted is not committed: wait for (index, term) among committedEntries. */
+  /**
+   * Appends an entry if this node is the leader. The entry is committed only once its (index, term) appears in
+   * `committedEntries`.
+   */
   propose(data: Uint8Array): ProposeResult {
     const { leader, log, options, leaderId } = this.#core;
     if (data.byteLength > options.maxEntryBytes) return { kind: 'tooLarge', limitBytes: options.maxEntryBytes };
     if (leader === null) return { kind: 'notLeader', leaderId };
     if (leader.transfer !== null) return { kind: 'busy' };
-    // Both what waits for the quorum and what waits for the own disk is bounded; a single entry always fits.
+    // Bound both the uncommitted and the unpersisted bytes. A single entry is always allowed.
     const waitingBytes = Math.max(leader.uncommittedBytes, log.tailBytes);
     const entry = { kind: 'normal', data } as const;
     const bytes = entryBytes({ ...entry, term: 0, index: 0 });
@@ -78,51 +84,54 @@ export class RaftNode {
     return { kind: 'accepted', index, term };
   }
 
-  /** Asks for the index that a fresh read must have applied; answered in Ready.reads under the same readId (E6). */
+  /** Requests a read index for a linearizable read. The result appears in Ready.reads with the same `readId` (E6). */
   requestRead(readId: number): ReadRequestResult {
     return requestRead(this.#core, readId);
   }
 
-  /** False when this node does not lead or `to` may not. Success shows as another leader, failure as time going by. */
+  /**
+   * Starts a leadership transfer. Returns false if this node is not the leader or `to` is not eligible. A failed transfer times
+   * out silently.
+   */
   transferLeadership(to: NodeId): boolean {
     return transferLeadership(this.#core, to);
   }
 
-  /** Whom {@link transferLeadership} would best be told; null when this node does not lead or nobody else can. */
+  /** Returns the best target for {@link transferLeadership}, or null if this node is not the leader or no voter is eligible. */
   successor(): NodeId | null {
     return successorOf(this.#core);
   }
 
-  /** Changes who votes, one voter at a time (E8); what becomes of it is told in Ready.voterChanges under the same changeId. */
+  /** Adds, removes or updates one voter (E8). Progress appears in Ready.voterChanges with the same `changeId`. */
   changeVoters(changeId: number, change: VoterChange): VoterChangeResult {
     return requestVoterChange(this.#core, changeId, change);
   }
 
-  /** Gives up a change that is not in the log yet. Nothing is told of it any more. */
+  /** Cancels a voter change that has not been appended yet. No further progress is reported for it. */
   cancelVoterChange(changeId: number): void {
     cancelVoterChange(this.#core, changeId);
   }
 
   /**
-   * Every node knows entries with voters: from now on the log says who votes. Until it does, a leader writes the voters of the
-   * configuration to it, each with its `data`.
+   * Switches to a dynamic voter set. Call it once every node supports voter-set entries. If the log has no such entry yet, the
+   * leader appends one with the configured voters and their endpoints from `data`.
    */
   keepVotersInLog(data: ReadonlyMap<NodeId, Uint8Array>): void {
     this.#core.firstVoters = data;
     afterLeaderEvent(this.#core);
   }
 
-  /** Nodes that may know a leader, beside the voters that this one knows. */
+  /** Sets the bootstrap nodes to query for the leader, in addition to the known voters. */
   lookAt(ids: readonly NodeId[]): void {
     this.#core.contacts = ids;
   }
 
-  /** Starts an election now, by asking for pre-votes. Nothing happens on a leader or on one that may not campaign. */
+  /** Starts a pre-vote immediately. Does nothing on a leader or on a node that cannot campaign. */
   campaign(): void {
     if (mayCampaign(this.#core)) startPreElection(this.#core);
   }
 
-  /** False while a Ready is out. */
+  /** Always false while a Ready is outstanding. */
   hasReady(): boolean {
     const core = this.#core;
     if (this.#outstanding !== null) return false;
@@ -167,14 +176,17 @@ export class RaftNode {
     return ready;
   }
 
-  /** What may be sent now, even while a Ready is being written: a slow disk must not silence heartbeats (B11). */
+  /**
+   * Returns the messages that may be sent now, even while a Ready is being written. A slow disk must not delay heartbeats
+   * (B11).
+   */
   takeMessages(): RaftMessage[] {
     const messages = this.#core.outbox;
     this.#core.outbox = [];
     return messages;
   }
 
-  /** The driver has done all that `ready` asks for. Only now the own entries and the own vote count (E2). */
+  /** Confirms that the driver has processed `ready`. Only now do this node's own entries and vote count (E2). */
   advance(ready: Ready): void {
     assert(ready === this.#outstanding, 'this is not the Ready that is out');
     this.#outstanding = null;
@@ -190,7 +202,7 @@ export class RaftNode {
     afterLeaderEvent(core);
   }
 
-  /** The newest set of voters in the log, the same object for as long as it is the newest; null while there is none. */
+  /** The latest voter set in the log, or null if there is none. The object's identity changes only when the set does. */
   get voters(): Voters | null {
     return this.#core.log.votersInForce().voters;
   }
@@ -200,9 +212,9 @@ export class RaftNode {
   }
 
   /**
-   * Makes the snapshot to persist out of the application's state at `index` (≤ applied). Null when a newer one was made
-   * or received meanwhile, then drop it. The driver persists it, then calls saveSnapshot on its storage and, for what it
-   * need not keep for slow followers, compact.
+   * Builds a snapshot from the application's state at `index`, which must be applied. Returns null if a newer snapshot already
+   * exists. The driver persists the result, calls `saveSnapshot` on its storage, and compacts the entries that slow followers
+   * no longer need.
    */
   createdSnapshot(index: RaftIndex, data: Uint8Array): Snapshot | null {
     const { log } = this.#core;
@@ -217,14 +229,15 @@ export class RaftNode {
     return { metadata, data };
   }
 
-  /** A message to `id` could not be sent: what was pipelined is probably lost. */
+  /** Reports that a message to `id` could not be sent, so pipelined appends are probably lost. */
   reportUnreachable(id: NodeId): void {
     this.#progressOf(id)?.onUnreachable();
   }
 
   /**
-   * Nothing runs any more where this node ran: a killed leader need not be waited for, and its id is free for another disk.
-   * `connected`: directories of processes that are heard under its id nevertheless, null for one that is not known.
+   * Reports that node `id`'s process has exited. A killed leader is then replaced without waiting for the election timeout, and
+   * another disk may take over the id. `connected` lists the directory ids of processes that are still connected under that id,
+   * with null for an unknown one.
    */
   reportGone(id: NodeId, connected: readonly (string | null)[] = []): void {
     const progress = this.#progressOf(id);
@@ -234,7 +247,7 @@ export class RaftNode {
     onNodeGone(this.#core, id);
   }
 
-  /** A snapshot message was delivered (and stepped there) or failed; without a report it is retried after a long time. */
+  /** Reports whether a snapshot was delivered. Without a report, the snapshot is retried after a long timeout. */
   reportSnapshot(id: NodeId, ok: boolean): void {
     this.#progressOf(id)?.onSnapshotReported(ok);
   }
@@ -258,8 +271,9 @@ export class RaftNode {
   }
 
   /**
-   * The commit index alone can be learned again, so it need not be synced. But a node that forgets that a change of
-   * identities is committed would count by the old ones, and so perhaps not elect the re-admitted voter (admission.ts).
+   * Whether a hard state change requires an fsync. The commit index can normally be relearned and does not. The exception is
+   * the commit of a voter or identities entry: a node that forgot it would count the old identities, and might be unable to
+   * elect the re-admitted voter (admission.ts).
    */
   #isPromise(hardState: HardState | null): boolean {
     if (hardState === null) return false;
@@ -273,7 +287,7 @@ function softStateOf(core: RaftCore): SoftState {
   return { role: core.role, term: core.term, leaderId: core.leaderId };
 }
 
-/** What a disk has promised it promises still: terms and commits only grow, and a term has one vote (paper §5.2, E2). */
+/** Asserts that the term and commit index never decrease, and that a vote never changes within a term (paper §5.2, E2). */
 function expectPromisesKept(before: HardState, after: HardState): void {
   assert(after.term >= before.term, `the term would fall from ${before.term} to ${after.term}`);
   assert(

@@ -1,9 +1,8 @@
 /**
- * Fresh reads without an entry in the log (thesis §6.4), and never on a clock's word alone (E6).
+ * Linearizable reads using ReadIndex (thesis §6.4). They need no log entry and do not rely on clocks (E6).
  *
- * A leader that was paused may believe that it leads while another one commits. So a read waits until a majority has
- * answered a heartbeat that was sent after the read was asked; only then its index is handed out, and the application
- * answers the read once it has applied up to there.
+ * A paused leader may not know that it has been replaced. A read therefore waits until a majority has acknowledged a heartbeat
+ * that was sent after the read arrived. The application serves the read once it has applied the returned index.
  */
 
 import { isCounted, type LeaderState, type RaftCore } from './core.ts';
@@ -15,7 +14,7 @@ export function requestRead(core: RaftCore, readId: number): ReadRequestResult {
   const leader = core.leader;
   if (leader === null) return { kind: 'notLeader', leaderId: core.leaderId };
   if (leader.reads.length >= maxPendingReads) return { kind: 'busy' };
-  // The no-op of the own term stands above everything that earlier leaders committed.
+  // This term's no-op is above every entry that earlier leaders committed.
   const index = Math.max(core.log.commitIndex, leader.termStartIndex);
   broadcastHeartbeat(core);
   leader.reads.push({ readId, index, round: leader.round });
@@ -23,7 +22,7 @@ export function requestRead(core: RaftCore, readId: number): ReadRequestResult {
   return { kind: 'accepted' };
 }
 
-/** Hands out the reads whose round a majority has answered. */
+/** Completes the reads whose heartbeat round a majority has acknowledged. */
 export function releaseReads(core: RaftCore, leader: LeaderState): void {
   const round = confirmedRound(core, leader);
   const waiting = leader.reads.findIndex((read) => read.round > round);

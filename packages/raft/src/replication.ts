@@ -1,5 +1,5 @@
 /**
- * The leader's side of the log: appending, sending, counting acknowledgements, committing (paper §5.3, §5.4).
+ * Log replication on the leader: appending, sending, counting acknowledgements and committing (paper §5.3, §5.4).
  */
 
 import { assert, expectDefined, type NodeId, type RaftIndex, buggify, sometimes } from '@jackdaw/base';
@@ -22,7 +22,7 @@ export function expectLeader(core: RaftCore): LeaderState {
   return expectDefined(core.leader, 'only a leader does this');
 }
 
-/** Appends one entry in the own term and offers it to everybody. It is not counted here before it is durable. */
+/** Appends an entry in the current term and starts replicating it. The leader counts its own copy only once it is durable. */
 export function appendAsLeader(core: RaftCore, body: EntryBody): Entry {
   const leader = expectLeader(core);
   const entry: Entry = { ...body, term: core.term, index: core.log.lastIndex() + 1 };
@@ -33,13 +33,13 @@ export function appendAsLeader(core: RaftCore, body: EntryBody): Entry {
   return entry;
 }
 
-/** Sends everybody what its window allows. */
+/** Sends each peer as many appends as its in-flight window allows. */
 export function broadcastAppends(core: RaftCore): void {
   const leader = expectLeader(core);
   for (const [id, progress] of followersOf(leader)) sendAppends(core, id, progress);
 }
 
-/** Tells everybody the new commit index at once, with an append that may be empty. */
+/** Sends the new commit index to every peer immediately, in an empty append if necessary. */
 function broadcastCommit(core: RaftCore): void {
   const leader = expectLeader(core);
   for (const [id, progress] of followersOf(leader)) {
@@ -47,7 +47,7 @@ function broadcastCommit(core: RaftCore): void {
   }
 }
 
-/** Fills the peer's window; true if anything was sent. */
+/** Fills the peer's in-flight window. Returns true if anything was sent. */
 export function sendAppends(core: RaftCore, id: NodeId, progress: Progress): boolean {
   let isAnySent = false;
   while (maybeSendAppend(core, { id, progress, mayBeEmpty: false })) isAnySent = true;
@@ -60,7 +60,7 @@ interface AppendTarget {
   readonly mayBeEmpty: boolean;
 }
 
-/** Sends one append, or the snapshot if the entries before it are gone. False when paused or nothing is to be sent. */
+/** Sends one append, or a snapshot if the preceding entry was compacted. Returns false if the peer is paused or up to date. */
 export function maybeSendAppend(core: RaftCore, target: AppendTarget): boolean {
   const { id, progress, mayBeEmpty } = target;
   if (progress.isPaused()) return false;
@@ -76,8 +76,8 @@ export function maybeSendAppend(core: RaftCore, target: AppendTarget): boolean {
 }
 
 /**
- * An empty append after the last entry that was sent: its refusal shows that something got lost, which a pipeline
- * with nothing new to send would not notice. Leaves even when the window is full.
+ * Sends an empty append after the last entry that was sent. Its rejection reveals a lost message, which an idle pipeline would
+ * otherwise never notice. It is sent even if the window is full.
  */
 export function probeForLoss(core: RaftCore, id: NodeId, progress: Progress): void {
   sometimes('raft: lost append looked for');
@@ -86,7 +86,7 @@ export function probeForLoss(core: RaftCore, id: NodeId, progress: Progress): vo
     sendAppendMessage(core, { id, progress, prevIndex, entries: [] });
     return;
   }
-  // What is unacknowledged was compacted away meanwhile: it cannot be repeated, only the snapshot can.
+  // The unacknowledged entries have been compacted and cannot be resent, so the peer needs a snapshot.
   sometimes('raft: unacknowledged entries were compacted');
   progress.becomeProbe();
   maybeSendAppend(core, { id, progress, mayBeEmpty: true });
@@ -112,7 +112,7 @@ function sendAppendMessage(core: RaftCore, append: AppendContent): void {
   });
 }
 
-/** The entries that the peer needs are compacted away. Not sent into silence: a snapshot is large. */
+/** Sends a snapshot to a peer that needs compacted entries. Snapshots are large, so none is sent to a silent peer. */
 function maybeSendSnapshot(core: RaftCore, id: NodeId, progress: Progress): boolean {
   if (progress.directoryId === null || progress.silentTicks >= core.options.electionTicks) return false;
   const snapshot = expectDefined(core.options.storage.snapshot(), 'a log is only cut below a snapshot');
@@ -123,7 +123,10 @@ function maybeSendSnapshot(core: RaftCore, id: NodeId, progress: Progress): bool
   return true;
 }
 
-/** An empty append behind a snapshot that was not acknowledged for an election timeout: accepted or refused, the answer tells. */
+/**
+ * Probes with an empty append if a snapshot has gone unacknowledged for an election timeout. The reply shows whether it
+ * arrived.
+ */
 export function askAboutSnapshot(core: RaftCore, id: NodeId, progress: Progress): void {
   const prevIndex = progress.probeSnapshot(core.options.electionTicks, core.log.firstIndex() - 1);
   if (prevIndex !== null) sendAppendMessage(core, { id, progress, prevIndex, entries: [] });
@@ -137,7 +140,7 @@ export function handleAppendReply(core: RaftCore, reply: AppendReply): void {
   if (reply.rejection === null) onAppendAccepted(core, progress, reply);
   else {
     const { rejectedIndex, hintIndex, hintTerm } = reply.rejection;
-    // Skip the whole run of the leader's entries whose terms the follower cannot have (paper §5.3, end).
+    // Skip all entries whose terms the follower cannot have (paper, end of §5.3).
     const fallbackIndex = core.log.lastIndexAtOrBelowTerm(hintIndex, hintTerm);
     if (fallbackIndex < rejectedIndex - 1) sometimes('raft: several entries skipped back at once');
     if (progress.onRejected(rejectedIndex, fallbackIndex)) maybeSendAppend(core, { id: reply.from, progress, mayBeEmpty: true });
@@ -145,7 +148,7 @@ export function handleAppendReply(core: RaftCore, reply: AppendReply): void {
 }
 
 function onAppendAccepted(core: RaftCore, progress: Progress, reply: AppendReply): void {
-  // No honest peer holds more of this term's log than its leader.
+  // A correct peer cannot have more of this term's log than the leader.
   if (reply.matchIndex > core.log.lastIndex()) return;
   if (!progress.onAccepted(reply.matchIndex, core.log.firstIndex())) return;
   maybeCommit(core);
@@ -153,8 +156,9 @@ function onAppendAccepted(core: RaftCore, progress: Progress, reply: AppendReply
 }
 
 /**
- * Raises the commit index to what a majority holds durably, if that is an entry of the own term: an older entry that
- * a majority holds can still be overwritten, so it commits only under one of the own term (paper §5.4.2, E3).
+ * Advances the commit index to the highest entry that is durable on a majority, if that entry is from the current term. An
+ * entry from an earlier term can still be overwritten even when a majority has it, so it commits only indirectly (paper §5.4.2,
+ * E3).
  */
 export function maybeCommit(core: RaftCore): void {
   const leader = expectLeader(core);
@@ -167,16 +171,16 @@ export function maybeCommit(core: RaftCore): void {
     leader.uncommittedBytes -= committedBytes(core, index);
     core.log.commitTo(index);
     isRaised = true;
-    // A committed identities entry changes who counts, so count again.
+    // Committing an identities entry changes whose acknowledgements count, so recompute.
   }
   if (isRaised) broadcastCommit(core);
 }
 
-/** The highest index that a majority of the voters that count has acknowledged. */
+/** Returns the highest index that a majority of the counted voters has acknowledged. */
 function quorumIndex(core: RaftCore, leader: LeaderState): RaftIndex {
   const { ids, quorumSize } = core.log.votersInForce();
   const matches = [core.log.durableIndex];
-  // A leader that is being removed counts the others only (thesis §4.2.2).
+  // A leader that is being removed does not count itself (thesis §4.2.2).
   if (!ids.includes(core.id)) matches.pop();
   for (const [id, progress] of leader.peers) {
     matches.push(isCounted(core, id, progress.directoryId) ? progress.matchIndex : 0);

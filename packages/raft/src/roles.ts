@@ -1,16 +1,16 @@
 /**
- * Changes of role but the one to leader (leadership.ts).
+ * Role transitions, except for becoming the leader (leadership.ts).
  *
- *   follower → preCandidate   the election timeout passed without a leader
- *   preCandidate → candidate  a majority would vote for it: only now the term rises
- *   candidate → leader        a majority voted for it
- *   any → follower            a higher term was seen, or a leader of the own term, or a quorum was lost
+ *   follower → preCandidate   the election timeout expired
+ *   preCandidate → candidate  a majority granted the pre-vote; only now is the term incremented
+ *   candidate → leader        a majority granted the vote
+ *   any → follower            a higher term or a current leader was seen, or the leader lost its quorum
  */
 
 import { assert, type NodeId, type Term } from '@jackdaw/base';
 import { drawElectionTimeout, isVoter, type RaftCore } from './core.ts';
 
-/** Also what a node that is no voter becomes: then the role is `observer`. */
+/** Steps down to follower, or to observer if this node is not a voter. */
 export function becomeFollower(core: RaftCore, term: Term, leaderId: NodeId | null): void {
   enterTerm(core, term);
   leaveLeadership(core);
@@ -23,11 +23,11 @@ export function becomePreCandidate(core: RaftCore): void {
   resetElection(core);
   core.role = 'preCandidate';
   core.leaderId = null;
-  // Asking oneself needs no disk: a pre-vote is no promise.
+  // A pre-vote is not binding, so this node's own one counts without being persisted.
   core.votes.set(core.id, true);
 }
 
-/** Its own vote is counted only when it is durable: see onVotePersisted in elections.ts. */
+/** Starts a new term and votes for this node. That vote counts only once it is durable (`onVotePersisted` in elections.ts). */
 export function becomeCandidate(core: RaftCore): void {
   assert(core.role !== 'leader' && isVoter(core), 'only a voter that does not lead campaigns');
   enterTerm(core, core.term + 1);
@@ -52,7 +52,7 @@ function resetElection(core: RaftCore): void {
   drawElectionTimeout(core);
 }
 
-/** Pending reads fail: another leader may have been elected already (E6). So does a change of voters that is not committed. */
+/** Fails pending reads, because another leader may already exist (E6), and reports an uncommitted voter change as lost. */
 function leaveLeadership(core: RaftCore): void {
   for (const read of core.leader?.reads ?? []) core.readOutcomes.push({ readId: read.readId, index: null });
   const change = core.leader?.change ?? null;

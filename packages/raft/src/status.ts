@@ -1,5 +1,5 @@
 /**
- * What an operator, a metric or the broker may know of a node.
+ * Builds the read-only status of a node, for the broker, metrics and operators.
  */
 
 import type { NodeId } from '@jackdaw/base';

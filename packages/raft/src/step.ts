@@ -1,8 +1,8 @@
 /**
- * Dispatch: the rules about terms that hold for whole groups of messages, then one handler for each kind.
+ * Applies the common term rules to incoming messages, and dispatches each to its handler.
  *
- * A message from an older term is of no effect, one from a newer term ends the own role (paper §5.1). The exceptions:
- * pre-votes and identity refusals do not move terms (elections.ts), observers' questions carry none (observers.ts).
+ * A message from an older term has no effect, and one from a newer term makes this node a follower (paper §5.1). Pre-votes and
+ * identity rejections do not change terms (elections.ts), and observers' queries carry none (observers.ts).
  */
 
 import { assert, type NodeId, sometimes } from '@jackdaw/base';
@@ -33,7 +33,7 @@ import { maybeChangeVoters, tickVoterChange } from './voter-changes.ts';
 export function step(core: RaftCore, message: RaftMessage): void {
   if (message.to !== core.id || message.from === core.id) return;
   dispatch(core, message);
-  // The log may have another set of voters now.
+  // The message may have changed the voter set in the log.
   arrangeVoters(core);
 }
 
@@ -61,7 +61,7 @@ function dispatch(core: RaftCore, message: RaftMessage): void {
   }
 }
 
-/** One step of time. */
+/** Advances logical time by one tick. */
 export function tick(core: RaftCore): void {
   core.ticksSinceStart += 1;
   if (core.role === 'leader') {
@@ -76,8 +76,8 @@ export function tick(core: RaftCore): void {
 }
 
 /**
- * How many ticks from now is the first that may do more than count. Whoever drives the node may give those before it all at once,
- * at the latest before the next event, and sleep meanwhile.
+ * Returns the number of ticks until one may do more than increment counters. The driver may sleep until then, provided that it
+ * delivers the skipped ticks before the next event.
  */
 export function ticksToNextAction(core: RaftCore): number {
   const { leader, options } = core;
@@ -98,7 +98,7 @@ function stepFromLeader(core: RaftCore, message: Append | Heartbeat | InstallSna
     deposeStaleLeader(core, message);
     return;
   }
-  // Two leaders in one term would be the end of all other promises (ElectionSafety).
+  // Election safety: there is at most one leader per term.
   assert(core.role !== 'leader' || message.term > core.term, `${message.from} also leads term ${message.term}`);
   if (message.term > core.term || (core.role !== 'follower' && core.role !== 'observer') || core.leaderId === null) {
     becomeFollower(core, message.term, message.from);
@@ -117,15 +117,18 @@ function stepFromLeader(core: RaftCore, message: Append | Heartbeat | InstallSna
   }
 }
 
-/** A log with voters may lack the newest of them; one without believes its configuration, and whom the driver has heard of. */
+/**
+ * Whether to accept `id` as a leader. A dynamic voter set may be out of date, so any node qualifies. With a static set, only
+ * configured voters and bootstrap nodes do.
+ */
 function mayLead(core: RaftCore, id: NodeId): boolean {
   const { ids, voters } = core.log.votersInForce();
   return voters !== null || ids.includes(id) || core.contacts.includes(id);
 }
 
 /**
- * With pre-vote nobody disturbs a leader, not even a node that got stuck in a higher term after an election that
- * failed half-way. It could never follow again, so it shows the leader the higher term.
+ * Replies to a leader from an older term with this node's term, which makes it step down. A failed election can leave a node in
+ * a higher term, and with pre-vote that node could otherwise never rejoin.
  */
 function deposeStaleLeader(core: RaftCore, message: Append | Heartbeat | InstallSnapshot | TimeoutNow): void {
   sometimes('raft: message of an old leader answered');
@@ -164,7 +167,7 @@ function handleHeartbeatReply(core: RaftCore, reply: HeartbeatReply): void {
   releaseReads(core, leader);
 }
 
-/** What may have become due by any event on a leader. */
+/** Runs the follow-up work that any event on a leader may have enabled. */
 export function afterLeaderEvent(core: RaftCore): void {
   if (core.role !== 'leader') return;
   maybeProposeIdentities(core);

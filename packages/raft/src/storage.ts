@@ -1,26 +1,26 @@
 /**
- * The durable part of the log as the core reads it, and an implementation in memory.
+ * The interface through which the core reads the durable log, and an in-memory implementation.
  *
- * The core never writes: the driver puts each Ready into the storage once it is durable. `MemoryStorage` serves the
- * tests, and is the cache that a driver with a disk keeps (append after persisting, load at start).
+ * The core never writes to it; the driver adds each Ready once that is durable. `MemoryStorage` is used in tests, and as the
+ * cache of a disk-backed driver.
  */
 
 import { assert, expectDefined, type RaftIndex, type Term } from '@jackdaw/base';
 import { entryBytes } from './entries.ts';
 import type { Entry, HardState, Snapshot, SnapshotMetadata } from './types.ts';
 
-/** Synchronous reads of what is durable. Entries are [firstIndex, lastIndex]; firstIndex − 1 is where the log was cut. */
+/** Synchronous reads of the durable log. It holds the entries [firstIndex, lastIndex]; earlier ones have been compacted. */
 export interface RaftStorage {
   initialState(): HardState;
-  /** Entries of [low, high), at least one and then no more than `maxBytes`; both bounds within the log. */
+  /** Returns the entries in [low, high), up to `maxBytes` but at least one. Both bounds must be within the log. */
   entries(low: RaftIndex, high: RaftIndex, maxBytes: number): readonly Entry[];
-  /** Term of an entry of [firstIndex − 1, lastIndex]; null outside. */
+  /** Returns the term of an entry in [firstIndex − 1, lastIndex], or null outside that range. */
   term(index: RaftIndex): Term | null;
   firstIndex(): RaftIndex;
   /** firstIndex − 1 when the log is empty. */
   lastIndex(): RaftIndex;
   snapshotMetadata(): SnapshotMetadata;
-  /** The newest snapshot, null when none was ever made. */
+  /** Returns the latest snapshot, or null if there is none. */
   snapshot(): Snapshot | null;
 }
 
@@ -77,7 +77,7 @@ export class MemoryStorage implements RaftStorage {
     this.#hardState = hardState;
   }
 
-  /** Appends `entries`, dropping first whatever the log holds from the first one's index on. */
+  /** Appends `entries`, replacing any existing entries from the first one's index onward. */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
@@ -87,7 +87,7 @@ export class MemoryStorage implements RaftStorage {
     for (const entry of entries) this.#entries.push(entry);
   }
 
-  /** Puts a received snapshot in the place of the whole log. */
+  /** Replaces the whole log with a received snapshot. */
   installSnapshot(snapshot: Snapshot): void {
     assert(snapshot.metadata.index > this.snapshotMetadata().index, 'an older snapshot would replace a newer one');
     this.#snapshot = snapshot;
@@ -96,12 +96,12 @@ export class MemoryStorage implements RaftStorage {
     this.#entries = [];
   }
 
-  /** Keeps a snapshot that this node has made itself (RaftNode.createdSnapshot); the log stays until `compact`. */
+  /** Stores a snapshot that this node created (`RaftNode.createdSnapshot`). The entries remain until `compact` is called. */
   saveSnapshot(snapshot: Snapshot): void {
     if (snapshot.metadata.index > this.snapshotMetadata().index) this.#snapshot = snapshot;
   }
 
-  /** Drops entries up to and with `index`, which a snapshot must cover. Nothing happens when they are gone already. */
+  /** Discards the entries up to and including `index`, which a snapshot must cover. Idempotent. */
   compact(index: RaftIndex): void {
     if (index <= this.#cutIndex) return;
     assert(index <= this.snapshotMetadata().index, `no snapshot covers the entries up to ${index}`);
@@ -111,7 +111,7 @@ export class MemoryStorage implements RaftStorage {
     this.#cutTerm = term;
   }
 
-  /** Restores what a driver has read from its disk at start. `entries` may begin before the snapshot's index. */
+  /** Loads the state that a driver read from disk at startup. `entries` may start before the snapshot's index. */
   load(state: {
     hardState: HardState;
     snapshot: Snapshot | null;

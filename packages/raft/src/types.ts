@@ -1,16 +1,15 @@
 /**
- * The nouns of the quorum: entries, durable state, snapshots, what a driver gives (options) and gets (Ready, status).
+ * The data types of the Raft package: entries, durable state, snapshots, options, Ready and status.
  *
- * This package knows neither Kafka nor disks nor sockets. A driver (broker/quorum) calls `tick`, `step` and `propose`,
- * takes a `Ready`, makes it durable, sends its messages and says `advance`. The same calls in the same order with the
- * same seed give the same effects.
+ * The package knows nothing about Kafka, disks or sockets. A driver (broker/quorum) calls `tick`, `step` and `propose`, takes a
+ * `Ready`, persists it, sends its messages and calls `advance`. The same calls with the same seed always have the same effects.
  */
 
 import type { NodeId, Prng, RaftIndex, Term } from '@jackdaw/base';
 import type { RaftMessage } from './messages.ts';
 import type { RaftStorage } from './storage.ts';
 
-/** Voter id → uuid of the data directory that this voter's log and vote live in (statement E9). */
+/** Maps a voter's id to the UUID of the data directory that stores its log and vote (E9). */
 export type Identities = ReadonlyMap<NodeId, string>;
 
 interface EntryPosition {
@@ -18,36 +17,36 @@ interface EntryPosition {
   readonly index: RaftIndex;
 }
 
-/** A change of the application's state; `data` is opaque here. */
+/** An application entry. `data` is opaque to Raft. */
 export interface NormalEntry extends EntryPosition {
   readonly kind: 'normal';
   readonly data: Uint8Array;
 }
 
-/** What a leader appends first, so that it may commit by counting in its own term (paper §8). Nothing to apply. */
+/** A new leader's first entry, which lets it commit in its own term (paper §8). The application ignores it. */
 export interface NoopEntry extends EntryPosition {
   readonly kind: 'noop';
 }
 
-/** The whole map of known voter identities, replacing the one before. Nothing to apply. */
+/** Replaces the complete map of voter identities. The application ignores it. */
 export interface IdentitiesEntry extends EntryPosition {
   readonly kind: 'identities';
   readonly identities: Identities;
 }
 
-/** What the log says of one voter. */
+/** One member of a dynamic voter set. */
 export interface Voter {
-  /** Of its data directory; null until it was heard for the first time. */
+  /** The voter's directory id, or null until the leader first hears from it. */
   readonly directoryId: string | null;
-  /** Where the others reach it; opaque here. */
+  /** The voter's endpoints. Opaque to Raft. */
   readonly data: Uint8Array;
-  /** Its disk was replaced: it is no voter until the new one has caught up, and nobody has to add it again. */
+  /** True after the voter's disk was replaced. It does not vote until it has caught up, and is then restored automatically. */
   readonly isVacant: boolean;
 }
 
 export type Voters = ReadonlyMap<NodeId, Voter>;
 
-/** The whole set of voters, replacing the one before (statement E8). Nothing to apply. */
+/** Replaces the complete voter set (E8). The application ignores it. */
 export interface VotersEntry extends EntryPosition {
   readonly kind: 'voters';
   readonly voters: Voters;
@@ -55,31 +54,31 @@ export interface VotersEntry extends EntryPosition {
 
 export type Entry = NormalEntry | NoopEntry | IdentitiesEntry | VotersEntry;
 
-/** What must survive a crash beside the log. `commitIndex` may lag: it is only ever a lower bound. */
+/** The state that must survive a crash, in addition to the log. The stored `commitIndex` is only a lower bound. */
 export interface HardState {
   readonly term: Term;
-  /** Whom this node has voted for in `term`. */
+  /** The candidate that this node voted for in `term`. */
   readonly vote: NodeId | null;
   readonly commitIndex: RaftIndex;
 }
 
 export interface SnapshotMetadata {
-  /** The last entry that the snapshot stands for. */
+  /** The index of the last entry that the snapshot covers. */
   readonly index: RaftIndex;
   readonly term: Term;
-  /** The identities in force at `index`. */
+  /** The voter identities as of `index`. */
   readonly identities: Identities;
-  /** The voters at `index`; null while the log has no set of them, and the configuration says who votes. */
+  /** The voter set as of `index`, or null if the voters are statically configured. */
   readonly voters: Voters | null;
 }
 
 export interface Snapshot {
   readonly metadata: SnapshotMetadata;
-  /** The application's state at `metadata.index`; opaque here. */
+  /** The application's state at `metadata.index`. Opaque to Raft. */
   readonly data: Uint8Array;
 }
 
-/** `preCandidate` asks whether an election could be won, without a new term; `observer` never votes or campaigns. */
+/** A `preCandidate` checks whether it could win an election, without starting a term. An `observer` never campaigns. */
 export type RaftRole = 'follower' | 'preCandidate' | 'candidate' | 'leader' | 'observer';
 
 export interface SoftState {
@@ -88,40 +87,41 @@ export interface SoftState {
   readonly leaderId: NodeId | null;
 }
 
-/** The answer to `requestRead`: state applied up to `index` is fresh; null = leadership was lost, ask again elsewhere. */
+/** The result of `requestRead`: serve the read once `index` is applied. A null index means that leadership was lost. */
 export interface ReadOutcome {
   readonly readId: number;
   readonly index: RaftIndex | null;
 }
 
-/** A change of who votes, or of where a voter is reached. */
+/** Adds a voter, removes one, or updates its endpoints. */
 export type VoterChange =
   | { readonly kind: 'add'; readonly id: NodeId; readonly directoryId: string; readonly data: Uint8Array }
-  /** Without a directory: whichever the voter has. */
+  /** A null `directoryId` matches any directory. */
   | { readonly kind: 'remove'; readonly id: NodeId; readonly directoryId: string | null }
   | { readonly kind: 'update'; readonly id: NodeId; readonly directoryId: string; readonly data: Uint8Array };
 
-/** The answer to `changeVoters`. */
+/** The immediate result of `changeVoters`. */
 export type VoterChangeResult =
-  /** Its outcome will be told in Ready.voterChanges. */
+  /** The outcome will appear in Ready.voterChanges. */
   | { readonly kind: 'accepted' }
   | { readonly kind: 'notLeader'; readonly leaderId: NodeId | null }
-  /** Another change is under way, or leadership is being handed over: try again later. */
+  /** Another voter change or a leadership transfer is in progress. Retry later. */
   | { readonly kind: 'busy' }
-  /** The voters are those of the configuration (see `keepVotersInLog`). */
+  /** The voter set is still static (see `keepVotersInLog`). */
   | { readonly kind: 'notInLog' }
   | { readonly kind: 'isVoter' }
   | { readonly kind: 'noVoter' }
   | { readonly kind: 'lastVoter' };
 
 /**
- * How a change of voters goes:
- *  - `proposed`: it is in this leader's log; one of the next two will follow;
- *  - `committed`: done, whoever leads from now on;
- *  - `lost`: leadership was lost; with `wasProposed` the next leader may still commit it;
- *  - `silent`: the new voter was not heard;
- *  - `tooSlow`: the new voter did not catch up within the rounds that it has;
- *  - `noMajority`: the new set would have none, because `missing` are not heard.
+ * The progress of a voter change:
+ *
+ * - `proposed`: the entry is in the leader's log; `committed` or `lost` will follow.
+ * - `committed`: the change is complete.
+ * - `lost`: leadership was lost. If `wasProposed`, the next leader may still commit the change.
+ * - `silent`: the new voter did not respond.
+ * - `tooSlow`: the new voter did not catch up within the allowed rounds.
+ * - `noMajority`: the new set would have no live majority, because the `missing` voters are unreachable.
  */
 export type VoterChangeState =
   | { readonly changeId: number; readonly kind: 'proposed' | 'committed' | 'silent' | 'tooSlow' }
@@ -129,14 +129,15 @@ export type VoterChangeState =
   | { readonly changeId: number; readonly kind: 'noMajority'; readonly missing: readonly NodeId[] };
 
 /**
- * One round of effects. The driver, in this order:
- *  1. sends `messages` whenever it likes;
- *  2. writes `hardState`, `snapshot` (which replaces the whole log up to its index) and `entries` (which replace
- *     whatever the log held from the first one's index on) in ONE atomic batch, synced when `mustSync`;
- *  3. puts the same into its RaftStorage, and restores the application from `snapshot`;
- *  4. sends `messagesAfterPersist` (never earlier: each is a promise about what step 2 made durable, E2);
- *  5. applies `committedEntries` (all durable here already), answers `reads` whose index has been applied;
- *  6. calls `advance(ready)`. `tick`, `step`, `propose` and `takeMessages` may be called meanwhile; `ready` may not.
+ * One batch of effects. The driver must process it in this order:
+ *
+ * 1. Send `messages`, at any time.
+ * 2. Write `hardState`, `snapshot` and `entries` in ONE atomic batch, and fsync it if `mustSync`. The snapshot replaces the log
+ *    up to its index, and the entries replace the log from the first one's index onward.
+ * 3. Add the same data to the RaftStorage, and restore the application from `snapshot`.
+ * 4. Send `messagesAfterPersist`. They must not be sent earlier, because they claim that step 2 is durable (E2).
+ * 5. Apply `committedEntries`, which are already durable, and serve the `reads` whose index has been applied.
+ * 6. Call `advance(ready)`. Until then `tick`, `step`, `propose` and `takeMessages` may be called, but not `ready`.
  */
 export interface Ready {
   readonly hardState: HardState | null;
@@ -155,9 +156,9 @@ export interface Ready {
 export type ProposeResult =
   | { readonly kind: 'accepted'; readonly index: RaftIndex; readonly term: Term }
   | { readonly kind: 'notLeader'; readonly leaderId: NodeId | null }
-  /** Larger than `maxEntryBytes`: will never be accepted (E12). */
+  /** The proposal exceeds `maxEntryBytes` and will never be accepted (E12). */
   | { readonly kind: 'tooLarge'; readonly limitBytes: number }
-  /** `maxUncommittedBytes` are waiting for a quorum, or leadership is being handed over: try again later. */
+  /** `maxUncommittedBytes` is reached, or a leadership transfer is in progress. Retry later. */
   | { readonly kind: 'busy' };
 
 export type ReadRequestResult =
@@ -167,36 +168,36 @@ export type ReadRequestResult =
 
 export interface RaftOptions {
   readonly id: NodeId;
-  /** Uuid of the data directory; a wiped disk gets a new one. */
+  /** The UUID of the data directory. A wiped disk gets a new one. */
   readonly directoryId: string;
   /**
-   * From the configuration; they count until the log has a set of its own. A node that is absent is an observer. None at all:
-   * this node waits to be told of the quorum (`lookAt`).
+   * The statically configured voters, used until the log contains a voter set. A node that is not listed is an observer. If the
+   * list is empty, the node discovers the quorum through `setContacts`.
    */
   readonly voters: readonly NodeId[];
-  /** Ticks without a leader before an election; each timeout is drawn from [electionTicks, 2·electionTicks). */
+  /** The minimum election timeout. Each actual timeout is random in [electionTicks, 2·electionTicks). */
   readonly electionTicks: number;
   /** Ticks between heartbeats; less than electionTicks. */
   readonly heartbeatTicks: number;
   readonly prng: Prng;
   readonly storage: RaftStorage;
-  /** What the application has already applied; without it, the index of the storage's snapshot. */
+  /** The index that the application has already applied. Defaults to the index of the stored snapshot. */
   readonly appliedIndex?: RaftIndex;
-  /** Entry bytes in one append message, and in one Ready's committedEntries. One larger entry travels alone. */
+  /** The maximum entry bytes in one append, and in one Ready's `committedEntries`. A larger entry is sent alone. */
   readonly maxMessageBytes: number;
-  /** Unacknowledged append messages to one peer. */
+  /** The maximum number of unacknowledged appends per peer. */
   readonly maxInflightMessages: number;
-  /** Unacknowledged append bytes to one peer; without it, maxInflightMessages · maxMessageBytes. */
+  /** The maximum unacknowledged bytes per peer. Defaults to maxInflightMessages · maxMessageBytes. */
   readonly maxInflightBytes?: number;
-  /** Proposed but not committed bytes on the leader; past it, `busy`. */
+  /** The maximum uncommitted bytes on the leader. Further proposals return `busy`. */
   readonly maxUncommittedBytes: number;
-  /** Data bytes of one proposal; past it, `tooLarge`. */
+  /** The maximum size of one proposal. A larger one returns `tooLarge`. */
   readonly maxEntryBytes: number;
 }
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
-/** What a leader knows of one peer. */
+/** The leader's view of one peer. */
 export interface PeerStatus {
   readonly id: NodeId;
   /** Null until the peer has been heard from. */
@@ -212,11 +213,11 @@ export interface PeerStatus {
 
 export interface VoterStatus {
   readonly id: NodeId;
-  /** Where it is reached, as the log says; null while the voters are those of the configuration. */
+  /** The voter's endpoints from the log, or null if the voter set is static. */
   readonly data: Uint8Array | null;
   /** The committed identity, null while none is recorded. */
   readonly directoryId: string | null;
-  /** The last identity heard that differs from the recorded one: a wiped disk waiting to be re-admitted. */
+  /** The directory id that the voter last reported, if it differs from the recorded one. Its disk was then wiped. */
   readonly strangerDirectoryId: string | null;
 }
 
@@ -247,12 +248,12 @@ export interface RaftStatus {
   readonly uncommittedBytes: number;
   readonly transferringTo: NodeId | null;
   readonly voters: readonly VoterStatus[];
-  /** Whether the log says who votes, and not the configuration. */
+  /** True if the voter set is dynamic and stored in the log, rather than statically configured. */
   readonly areVotersInLog: boolean;
-  /** A change of voters that this leader has not written to its log yet: an observer that is to be added is catching up. */
+  /** The voter change that this leader has accepted but not yet appended, usually because the new voter is catching up. */
   readonly pendingChange: Pick<VoterChange, 'kind' | 'id'> | null;
-  /** Of the other voters; empty unless this node leads. */
+  /** The progress of the other voters. Empty unless this node is the leader. */
   readonly peers: readonly PeerStatus[];
-  /** Empty unless this node leads. */
+  /** The progress of the observers. Empty unless this node is the leader. */
   readonly observers: readonly PeerStatus[];
 }

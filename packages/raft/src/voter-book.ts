@@ -1,13 +1,13 @@
 /**
- * Who votes, and from which data directory: the history of the log's entries about voters (statements E8 and E9).
+ * The history of the voter set and of the voters' identities, derived from the log (E8 and E9).
  *
- * Which ids vote is what the newest entry says, committed or not: changes are of one voter at a time, so majorities of two
- * successive sets share a voter (thesis §4.1). Until the log has such an entry, the configuration says it.
+ * The latest voter-set entry takes effect as soon as it is appended, committed or not. That is safe because each change affects
+ * one voter, so the majorities of consecutive sets overlap (thesis §4.1). Until the log has such an entry, the configured
+ * voters apply.
  *
- * A voter's promises (its vote, its acknowledged entries) live on its disk. An id that comes back with another directory has
- * forgotten them, so nothing may count under it until the quorum has taken it in again. While the configuration says who votes, a
- * directory takes the place of another one under the same id, once that is committed (admission.ts has the argument); in a set of
- * the log, one voter leaves and another one comes.
+ * A voter's vote and acknowledged entries are stored on its disk. If it returns with a different directory it has lost them, so
+ * it does not count until the quorum re-admits it. With a static set, the new directory replaces the old one once that change
+ * is committed (admission.ts has the safety argument). With a dynamic set, the voter is removed and added again.
  */
 
 import { assert, expectDefined, type NodeId, type RaftIndex } from '@jackdaw/base';
@@ -18,29 +18,29 @@ interface VoterRecord {
   readonly index: RaftIndex;
   readonly ids: readonly NodeId[];
   readonly identities: Identities;
-  /** Null in a record of directories only: then the configuration says who votes. */
+  /** Null for an identities entry, which is used while the voter set is static. */
   readonly voters: Voters | null;
 }
 
-/** What counts now. */
+/** The voter set that currently applies. */
 export interface VotersInForce {
-  /** Whose votes and acknowledgements count. The same array for as long as the same ids vote. */
+  /** The voters' ids. The array's identity changes only when the set does. */
   readonly ids: readonly NodeId[];
-  /** Voters that make a majority. */
+  /** The number of voters that form a majority. */
   readonly quorumSize: number;
-  /** The directories that speak for them, as far as they are recorded. */
+  /** The directory id of each voter that has one recorded. */
   readonly identities: Identities;
-  /** Null while the voters are those of the configuration. */
+  /** Null while the voter set is static. */
   readonly voters: Voters | null;
-  /** Left out by the newest entry, which is not known to be committed: it may still have to lead (thesis §4.2.2). */
+  /** The voter that the latest, uncommitted entry removes. It may still have to act as the leader (thesis §4.2.2). */
   readonly leaving: { readonly id: NodeId; readonly directoryId: string | null } | null;
 }
 
 export class VoterBook {
   readonly #configured: readonly NodeId[];
-  /** Ascending by index; the first stands for everything up to the snapshot that the book began with. */
+  /** Sorted by index. The first record holds the state as of the snapshot. */
   #records: VoterRecord[];
-  /** The last answer of `inForce`, and the commit index it holds for. */
+  /** Caches the result of `inForce` for one commit index. */
   #cached: { commitIndex: RaftIndex; inForce: VotersInForce } | null = null;
 
   constructor(base: SnapshotMetadata, configured: readonly NodeId[]) {
@@ -48,7 +48,7 @@ export class VoterBook {
     this.#records = [this.#baseRecord(base)];
   }
 
-  /** Takes note of an appended entry; those of other kinds are nothing to the book. */
+  /** Records an appended voter-set or identities entry, and ignores all other kinds. */
   append(entry: Entry): void {
     if (entry.kind !== 'identities' && entry.kind !== 'voters') return;
     assert(entry.index > this.latestIndex(), 'entries about voters are appended in order');
@@ -60,7 +60,7 @@ export class VoterBook {
     this.#cached = null;
   }
 
-  /** Forgets the records at `index` and above: a new leader replaced those entries. */
+  /** Removes the records at or above `index`, after a new leader has replaced those entries. */
   truncateFrom(index: RaftIndex): void {
     while (this.#records.length > 1 && this.latestIndex() >= index) this.#records.pop();
     this.#cached = null;
@@ -71,7 +71,7 @@ export class VoterBook {
     this.#cached = null;
   }
 
-  /** Index of the newest entry about voters in the log, committed or not. */
+  /** Returns the index of the latest voter-set or identities entry, committed or not. */
   latestIndex(): RaftIndex {
     return this.#last().index;
   }
@@ -83,7 +83,7 @@ export class VoterBook {
     return { identities, voters };
   }
 
-  /** Drops records that a snapshot at `index` stands for. */
+  /** Discards the records that a snapshot at `index` covers. */
   compact(index: RaftIndex): void {
     const keep = this.#records.findLastIndex((record) => record.index <= index);
     if (keep > 0) this.#records.splice(0, keep);
@@ -104,10 +104,10 @@ export class VoterBook {
   }
 
   /**
-   * An entry of directories replaces one only once it is committed: the majority that commits it is one of the old directories.
-   * The entry before the newest is committed even if this node has not heard so, because a leader proposes the next one only
-   * after that. An uncommitted newest entry may already narrow "anybody" to one directory for a voter without a record; fewer
-   * count then, which is always safe.
+   * A replacement identity takes effect only once its entry is committed, by a majority of the old identities. The
+   * second-latest entry is always committed, even if this node does not know it, because a leader proposes the next entry only
+   * after that. A voter's first identity takes effect immediately: it only restricts which directory counts, which is always
+   * safe.
    */
   #identitiesInForce(commitIndex: RaftIndex): Identities {
     const newest = this.#last();

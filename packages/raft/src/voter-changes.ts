@@ -1,17 +1,18 @@
 /**
- * Who votes changes while the quorum works: one voter at a time, by an entry that holds the whole new set (statement E8).
+ * Changes the voter set at run time, one voter at a time. Each entry contains the complete new set (E8).
  *
- * These are the single-server changes of Raft's thesis (§4.1 to §4.2), and Kafka's (KIP-853):
- *  - The newest set in the log counts, committed or not. Majorities of two successive sets share a voter.
- *  - The next set is written when the one before is committed, and an entry of the leader's own term (admission.ts).
- *  - A new voter follows as an observer first. It has caught up when it brings, within an election timeout, what was in the log
- *    when that round began; after some rounds it is given up.
- *  - A set of which no majority is heard is not written: the quorum would stand still, and could not take it back.
- *  - A leader that is not in the new set counts the others only, until the set is committed. Then it hands over.
- *  - A voter whose disk was replaced is another voter (E9): the leader takes it out of the set, keeps its place, and gives that
- *    back to it when the new disk holds what is committed. Nobody has to ask for it.
+ * These are the single-server changes of the Raft thesis (§4.1 to §4.2) and of KIP-853:
  *
- * With `keepVotersInLog` the driver says that all nodes know such entries. The first one holds the voters of the configuration.
+ * - The latest set in the log applies, committed or not. The majorities of consecutive sets overlap.
+ * - A new set is appended only after the previous one, and an entry of the leader's term, are committed (admission.ts).
+ * - A new voter first replicates as an observer. It has caught up when one round of replication takes less than an election
+ *   timeout. The change fails after a limited number of rounds.
+ * - A set without a reachable majority is rejected, because the quorum would stall and could not undo the change.
+ * - A leader that removes itself counts only the other voters until the change is committed, and then transfers leadership.
+ * - A voter with a replaced disk counts as a different voter (E9). The leader marks it vacant, and automatically restores it
+ *   once the new disk has all committed entries.
+ *
+ * The driver calls `keepVotersInLog` once all nodes support these entries. The first entry holds the configured voters.
  */
 
 import { assert, type NodeId, sometimes } from '@jackdaw/base';
@@ -48,13 +49,13 @@ function refusalOf(voters: Voters, change: VoterChange): 'isVoter' | 'noVoter' |
   return change.kind === 'remove' && votingIds(changed(voters, change)).length === 0 ? 'lastVoter' : null;
 }
 
-/** Nobody waits for it any more. What is in the log already takes its course. */
+/** Cancels a change that has not been appended. One that is already in the log runs to completion. */
 export function cancelVoterChange(core: RaftCore, changeId: number): void {
   const { leader } = core;
   if (leader?.change?.changeId === changeId && leader.change.index === null) leader.change = null;
 }
 
-/** Goes on with what was asked for. Called after each event on a leader. */
+/** Advances the pending voter change. Called after each event on a leader. */
 export function maybeChangeVoters(core: RaftCore): void {
   const leader = expectLeader(core);
   const { change } = leader;
@@ -86,7 +87,7 @@ function maybeWriteFirstVoters(core: RaftCore): boolean {
   return true;
 }
 
-/** One step for one voter: out of the set, or back into it under its new directory. */
+/** Appends at most one step of a disk replacement: marking a voter vacant, or restoring it with its new directory. */
 function maybeReplaceDisk(core: RaftCore, leader: LeaderState): boolean {
   const { voters } = core.log.votersInForce();
   for (const [id, voter] of voters ?? []) {
@@ -107,7 +108,7 @@ function maybeReplaceDisk(core: RaftCore, leader: LeaderState): boolean {
   return false;
 }
 
-/** Ends the change when the new voter is not heard, or does not become fast enough. */
+/** Tracks the new voter's catch-up rounds. Fails the change if the voter is unreachable or too slow. */
 function hasCaughtUp(core: RaftCore, leader: LeaderState, pending: PendingChange): boolean {
   const { id, directoryId } = pending.change;
   const { electionTicks } = core.options;
@@ -158,7 +159,10 @@ function changed(voters: Voters, change: VoterChange): Voters {
   return next;
 }
 
-/** Whether a majority of `voters` is heard; else who is not. Unknown: a new leader has not heard everybody yet. */
+/**
+ * Checks whether a majority of `voters` is reachable, and otherwise returns the unreachable ones. The result is `unknown` while
+ * a new leader has not heard from enough of them yet.
+ */
 function contactWith(core: RaftCore, leader: LeaderState, voters: Voters): 'majority' | 'unknown' | readonly NodeId[] {
   const ids = votingIds(voters);
   const majority = Math.floor(ids.length / 2) + 1;
@@ -176,7 +180,10 @@ function contactWith(core: RaftCore, leader: LeaderState, voters: Voters): 'majo
   return present >= majority ? 'unknown' : missing;
 }
 
-/** Removed and committed: the others go on by themselves, and sooner when one of them is told to. */
+/**
+ * Steps down once this leader's removal is committed. It first tries a leadership transfer, which is faster than an election
+ * timeout.
+ */
 function maybeLeave(core: RaftCore, leader: LeaderState): void {
   if (isVoter(core) || leader.transfer !== null) return;
   const successor = leader.hasLeft ? null : successorOf(core);

@@ -1,9 +1,9 @@
 /**
- * Produce requests with acks=all that wait for the high watermark.
+ * The acks=all produce requests that are waiting for the high watermark.
  *
- * Appends happen in offset order, so the waiters form a sorted queue: the high watermark releases a prefix of it. Only
- * the retry of an idempotent batch waits for an older offset, and finds its place from the end. A waiter is completed
- * exactly once: released, failed with the leader's role (A22), or cancelled by its request's timeout.
+ * Appends happen in offset order, so the waiters form a sorted queue, and the high watermark releases a prefix of it. Only the
+ * retry of an idempotent batch waits for an older offset; it is inserted by searching from the end. Each waiter ends exactly
+ * once: it is released, fails when leadership is lost (A22), or is cancelled by the request timeout.
  */
 import { assert, sometimes } from '@jackdaw/base';
 import type { Offset } from '@jackdaw/base';
@@ -14,7 +14,10 @@ export interface AppendWaiter {
   cancel(): void;
 }
 
-/** One of these is made for each partition of each request with acks=all: a closure for `cancel` would double it. */
+/**
+ * One entry is allocated per partition of every acks=all request. It is a class because a `cancel` closure would double the
+ * allocations.
+ */
 class Entry implements AppendWaiter {
   readonly requiredOffset: Offset;
   complete: ((error: number) => void) | null;
@@ -38,7 +41,7 @@ export class AppendWaiters {
     return this.#entries.length - this.#head;
   }
 
-  /** `complete` is called once with a Kafka error code (0 for success) unless `cancel` is called before. */
+  /** Adds a waiter. `complete` is called once with a Kafka error code (0 on success), unless the waiter is cancelled first. */
   add(requiredOffset: Offset, complete: (error: number) => void): AppendWaiter {
     const entry = new Entry(requiredOffset, complete);
     let place = this.#entries.length;
@@ -67,7 +70,7 @@ export class AppendWaiters {
     }
   }
 
-  /** Takes over all that wait there; here nobody waits yet. */
+  /** Moves all waiters from `others` into this queue, which must be empty. */
   takeOver(others: AppendWaiters): void {
     assert(this.size === 0, 'waiters are taken over before there are new ones');
     this.#entries = others.#entries;

@@ -1,11 +1,12 @@
 /**
- * What a leader knows of one follower in its own leader epoch.
+ * The leader's view of one follower during one leader epoch.
  *
- * There is a new object for each leader epoch, so "has fetched in this epoch" (A14) is simply "has a position".
- * "Caught up" is a matter of time, not of counts (A16): a follower is behind since the last moment of which we know
- * that it has everything that the leader had then (Kafka's `lastCaughtUpTimeMs`). Kafka compares with the leader's end at
- * the previous fetch; here pushes are pipelined, and many reports come within one round trip, so the leader's end is
- * marked and the mark is moved only when the follower has reached it.
+ * Each epoch gets new objects, so a follower has fetched in this epoch (A14) exactly if it has reported a position.
+ *
+ * Lag is measured in time, not in records (A16). As in Kafka, `lastCaughtUpMs` is the last time at which the leader's log end
+ * was at an offset that the follower has since reached. Kafka compares against the log end at the previous fetch. Here
+ * replication is pipelined and many reports arrive per round trip, so the leader samples its log end, and takes a new sample
+ * only when the follower has reached the previous one.
  */
 import type { NodeId, Offset } from '@jackdaw/base';
 
@@ -13,10 +14,10 @@ export interface FollowerPosition {
   readonly brokerEpoch: number;
   /** The follower's log end offset. */
   readonly fetchOffset: Offset;
-  /** The part of it that the follower has synced; this is what counts for the high watermark (B1). */
+  /** The offset up to which the follower has fsynced. The high watermark is based on this value (B1). */
   readonly durableOffset: Offset;
   readonly logStartOffset: Offset;
-  /** Of a delayed topic: the due offset that it has on its disk (A28). */
+  /** For a delayed topic: the due offset that the follower has written to disk (A28). */
   readonly dueOffset?: Offset;
 }
 
@@ -27,21 +28,21 @@ export class FollowerProgress {
   fetchOffset: Offset = -1;
   logStartOffset: Offset = -1;
   dueOffset: Offset = 0;
-  /** Epoch of the registration under which the follower reports; −1 before it did. */
+  /** The broker epoch from the follower's last report, or -1 before the first. */
   brokerEpoch = -1;
-  /** Monotonic ms of the last moment at which the follower was known to have everything. */
+  /** The last monotonic time at which the follower is known to have been caught up. */
   lastCaughtUpMs: number;
   /**
-   * Whether it has reported since it was last left out of the ISR: what is known of a follower that has fallen silent
-   * must not let it in again.
+   * Whether the follower has reported since it was last removed from the ISR. A silent follower must not be re-added on the
+   * basis of its old position.
    */
   hasReportedSinceLeft = false;
-  /** The leader's end at some moment: when the follower reaches it, it has had everything of that moment. */
+  /** A sample of the leader's log end offset. Once the follower reaches it, the follower was caught up as of `ms`. */
   #mark: { readonly leaderEndOffset: Offset; readonly ms: number } | null = null;
-  /** The same of the leader's due offset, which the follower has not reached. */
+  /** A sample of the leader's due offset that the follower has not confirmed yet. */
   #dueMark: { readonly dueOffset: Offset; readonly ms: number } | null = null;
 
-  /** `lastCaughtUpMs`: members of the ISR at the start of the epoch get the benefit of the doubt from that moment. */
+  /** For ISR members, `lastCaughtUpMs` is the start of the epoch, which gives them a full lag period to report. */
   constructor(brokerId: NodeId, lastCaughtUpMs: number) {
     this.brokerId = brokerId;
     this.lastCaughtUpMs = lastCaughtUpMs;
@@ -55,7 +56,10 @@ export class FollowerProgress {
     return this.#dueMark !== null;
   }
 
-  /** Consumers wait for a follower that does not confirm this, so it falls behind even where nothing is appended. */
+  /**
+   * Tracks how long the follower takes to confirm the due offset. Consumers wait for that, so a slow follower lags even on an
+   * idle partition.
+   */
   expectDueOffset(dueOffset: Offset, nowMs: number): void {
     if (this.#dueMark !== null && this.dueOffset >= Math.min(dueOffset, this.#dueMark.dueOffset)) this.#dueMark = null;
     if (this.dueOffset < dueOffset) this.#dueMark ??= { dueOffset, ms: nowMs };
@@ -77,8 +81,8 @@ export class FollowerProgress {
   }
 
   /**
-   * Looks at the follower without a report of it: one that has everything has it now. A follower of a quiet partition
-   * reports nothing, and must not look far behind in the moment after the first append.
+   * Marks the follower as caught up now if it has the whole log. Followers of an idle partition send no reports, and would
+   * otherwise appear far behind right after the next append.
    */
   observe(leaderEndOffset: Offset, nowMs: number): void {
     if (this.durableOffset < leaderEndOffset) return;

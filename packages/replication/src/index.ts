@@ -1,6 +1,6 @@
 /**
- * The in-sync replicas of one partition as state machines: leader, follower, ISR and the requests that wait for them.
- * The only entrance of the package; the broker's replica manager drives these with logs, streams and the controller.
+ * State machines for the replication of one partition: the leader, the follower, the ISR and waiting produce requests. The
+ * broker's replica manager connects them to logs, replication streams and the controller.
  */
 export { AppendWaiters, type AppendWaiter } from './append-waiters.ts';
 export { FollowerProgress, type FollowerPosition } from './follower-progress.ts';

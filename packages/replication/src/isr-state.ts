@@ -1,11 +1,10 @@
 /**
- * The leader's view of the in-sync set: what the controller committed, and the one change it has been asked for.
+ * The leader's view of the ISR: the set that the controller has committed, and at most one proposed change.
  *
- * While a change is in flight its outcome is unknown, so everything that depends on the ISR uses the *maximal* set,
- * the union of both (A11, KIP-497). A change whose outcome stays unknown (controller lost, answer late) is proposed
- * again with the same partition epoch: the controller's compare-and-set makes that harmless (A15). A refusal that
- * says "your epoch is old" does not tell whether an earlier attempt went through; then the maximal set stays until
- * the metadata shows the newer partition epoch.
+ * While a change is in flight its outcome is unknown, so the leader uses the *maximal* ISR, the union of both sets (A11,
+ * KIP-497). If no response arrives, the leader resends the change with the same partition epoch, which the controller's
+ * compare-and-set makes safe (A15). A rejection for a stale epoch does not reveal whether an earlier attempt succeeded, so the
+ * maximal ISR then stays in effect until the metadata shows the new partition epoch.
  */
 import { assert, sometimes } from '@jackdaw/base';
 import type { NodeId } from '@jackdaw/base';
@@ -37,7 +36,7 @@ export class IsrState {
     return this.#maximal;
   }
 
-  /** In the maximal set and not in the committed one. */
+  /** Whether the replica is being added: it is in the maximal ISR but not in the committed one. */
   isOnlyProposed(id: NodeId): boolean {
     return this.#maximal.has(id) && !this.#committed.has(id);
   }
@@ -62,8 +61,8 @@ export class IsrState {
   }
 
   /**
-   * The controller's answer to the change in flight. In the partition epoch that is known already it says that nothing had to
-   * be changed: so it is when a leader says twice that it has recovered.
+   * Handles a successful AlterPartition response. An unchanged partition epoch means that the request was a no-op, as when a
+   * leader reports its recovery twice.
    */
   onAnswered(isr: readonly NodeId[], partitionEpoch: number): void {
     if (this.onCommitted(isr, partitionEpoch)) return;
@@ -71,7 +70,7 @@ export class IsrState {
     this.#settle(this.#committed);
   }
 
-  /** The metadata log says what is committed. Older news than what is known is ignored. */
+  /** Adopts a committed ISR. Returns false, and changes nothing, unless the partition epoch is newer. */
   onCommitted(isr: readonly NodeId[], partitionEpoch: number): boolean {
     if (partitionEpoch < this.#partitionEpoch) sometimes('replication: older news of the ISR ignored');
     if (partitionEpoch <= this.#partitionEpoch) return false;
@@ -80,13 +79,13 @@ export class IsrState {
     return true;
   }
 
-  /** The controller refused and certainly did not apply the change: back to the committed set. */
+  /** Handles a rejection that proves the change was not applied, by reverting to the committed ISR. */
   onRefused(): void {
     sometimes('replication: ISR change refused');
     if (this.#pending.kind === 'inFlight') this.#settle(this.#committed);
   }
 
-  /** The controller refused an outdated epoch: an earlier attempt may have gone through, so wait for the metadata. */
+  /** Handles a rejection for a stale epoch. An earlier attempt may have succeeded, so the leader waits for the metadata. */
   onOutdated(): void {
     if (this.#pending.kind === 'inFlight') this.#pending = { kind: 'awaitingMetadata', proposed: this.#pending.proposed };
   }

@@ -1,14 +1,17 @@
 /**
- * How fast a leader gives a replica that is moving what it lacks: as fast as producers do not notice.
+ * An adaptive throttle for reassignment traffic. The leader copies as fast as it can without hurting producer latency.
  *
- * The sign is the 99th percentile of this broker's own Produce requests. What it was when the copying began counts as calm. When
- * it is surely a seventh above that, the rate is cut; otherwise the rate grows, slowly where it was too high before. Surely: a
- * few hundred requests give another percentile every second, and a move that took each for a disturbance would crawl. The
- * percentile is that of the last seconds and shows a cut only when these are over: until then the rate stays. If the cut has not
- * helped by then, the bytes are not the reason, and what is measured counts as calm from then on: so every move comes to its end.
+ * The signal is the p99 latency of this broker's Produce requests, and its value when copying starts is the baseline. If p99 is
+ * significantly more than 15% above the baseline, the rate is cut. Otherwise it grows, slowly near the rate that last caused a
+ * cut. The significance test matters because the p99 of a few hundred requests is noisy, and reacting to noise would stall the
+ * reassignment.
+ *
+ * The percentile covers a window of several seconds, so the rate is held that long after a cut. If the cut has not helped by
+ * then, copying was not the cause, and the current latency becomes the new baseline. This guarantees that every reassignment
+ * finishes.
  */
 
-/** A percentile of so few requests that chance moves it: where it is, and the range in which it surely lies. */
+/** A latency percentile with its confidence interval. */
 export interface MeasuredLatency {
   readonly ms: number;
   readonly leastMs: number;
@@ -16,45 +19,48 @@ export interface MeasuredLatency {
 }
 
 export interface MovePace {
-  /** The latency without copying, as far as it is known. */
+  /** The baseline: the estimated p99 latency without reassignment traffic. */
   readonly calmMs: number;
   readonly bytesPerSecond: number;
-  /** The rate at which producers noticed it last; infinite before. */
+  /** The rate that last hurt producer latency, or infinity if none has. */
   readonly noticedBytesPerSecond: number;
-  /** The latency that led to the last cut, until it is known whether the cut has helped; else null. */
+  /** The latency that triggered the last cut, until it is known whether the cut helped. Null otherwise. */
   readonly noticedMs: number | null;
-  /** No change before this time. */
+  /** The rate does not change before this time. */
   readonly heldUntilMs: number;
   readonly lookedMs: number;
 }
 
 export interface PaceSigns {
   readonly nowMs: number;
-  /** The 99th percentile of Produce; null when there are too few requests to disturb. */
+  /** The p99 latency of Produce requests, or null if there are too few to measure. */
   readonly p99: MeasuredLatency | null;
-  /** What went to moving replicas since the last look. */
+  /** The bytes sent to reassigned replicas since the last update. */
   readonly sentBytes: number;
 }
 
-/** Clients shall not see a fifth, unless it is so few milliseconds that nobody wants to wait longer for a move. */
+/** Latency counts as degraded when it exceeds the baseline by both 15% and 10 ms. The goal is to stay below 20%. */
 const disturbedRatio = 1.15;
 const disturbedMs = 10;
-/** At first, so that the latency is seen to rise before it has. */
+/** The initial rate, low enough for rising latency to be detected before it does harm. */
 export const firstBytesPerSecond = 16 * 1024 * 1024;
 export const leastBytesPerSecond = 1024 * 1024;
 const cut = 1 / 4;
 const fastGrowth = 1.5;
 const slowGrowth = 1.1;
-/** Whoever copies so much more than what producers noticed, and they do not, was slowed down for another reason. */
+/** If the rate exceeds the last harmful rate by this factor without harm, the earlier slowdown had another cause. */
 const provenHarmless = 1.25;
-/** Until the percentile has forgotten what was before a cut. */
+/** How long the rate is held after a cut, so that older samples leave the percentile's window. */
 export const holdMs = 10_000;
-/** Of what producers noticed, a cut that was right takes away this part at least. */
+/** A cut has helped if it removed at least this fraction of the added latency. */
 const helpfulShare = 1 / 3;
-/** Of a new value, what goes into `calmMs` in a second. */
+/** The weight per second of a lower measurement in the baseline's moving average. */
 const learningShare = 0.2;
 
-/** The pace after a look; `before` is null when nothing was copied lately, and the result when there is nobody to disturb. */
+/**
+ * Computes the next throttle state. `before` is null if nothing was copied recently. Returns null, meaning no throttle, if
+ * there is too little producer traffic.
+ */
 export function nextPace(before: MovePace | null, { nowMs, p99, sentBytes }: PaceSigns): MovePace | null {
   if (p99 === null) return null;
   if (before === null) return firstPace(nowMs, p99.ms);
@@ -85,7 +91,7 @@ function adjusted(pace: MovePace, { p99, used }: { readonly p99: MeasuredLatency
       ...{ noticedMs: p99.ms, heldUntilMs: lookedMs + holdMs },
     };
   }
-  // A rate that is not used says nothing about a higher one.
+  // An underused limit is no evidence that a higher one would be harmless.
   if (used < bytesPerSecond / 2) return pace;
   if (used > noticedBytesPerSecond * provenHarmless) {
     return { ...pace, bytesPerSecond: bytesPerSecond * fastGrowth, noticedBytesPerSecond: Number.POSITIVE_INFINITY };
@@ -98,7 +104,7 @@ function firstPace(nowMs: number, calmMs: number): MovePace {
   const noticedBytesPerSecond = Number.POSITIVE_INFINITY;
   return {
     ...{ calmMs, bytesPerSecond: firstBytesPerSecond, noticedBytesPerSecond, noticedMs: null },
-    // That a thousand moves begin at once is felt for a moment, however little is copied.
+    // Hold the initial rate: starting many reassignments raises latency briefly, regardless of how much is copied.
     ...{ heldUntilMs: nowMs + holdMs, lookedMs: nowMs },
   };
 }

@@ -1,9 +1,9 @@
 /**
- * A follower of one partition in one leader epoch: where to fetch from, and what to do with each answer.
+ * A follower of one partition during one leader epoch. It decides where to fetch from and how to handle each response.
  *
- * The follower tells its end and the epoch of its last record; the leader either accepts or names where that epoch
- * ends in its own log, and the follower truncates there and asks again until the logs match (A1, A2, A3). Truncation
- * comes before the high watermark of the same answer is applied (A5), and nothing is appended before a match.
+ * The follower sends its log end offset and last epoch. The leader either accepts that position or returns where that epoch
+ * ends in its own log. The follower then truncates and tries again until the logs match (A1, A2, A3). It truncates before
+ * applying the response's high watermark (A5), and appends nothing until the logs match.
  */
 import { assert, sometimes } from '@jackdaw/base';
 import type { LeaderEpoch, NodeId, Offset } from '@jackdaw/base';
@@ -16,11 +16,11 @@ export interface FetchPosition {
   readonly fetchOffset: Offset;
   readonly lastFetchedEpoch: LeaderEpoch;
   readonly durableOffset: Offset;
-  /** As far as it is on the disk: whoever deleted records at the leader is told that they are gone for good. */
+  /** The log start offset that is durable on this replica. DeleteRecords completes only when the followers have reported it. */
   readonly logStartOffset: Offset;
 }
 
-/** Bounds of the leader's log, sent with every answer. */
+/** The bounds of the leader's log, which every response includes. */
 export interface LeaderLogBounds {
   readonly logStartOffset: Offset;
   readonly logEndOffset: Offset;
@@ -30,11 +30,11 @@ export interface LeaderLogBounds {
 export interface Truncation {
   readonly offset: Offset;
   /**
-   * True when records below the known high watermark are given up: only after an unclean election or lost data (A6).
-   * What the leader itself no longer keeps (its log starts above our end) is not given up by this.
+   * True if committed records are removed, which happens only after an unclean election or data loss (A6). Restarting at a
+   * higher leader log start offset does not count.
    */
   readonly isBelowHighWatermark: boolean;
-  /** True when the whole log is dropped and starts again at `offset`. */
+  /** True if the whole log is discarded and restarts at `offset`. */
   readonly isFull: boolean;
 }
 
@@ -42,7 +42,7 @@ export class PartitionFollower {
   readonly leader: NodeId;
   readonly leaderEpoch: LeaderEpoch;
   readonly #log: ReplicaLog;
-  /** This replica as its leader sees it. */
+  /** A local copy of the leader's lag calculation for this replica. */
   readonly #progress: FollowerProgress;
   #highWatermark: Offset;
 
@@ -68,15 +68,15 @@ export class PartitionFollower {
     };
   }
 
-  /** How to truncate when the leader says that our last epoch ends at `leaderEnd` in its log (KIP-279). */
+  /** Computes the truncation offset from the leader's end offset for the follower's last epoch (KIP-279). */
   planTruncation(leaderEnd: EpochEndOffset): Truncation {
     const end = this.#log.logEndOffset;
     let offset: Offset;
     if (leaderEnd.leaderEpoch < 0) offset = Math.min(leaderEnd.endOffset, end);
     else {
       const own = this.#log.endOffsetForEpoch(leaderEnd.leaderEpoch);
-      // The leader answered with an older epoch than ours that we do not have either: fall back to the end of the
-      // largest epoch below it, and let the next round settle the rest (A3).
+      // If the follower does not have the leader's epoch either, it truncates to the end of its largest earlier epoch, and the
+      // next round continues from there (A3).
       if (own.leaderEpoch < 0) offset = Math.min(leaderEnd.endOffset, end);
       else if (own.leaderEpoch !== leaderEnd.leaderEpoch) offset = Math.min(own.endOffset, end);
       else offset = Math.min(own.endOffset, leaderEnd.endOffset, end);
@@ -86,7 +86,7 @@ export class PartitionFollower {
     return this.#truncation(Math.max(offset, this.#log.logStartOffset), false);
   }
 
-  /** How to go on when the leader's log does not contain our position at all. */
+  /** Computes the truncation after the leader has returned OFFSET_OUT_OF_RANGE. */
   planOutOfRange(leader: LeaderLogBounds): Truncation | null {
     const end = this.#log.logEndOffset;
     if (leader.logEndOffset < this.#log.logStartOffset) return this.#truncation(leader.logStartOffset, true);
@@ -94,18 +94,19 @@ export class PartitionFollower {
     if (leader.logEndOffset < end) return this.#truncation(leader.logEndOffset, false);
     if (leader.logStartOffset > end) return this.#truncation(leader.logStartOffset, true);
     if (leader.logStartOffset === end && this.#log.logStartOffset === end) {
-      // Both logs were emptied, up to the same offset: nothing to differ in but an epoch that left no record. The producers of
-      // what has been deleted must stay known, or a late retry of theirs would be written twice (C1).
+      // Both logs are empty at the same offset, so they can differ only in an epoch without records. Keep the producer state,
+      // or a delayed retry of a deleted batch would be written twice (C1).
       sometimes('replication: emptied logs meet');
       return this.#truncation(end, false);
     }
-    // Inside the leader's range, and yet its epochs do not know ours: nothing in common, start again from its start.
+    // The offset is within the leader's log, but the logs have no epoch in common. Restart from the leader's log start offset.
     return this.#truncation(leader.logStartOffset, true);
   }
 
   /**
-   * `producers`: what the leader knows of producers at its log's start. Where this log starts over there, that is the only way
-   * to know them: a late retry of a batch that has been deleted would be written twice else, once this replica leads (C1).
+   * Applies a truncation. `producers` is the leader's producer state as of its log start offset. After a full truncation it is
+   * the only source of that state, without which this replica, once leader, would accept a retry of a deleted batch as new
+   * (C1).
    */
   truncate(plan: Truncation, producers: Uint8Array | null = null): void {
     const isEmpty = this.#log.logStartOffset === this.#log.logEndOffset;
@@ -115,15 +116,15 @@ export class PartitionFollower {
     );
     noteTruncation(plan, this.#log);
     if (plan.isFull) this.#log.truncateFullyAndStartAt(plan.offset, producers);
-    // Also when no record goes: an epoch in which we led and appended nothing begins at our end. It must be forgotten,
-    // or the leader, which does not know it, would send us back here for ever.
+    // Truncate even if no record is removed. This replica may have led an epoch without appending anything, and unless that
+    // epoch is dropped, the leader reports the same divergence forever.
     else this.#log.truncateTo(plan.offset);
     this.#highWatermark = plan.isFull
       ? plan.offset
       : Math.max(Math.min(this.#highWatermark, this.#log.logEndOffset), this.#log.logStartOffset);
   }
 
-  /** After the batches of an answer are in the local log: takes over the leader's high watermark (A5). */
+  /** Adopts the leader's high watermark after a response's batches have been appended (A5). */
   onAppended(leaderHighWatermark: Offset): void {
     const reached = Math.min(leaderHighWatermark, this.#log.logEndOffset);
     if (reached > this.#highWatermark) this.#highWatermark = reached;
@@ -131,8 +132,8 @@ export class PartitionFollower {
   }
 
   /**
-   * Whether the leader counts this replica as caught up, by the same measure (A16): its high watermark then waits for it, in the
-   * ISR or not. To be asked with each answer, for it goes by what the leader had at earlier ones.
+   * Whether the leader considers this replica caught up (A16), in which case its high watermark waits for it even outside the
+   * ISR. Call this for every response, because the result depends on the leader's earlier log end offsets.
    */
   isAwaited(leaderEndOffset: Offset, { nowMs, lagTimeMaxMs }: { nowMs: number; lagTimeMaxMs: number }): boolean {
     this.#progress.onReport({ ...this.position(), brokerEpoch: -1 }, leaderEndOffset, nowMs);
@@ -144,7 +145,7 @@ export class PartitionFollower {
   }
 }
 
-/** For the simulator: how much goes (A1, A3, A6). */
+/** Records for the simulator's coverage check which kind of truncation occurred (A1, A3, A6). */
 function noteTruncation(plan: Truncation, log: ReplicaLog): void {
   if (plan.isBelowHighWatermark) sometimes('replication: truncation below the high watermark');
   if (plan.isFull) sometimes('replication: truncation of the whole log');

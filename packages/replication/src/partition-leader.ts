@@ -1,10 +1,11 @@
 /**
- * The leader of one partition in one leader epoch: high watermark, in-sync set, and the promises made to producers.
+ * The leader of one partition during one leader epoch. It owns the high watermark, the ISR and the waiting produce requests.
  *
- * A new object is made for every leader epoch, so nothing learnt under an older epoch can be believed (A9, A14).
- * The driver appends and syncs; it tells this object how far the local log is and what followers report. The object
- * moves the high watermark, releases waiting producers and says which ISR it wants from the controller.
- * Rules: KIP-101, KIP-497 (maximal ISR), KIP-903 (broker epochs), KIP-966 (strict min ISR); Kafka's `Partition`.
+ * Each leader epoch gets a new object, so no follower state carries over from an older epoch (A9, A14). The driver appends and
+ * fsyncs, and reports local and follower progress. This class advances the high watermark, completes waiting requests and
+ * proposes ISR changes.
+ *
+ * It follows Kafka's `Partition`, KIP-101, KIP-497 (maximal ISR), KIP-903 (broker epochs) and KIP-966 (strict min ISR).
  */
 import { assert, buggify, sometimes } from '@jackdaw/base';
 import type { LeaderEpoch, NodeId, Offset } from '@jackdaw/base';
@@ -19,49 +20,49 @@ export interface PartitionLeaderOptions {
   readonly nodeId: NodeId;
   readonly state: PartitionState;
   readonly log: ReplicaLog;
-  /** The high watermark that this replica knew when it became leader; the log cannot be shorter (A5). */
+  /** The high watermark that this replica had when it became the leader (A5). */
   readonly highWatermark: Offset;
   readonly config: ReplicationConfig;
   readonly nowMs: number;
   /**
-   * By which this broker has led until now, on the same log: who waits for records there waits on here after `takeOver`. The
-   * epoch of a leader that stays rises when replicas are taken away at the end of a move, and no producer should notice.
+   * The previous epoch's leader object, if this broker stays the leader. `takeOver` moves its waiting requests here, so that
+   * producers see no error when the end of a reassignment bumps the leader epoch.
    */
   readonly predecessor?: PartitionLeader | null;
-  /** Called after the high watermark has moved; delayed fetches wait for it. */
+  /** Called when the high watermark advances, to complete delayed fetches. */
   readonly onHighWatermark?: (highWatermark: Offset) => void;
-  /** Called when a leader that had settled has something again that the clock must look at; see `maybeSettle`. */
+  /** Called when an idle partition needs periodic ISR checks again; see `maybeSettle`. */
   readonly onUnsettled?: () => void;
 }
 
-/** The leader's side of a partition whose records are delivered later (A28). */
+/** The leader's state for a partition with a delivery delay (A28). */
 export interface DelayedDelivery {
-  /** The records below it are old enough. */
+  /** The delay has elapsed for all records below this offset. */
   readonly dueOffset: Offset;
-  /** As far as this replica has that on its disk. */
+  /** The due offset that this replica has written to disk. */
   readonly storedDueOffset: Offset;
-  /** No consumer has been told a higher end, by this leader or a former one. */
+  /** An upper bound on the visible end offset that this or any earlier leader has exposed to consumers. */
   readonly shownOffset: Offset;
-  /** Whoever leads next will know that the records below this offset are due. */
+  /** Makes the records below `offset` visible. Every possible next leader already knows that they are due. */
   show(offset: Offset): void;
 }
 
-/** What a follower says when it starts (or starts again) to fetch. */
+/** The position from which a follower asks to start or resume fetching. */
 export interface FetchStart {
   readonly brokerId: NodeId;
   readonly currentLeaderEpoch: LeaderEpoch;
   readonly fetchOffset: Offset;
-  /** Epoch of the follower's last record, −1 when its log is empty. */
+  /** The epoch of the follower's last record, or -1 if its log is empty. */
   readonly lastFetchedEpoch: LeaderEpoch;
 }
 
 export type FetchStartAnswer =
   | { readonly kind: 'accepted' }
-  /** The logs differ before `fetchOffset`: the follower truncates by this epoch's end and asks again (A2). */
+  /** The logs diverge before `fetchOffset`. The follower truncates according to `epochEnd` and tries again (A2). */
   | { readonly kind: 'diverging'; readonly epochEnd: EpochEndOffset }
   | { readonly kind: 'error'; readonly error: number };
 
-/** An ISR that the leader wants; goes to the controller as AlterPartition with both epochs (A15). */
+/** A proposed ISR, which is sent to the controller in AlterPartition with both epochs (A15). */
 export interface IsrProposal {
   readonly leaderEpoch: LeaderEpoch;
   readonly partitionEpoch: number;
@@ -70,7 +71,7 @@ export interface IsrProposal {
 
 export class PartitionLeader {
   readonly leaderEpoch: LeaderEpoch;
-  /** Where this epoch starts in the log; fixed at the election. */
+  /** The log end offset at the time of the election. */
   readonly leaderEpochStartOffset: Offset;
   readonly #nodeId: NodeId;
   readonly #log: ReplicaLog;
@@ -79,20 +80,20 @@ export class PartitionLeader {
   readonly #onUnsettled: () => void;
   readonly #isr: IsrState;
   readonly #waiters = new AppendWaiters();
-  /** Of the group coordinator: only the high watermark, or the end of the role, completes them. */
+  /** The coordinators' waits. Unlike produce requests, they do not fail when the ISR shrinks below the minimum. */
   readonly #commits = new AppendWaiters();
   readonly #followers = new Map<NodeId, FollowerProgress>();
   #replicas: readonly NodeId[];
-  /** Replicas that a move brings, as far as it is not known to be over. */
+  /** The replicas that an ongoing reassignment is adding. */
   #adding: readonly NodeId[];
-  /** Until it has been taken over. */
+  /** Null once `takeOver` has been called. */
   #predecessor: PartitionLeader | null;
   #highWatermark: Offset;
-  /** The log's end when every follower had all of it and was in the ISR; null while the clock has to look at them. */
+  /** The log end offset at which the partition became idle with a full ISR. Null while periodic ISR checks are needed. */
   #settledEndOffset: Offset | null = null;
-  /** The error that waiting producers got when the role ended; null while it lasts. Nothing moves after it. */
+  /** The error with which leadership ended, or null while it lasts. Once it is set, no state advances. */
   #resignedWith: number | null = null;
-  /** Null where records are delivered at once. */
+  /** Null if the topic has no delivery delay. */
   #delivery: DelayedDelivery | null = null;
 
   constructor(options: PartitionLeaderOptions) {
@@ -126,7 +127,10 @@ export class PartitionLeader {
     return this.#highWatermark;
   }
 
-  /** False until the high watermark has reached this epoch's start: answers that depend on it must wait (A10). */
+  /**
+   * False until the high watermark reaches this epoch's start offset. Until then it may be lower than the previous leader's,
+   * and must not be reported to clients (A10).
+   */
   get isHighWatermarkReady(): boolean {
     return this.#highWatermark >= this.leaderEpochStartOffset;
   }
@@ -156,14 +160,14 @@ export class PartitionLeader {
   }
 
   /**
-   * `min.insync.replicas`, but never more than there are replicas (Kafka's effective min ISR). Those that a move brings do not
-   * count: a partition with one replica, which gets two more, would take no records until they have caught up (A24).
+   * `min.insync.replicas`, capped at the replication factor as in Kafka. Replicas being added by a reassignment do not count,
+   * because a partition growing from one replica to three would otherwise reject writes until they caught up (A24).
    */
   get effectiveMinIsr(): number {
     return Math.max(1, Math.min(this.#config.minInsyncReplicas(), this.settledReplicas));
   }
 
-  /** How many replicas there are without those that a move brings. */
+  /** The number of replicas, excluding those that a reassignment is adding. */
   get settledReplicas(): number {
     return this.#replicas.length - this.#adding.length;
   }
@@ -172,12 +176,12 @@ export class PartitionLeader {
     return this.#isr.committed.size < this.effectiveMinIsr;
   }
 
-  /** Whether this goes on where `leader` led, so that nothing that was known there is lost. */
+  /** Whether `leader` is this object's direct predecessor on the same broker and log. */
   continues(leader: PartitionLeader): boolean {
     return this.#predecessor === leader;
   }
 
-  /** Lets those who wait at the predecessor wait here; to be called when everybody knows the new role. */
+  /** Takes over the predecessor's waiting requests. Call it after the new role has been published. */
   takeOver(nowMs: number): void {
     const predecessor = this.#predecessor;
     this.#predecessor = null;
@@ -190,7 +194,7 @@ export class PartitionLeader {
     this.#onIsrChanged(nowMs);
   }
 
-  /** Whether a produce request with these acks may append now: 0 or a Kafka error code (A13). */
+  /** Returns 0 if a produce request with these acks may append now, and a Kafka error code otherwise (A13). */
   checkAppend(acks: number): number {
     if (this.#resignedWith !== null) return this.#resignedWith;
     if (this.#config.mayAppend?.() === false) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -199,9 +203,8 @@ export class PartitionLeader {
   }
 
   /**
-   * Calls `complete` once with 0 when every in-sync replica has everything below `requiredOffset`, or with an error
-   * (also on a leader that has resigned).
-   * Returns null when `complete` has been called already.
+   * Calls `complete` exactly once: with 0 when every in-sync replica has the records below `requiredOffset`, or with an error
+   * code. Returns null if `complete` was called synchronously.
    */
   whenReplicated(requiredOffset: Offset, complete: (error: number) => void): AppendWaiter | null {
     if (this.#resignedWith !== null) {
@@ -217,8 +220,8 @@ export class PartitionLeader {
   }
 
   /**
-   * The same for the group coordinator (CoordinatorRuntime's wait for the high watermark): an ISR that is too small after the
-   * append fails nothing, since the record stays in the log and may yet be committed. Only the end of the role is an error.
+   * Like `whenReplicated`, for coordinators. An ISR below the minimum does not fail the wait, because the record stays in the
+   * log and may still be committed. Only the loss of leadership does.
    */
   whenCommitted(requiredOffset: Offset, complete: (error: number) => void): AppendWaiter | null {
     const known = this.#resignedWith ?? (requiredOffset <= this.#highWatermark ? ErrorCode.NONE : null);
@@ -227,14 +230,17 @@ export class PartitionLeader {
     return null;
   }
 
-  /** Null: records are delivered at once from now on. */
+  /** Enables the delivery delay, or disables it if `delivery` is null. */
   delayDelivery(delivery: DelayedDelivery | null, nowMs: number): void {
     this.#delivery = delivery;
     if (delivery !== null) this.#maybeShowMore(delivery, nowMs);
     else for (const progress of this.#followers.values()) progress.expectDueOffset(0, nowMs);
   }
 
-  /** By the rules of the high watermark, with due offsets in the place of durable ones (A28). */
+  /**
+   * Advances the visible end offset by the same rules as the high watermark, using due offsets instead of durable offsets
+   * (A28).
+   */
   #maybeShowMore(delivery: DelayedDelivery, nowMs: number): void {
     if (this.#resignedWith !== null) return;
     let known = delivery.storedDueOffset;
@@ -246,16 +252,16 @@ export class PartitionLeader {
     if (!this.isUnderMinIsr) delivery.show(known);
   }
 
-  /** The driver's notice that the local log has become durable further, or longer, or that more of it is due. */
+  /** Called when the local log end offset, durable offset or due offset has advanced. */
   onLocalProgress(nowMs: number): void {
     if (this.#settledEndOffset !== null && this.#log.logEndOffset !== this.#settledEndOffset) this.#unsettle(nowMs);
     this.maybeAdvanceHighWatermark(nowMs);
   }
 
   /**
-   * Whether time alone can change nothing in the ISR: all replicas are in it and have everything, and no change is under way.
-   * Then nobody needs to look by the clock until `onUnsettled` is called: with a thousand quiet partitions, that look was most
-   * of what a broker did. Everything else that could change the ISR comes as a call.
+   * Marks the partition as idle if the passage of time cannot change its ISR: every replica is in the ISR and fully caught up,
+   * and no change is in flight. The driver then skips the periodic ISR check until `onUnsettled` is called. With a thousand
+   * idle partitions, those checks would be most of a broker's work.
    */
   maybeSettle(): boolean {
     const { committed } = this.#isr;
@@ -268,7 +274,7 @@ export class PartitionLeader {
     return true;
   }
 
-  /** Every follower has had everything up to this moment, as `observe` would have found at each look since. */
+  /** Ends the idle state, and marks every follower as caught up until now, as the skipped periodic checks would have. */
   #unsettle(nowMs: number): void {
     const leaderEndOffset = this.#settledEndOffset;
     if (leaderEndOffset === null) return;
@@ -277,7 +283,7 @@ export class PartitionLeader {
     this.#onUnsettled();
   }
 
-  /** A follower wants to fetch from a position: is its log a prefix of ours? (KIP-320, KIP-595; A2, A4, A7) */
+  /** Checks that a follower's log is a prefix of the leader's before it starts fetching (KIP-320, KIP-595; A2, A4, A7). */
   checkFetchStart(start: FetchStart): FetchStartAnswer {
     const epochError = this.checkEpoch(start.currentLeaderEpoch);
     if (epochError === ErrorCode.FENCED_LEADER_EPOCH) sometimes('replication: follower of an older epoch fenced');
@@ -287,8 +293,9 @@ export class PartitionLeader {
     const { logStartOffset, logEndOffset } = this.#log;
     if (start.lastFetchedEpoch >= 0) {
       const epochEnd = this.#log.endOffsetForEpoch(start.lastFetchedEpoch);
-      // Where the logs part has been deleted here: what the follower has from there on up to our start may be anything, and
-      // would be back in its log if it forgot our start in a crash. Our newest epoch is the one that we know from its begin.
+      // If the point of divergence has been deleted on the leader, the follower's records before the leader's log start cannot
+      // be verified. They would reappear if a crash reverted the follower's log start offset, so it must truncate fully. This
+      // does not apply to the latest epoch, which the leader knows from its start.
       const isOlder = start.lastFetchedEpoch !== this.#log.latestEpoch();
       const isPartingGone = logStartOffset > 0 && epochEnd.endOffset <= logStartOffset && isOlder;
       if (epochEnd.leaderEpoch < 0 || start.fetchOffset < logStartOffset || isPartingGone) {
@@ -308,13 +315,13 @@ export class PartitionLeader {
     return { kind: 'accepted' };
   }
 
-  /** 0, or why a request made under `currentLeaderEpoch` (−1: not given) cannot be served here (A7). */
+  /** Validates a request's `currentLeaderEpoch`, where -1 means not specified. Returns 0 or a Kafka error code (A7). */
   checkEpoch(currentLeaderEpoch: LeaderEpoch): number {
     if (currentLeaderEpoch < 0 || currentLeaderEpoch === this.leaderEpoch) return ErrorCode.NONE;
     return currentLeaderEpoch < this.leaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : ErrorCode.UNKNOWN_LEADER_EPOCH;
   }
 
-  /** A follower whose start was accepted reports how far its log is. */
+  /** Records a position report from a follower that passed `checkFetchStart`. */
   onFollowerPosition(brokerId: NodeId, position: FollowerPosition, nowMs: number): void {
     const progress = this.#followers.get(brokerId);
     if (progress === undefined) return;
@@ -326,8 +333,8 @@ export class PartitionLeader {
   }
 
   /**
-   * A broker that stood still while another process took its place does not know that yet. What it has on its disk says nothing
-   * about the disk that counts (A14). As in Kafka's `Replica.updateFetchStateOrThrow`, −1 is an epoch that is not known.
+   * Detects a report from a paused process that has since been replaced. Its position says nothing about the replacement's disk
+   * (A14). As in Kafka's `Replica.updateFetchStateOrThrow`, -1 means an unknown broker epoch.
    */
   #isOfFormerProcess(progress: FollowerProgress, { brokerEpoch }: FollowerPosition): boolean {
     if (brokerEpoch === progress.brokerEpoch || brokerEpoch < 0) return false;
@@ -336,7 +343,7 @@ export class PartitionLeader {
     return isOld;
   }
 
-  /** The ISR to ask of the controller now, or null. At most one change is in flight. */
+  /** Returns the ISR change to send to the controller, or null. At most one change is in flight. */
   maybeProposeIsr(nowMs: number, options: { isRecovering?: boolean } = {}): IsrProposal | null {
     for (const progress of this.#followers.values()) progress.observe(this.#log.logEndOffset, nowMs);
     if (this.#isr.hasPendingChange || this.#resignedWith !== null) return null;
@@ -344,7 +351,7 @@ export class PartitionLeader {
     const wanted = this.#replicas.filter((id) => this.#belongsToIsr(id, nowMs));
     const committed = this.#isr.committed;
     const isSame = wanted.length === committed.size && wanted.every((id) => committed.has(id));
-    // A leader that was elected uncleanly says once that it has recovered, whatever its ISR (KIP-704).
+    // After an unclean election the leader must report its recovery, even if the ISR is unchanged (KIP-704).
     if (isSame && options.isRecovering !== true) return null;
     if (wanted.length < committed.size) sometimes('replication: ISR shall shrink');
     if (wanted.some((id) => !committed.has(id))) sometimes('replication: ISR shall grow');
@@ -359,7 +366,7 @@ export class PartitionLeader {
     if (progress !== undefined) progress.hasReportedSinceLeft = false;
   }
 
-  /** The change in flight, to send again when its answer never came. */
+  /** Returns the in-flight ISR change, to resend it if no response arrived. */
   pendingProposal(): IsrProposal | null {
     const proposed = this.#isr.proposed;
     if (proposed === undefined || this.#resignedWith !== null) return null;
@@ -370,14 +377,15 @@ export class PartitionLeader {
     };
   }
 
-  /** The controller's answer to a proposal: the committed state, or an error code. */
+  /** Handles the AlterPartition response: the committed state, or an error code. */
   onIsrAnswer(
     answer: { isr: readonly NodeId[]; partitionEpoch: number; leaderEpoch: LeaderEpoch } | { error: number },
     nowMs: number,
   ): void {
     if ('error' in answer) this.#onIsrError(answer.error);
     else if (answer.leaderEpoch === this.leaderEpoch) {
-      // A move ends with the change of the ISR that has all it brings: from then on they count, whatever the metadata says yet.
+      // The ISR change that adds the last new replica completes a reassignment. Count those replicas now, before the metadata
+      // arrives.
       const isNew = answer.partitionEpoch > this.#isr.partitionEpoch;
       if (isNew && this.#adding.every((id) => answer.isr.includes(id))) this.#adding = [];
       this.#isr.onAnswered(answer.isr, answer.partitionEpoch);
@@ -385,7 +393,7 @@ export class PartitionLeader {
     this.#onIsrChanged(nowMs);
   }
 
-  /** The metadata log shows a newer registration of this partition in the same leader epoch. */
+  /** Applies a metadata update for this partition within the same leader epoch. */
   onMetadata(state: PartitionState, nowMs: number): void {
     assert(state.leaderEpoch === this.leaderEpoch, 'another epoch means another leader object');
     this.#unsettle(nowMs);
@@ -402,8 +410,8 @@ export class PartitionLeader {
   }
 
   /**
-   * Whether the high watermark waits for a member of the ISR that has been behind for so long. A controller would have
-   * let it go by then: without one, nothing can be acknowledged here (A26).
+   * Whether an ISR member has been lagging for more than `limitMs`. A reachable controller would have removed it by then, so
+   * this leader is probably isolated and cannot acknowledge writes (A26).
    */
   isHeldUp(nowMs: number, limitMs: number): boolean {
     for (const id of this.#isr.maximal) {
@@ -413,19 +421,19 @@ export class PartitionLeader {
     return false;
   }
 
-  /** Whether the high watermark, and so producers, may have to wait for this follower. */
+  /** Whether the high watermark waits for this follower: it is in the maximal ISR, or about to join it. */
   isAwaited(brokerId: NodeId, nowMs: number): boolean {
     if (this.#isr.maximal.has(brokerId)) return true;
     const progress = this.#followers.get(brokerId);
     return progress !== undefined && this.#isAboutToJoin(progress, nowMs);
   }
 
-  /** Every waiting producer is sent away with an error, and the role stays: what it wrote may yet be acknowledged. */
+  /** Fails all waiting produce requests without giving up leadership. Their records may still be committed. */
   failWaiting(error: number): void {
     this.#waiters.failAll(error);
   }
 
-  /** This replica no longer leads in this epoch: every waiting producer learns it (A22), and whoever comes too late. */
+  /** Ends leadership for this epoch. Current and future waits fail with `error` (A22). */
   resign(error: number = ErrorCode.NOT_LEADER_OR_FOLLOWER): void {
     if (this.#waiters.size > 0) sometimes('replication: leader resigned while producers waited');
     this.#resignedWith ??= error;
@@ -434,8 +442,9 @@ export class PartitionLeader {
   }
 
   /**
-   * Moves the high watermark to the least durable offset of the maximal ISR (A11), never back, and not while the ISR
-   * is below `min.insync.replicas` (A12). A caught-up follower that may join the ISR is waited for, so that it can.
+   * Advances the high watermark to the lowest durable offset in the maximal ISR (A11). It never decreases, and does not advance
+   * while the ISR is below `min.insync.replicas` (A12). It also waits for caught-up followers outside the ISR, which could
+   * otherwise never reach it and rejoin.
    */
   maybeAdvanceHighWatermark(nowMs: number): void {
     if (this.#delivery !== null) this.#maybeShowMore(this.#delivery, nowMs);
@@ -480,7 +489,7 @@ export class PartitionLeader {
         return;
       default:
         sometimes('replication: ISR change with an unknown outcome');
-        // Unknown outcome (timeout, controller moved): the change stays in flight and is sent again.
+        // The outcome is unknown (a timeout or a controller change), so the change stays in flight and is resent.
         return;
     }
   }
@@ -505,9 +514,10 @@ export class PartitionLeader {
   }
 
   /**
-   * A14: fetched in this epoch, at or past the high watermark and the epoch's start, alive under that broker epoch. And caught
-   * up by the measure by which it would be left out (A16): while the high watermark stands still, one that is stuck above it
-   * would come and go with every answer of the controller.
+   * Whether a follower may join the ISR (A14). It must have fetched in this epoch, be unfenced with a matching broker epoch,
+   * and have reached both the high watermark and the epoch's start offset. It must also pass the lag check that removes
+   * replicas (A16). Otherwise, while the high watermark is stalled, a stuck follower above it would be added and removed over
+   * and over.
    */
   #mayJoin(progress: FollowerProgress, nowMs: number): boolean {
     if (progress.hasReported && !this.#isEligible(progress)) sometimes('replication: ineligible follower kept out of the ISR');
@@ -515,9 +525,9 @@ export class PartitionLeader {
       sometimes('replication: follower kept out until it reaches the start of the epoch');
     }
     if (!progress.hasReported || !progress.hasReportedSinceLeft || !this.#isEligible(progress)) return false;
-    // It could lead at once, and would hide what consumers have seen (A28).
+    // As an ISR member it could become the leader, and would hide records that consumers have already seen (A28).
     if (this.#delivery !== null && progress.dueOffset < this.#delivery.shownOffset) return false;
-    // It could lead at once, and would serve what was deleted while it was away (B14).
+    // As an ISR member it could become the leader, and would serve records that were deleted while it was offline (B14).
     if (progress.logStartOffset < this.#log.logStartOffset) return false;
     if (progress.durableOffset < this.#highWatermark || progress.durableOffset < this.leaderEpochStartOffset) return false;
     return progress.isCaughtUp(this.#log.logEndOffset, nowMs, this.#config.replicaLagTimeMaxMs());

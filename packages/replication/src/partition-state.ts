@@ -1,5 +1,5 @@
 /**
- * The part of a partition's metadata that a replica acts on: what the controller committed, nothing else.
+ * The committed partition metadata that a replica acts on.
  */
 import type { LeaderEpoch, NodeId } from '@jackdaw/base';
 
@@ -7,30 +7,30 @@ export interface PartitionState {
   /** −1 when the partition has no leader. */
   readonly leader: NodeId;
   readonly leaderEpoch: LeaderEpoch;
-  /** Grows with every change of the partition's registration; the compare-and-set token of AlterPartition (A15). */
+  /** Increases with every change to the partition's metadata. AlterPartition uses it for compare-and-set (A15). */
   readonly partitionEpoch: number;
   readonly replicas: readonly NodeId[];
-  /** Those of the replicas that a move brings; absent: none. */
+  /** The replicas that a reassignment is adding, if any. */
   readonly adding?: readonly NodeId[];
   readonly isr: readonly NodeId[];
 }
 
-/** The facts about other brokers that decide whether one may (re)join the ISR (A14). */
+/** The state of another broker, which determines whether its replica may join the ISR (A14). */
 export interface BrokerFacts {
   readonly brokerEpoch: number;
   readonly isFenced: boolean;
   readonly isShuttingDown: boolean;
-  /** Its replica of this partition lies in a log directory that has failed, or was lost. */
+  /** True if the broker's replica of this partition is in a failed or lost log directory. */
   readonly isOffline?: boolean;
 }
 
 export interface ReplicationConfig {
-  /** `min.insync.replicas` of the topic, now. */
+  /** Returns the topic's current `min.insync.replicas`. */
   minInsyncReplicas(): number;
-  /** `replica.lag.time.max.ms`, now. */
+  /** Returns the current `replica.lag.time.max.ms`. */
   replicaLagTimeMaxMs(): number;
-  /** What the newest metadata image says of a broker with a replica; undefined when it is not registered. */
+  /** Returns a broker's state from the latest metadata image, or undefined if it is not registered. */
   broker(id: NodeId): BrokerFacts | undefined;
-  /** False while this broker has to expect that others lead its partitions, although it has not heard so. */
+  /** Returns false while this broker must assume that it has been replaced as the leader, although no metadata says so yet. */
   mayAppend?(): boolean;
 }

@@ -1,5 +1,5 @@
 /**
- * Which replica a consumer should read from (KIP-392): Kafka's `RackAwareReplicaSelector`.
+ * Selects the preferred read replica for a consumer (KIP-392), like Kafka's `RackAwareReplicaSelector`.
  */
 import type { NodeId, Offset } from '@jackdaw/base';
 
@@ -7,13 +7,13 @@ export interface ReadableReplica {
   readonly nodeId: NodeId;
   readonly rack: string | null;
   readonly logEndOffset: Offset;
-  /** Monotonic ms of the last moment at which it was known to have everything. */
+  /** The last monotonic time at which the replica is known to have been caught up. */
   readonly lastCaughtUpMs: number;
 }
 
 /**
- * The replica in the rack of the consumer, null for the leader: where the leader is in that rack itself, and where nobody is. Of
- * several it is the one that is furthest. `followers` are those in sync that have the offset that is asked for.
+ * Returns the most up-to-date follower in the consumer's rack. Returns null, meaning the leader, if the leader is in that rack
+ * or no follower is. `followers` must be in sync and have the requested offset.
  */
 export function replicaInRack(
   rack: string,
