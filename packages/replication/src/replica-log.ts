@@ -1,12 +1,11 @@
 /**
- * What the replication core needs of a local log: synchronous facts and the two ways to shorten it.
+ * The view of a local log that the replication state machines need: its offsets and epochs, and truncation.
  *
- * `@jackdaw/log`'s PartitionLog satisfies this interface; tests use an in-memory one. The core never appends or reads
- * records: the driver does, and reports what happened.
+ * `PartitionLog` implements this interface, and tests use an in-memory version. Only the driver appends and reads records.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 
-/** Where an epoch ends: `endOffset` is exclusive. Both are −1 when the epoch is not known (Kafka's "undefined"). */
+/** The exclusive end offset of a leader epoch. Both fields are -1 if the epoch is unknown, as in Kafka. */
 export interface EpochEndOffset {
   readonly leaderEpoch: LeaderEpoch;
   readonly endOffset: Offset;
@@ -14,29 +13,29 @@ export interface EpochEndOffset {
 
 export interface ReplicaLog {
   readonly logStartOffset: Offset;
-  /** Records before it do not come back after a crash of this machine. ≤ logStartOffset. */
+  /** The log start offset that would survive a power failure. At most `logStartOffset`. */
   readonly durableStartOffset: Offset;
   /** The next offset to write. */
   readonly logEndOffset: Offset;
-  /** Records below it survive a crash of this machine (or are written, in page-cache mode). ≤ logEndOffset. */
+  /** Records below this offset have been fsynced, or only written in page-cache mode. At most `logEndOffset`. */
   readonly durableOffset: Offset;
-  /** Epoch of the last record, null when the log has never seen one. */
+  /** Returns the latest leader epoch in the log, or null if there is none. */
   latestEpoch(): LeaderEpoch | null;
   /**
-   * End of the largest epoch ≤ `epoch` that this log knows, as in KIP-101/279; `{-1, -1}` when it knows none, never
-   * the log end offset as a guess (A4).
+   * Returns the end offset of the largest known epoch ≤ `epoch` (KIP-101, KIP-279). If there is none, it returns `{-1, -1}` and
+   * never guesses the log end offset (A4).
    */
   endOffsetForEpoch(epoch: LeaderEpoch): EpochEndOffset;
-  /** Notes that `epoch` starts at `startOffset`: called by a replica that becomes leader. */
+  /** Records that `epoch` starts at `startOffset`. Called when this replica becomes the leader. */
   assignEpochStartOffset(epoch: LeaderEpoch, startOffset: Offset): void;
   /**
-   * Drops every record at or above `offset`, and every epoch that begins there: at or past the log end too, where an
-   * epoch without records may begin (Kafka's UnifiedLog.truncateTo).
+   * Removes all records at or above `offset`, and all epochs that start there. That includes an empty epoch at the log end, as
+   * in Kafka's `UnifiedLog.truncateTo`.
    */
   truncateTo(offset: Offset): void;
   /**
-   * Drops all records; the log then starts and ends at `offset`. Of producers it knows what the leader's snapshot says of all
-   * before that offset; null: nothing.
+   * Removes all records and restarts the log at `offset`. `producers` is the leader's producer snapshot as of that offset, or
+   * null to start without producer state.
    */
   truncateFullyAndStartAt(offset: Offset, producers: Uint8Array | null): void;
 }

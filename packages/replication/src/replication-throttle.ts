@@ -1,26 +1,26 @@
 /**
- * How fast replicas of one broker may catch up, in or out, where an operator has set a limit.
+ * The operator-configured replication throttle of one broker, for either inbound or outbound traffic (KIP-73).
  *
- * As in Kafka, all traffic of the partitions that are named counts, and only replicas that lag wait: one in sync that waited
- * would leave the ISR (KIP-73). Kafka compares the mean over eleven seconds with the limit, so that ten seconds' worth goes out
- * at once and then nothing for as long; here bytes are let through as the time for them passes, a second's worth at once at most.
+ * As in Kafka, all traffic of the throttled partitions counts, but only out-of-sync replicas are delayed, because delaying an
+ * in-sync one would drop it from the ISR. Kafka limits the average over eleven seconds, which produces large bursts. This is a
+ * token bucket with a burst of one second.
  */
 
-/** How much may go at once after a pause, and how far traffic that cannot be held back may get ahead; unless said otherwise. */
+/** The default burst size, as a duration at the configured rate. It also caps the debt that in-sync traffic can cause. */
 const usualBurstMs = 1_000;
-/** Kafka's `replication.quota.window.num`, of a second each. */
+/** The number of one-second samples in the rate metric, like Kafka's `replication.quota.window.num`. */
 const meterSeconds = 11;
 
 export class ReplicationThrottle {
   readonly #bytesPerSecond: () => number;
   readonly #burstMs: number;
-  /** What may go now; negative while more has gone than was allowed. */
+  /** The tokens in the bucket, in bytes. Negative after more was sent than the limit allows. */
   #allowance: number;
   #refilledMs: number;
-  /** Bytes of the last seconds, each at its second modulo their number. */
+  /** A ring buffer with the bytes sent in each recent second. */
   readonly #meter: { second: number; bytes: number }[];
 
-  /** `bytesPerSecond` is the limit as it stands now; infinite where there is none. */
+  /** `bytesPerSecond` returns the current limit, or infinity if there is none. */
   constructor(bytesPerSecond: () => number, nowMs: number, burstMs = usualBurstMs) {
     this.#bytesPerSecond = bytesPerSecond;
     this.#burstMs = burstMs;
@@ -29,27 +29,27 @@ export class ReplicationThrottle {
     this.#meter = Array.from({ length: meterSeconds }, () => ({ second: -1, bytes: 0 }));
   }
 
-  /** Bytes that a replica that lags may have now; 0 or less: it waits. */
+  /** Returns how many bytes may be sent to an out-of-sync replica now. If it is 0 or less, the replica must wait. */
   allowedBytes(nowMs: number): number {
     const rate = this.#bytesPerSecond();
     const burst = this.#burstBytes(rate);
     if (burst === Number.POSITIVE_INFINITY) return burst;
     const earned = (rate * Math.max(0, nowMs - this.#refilledMs)) / 1_000;
     this.#refilledMs = nowMs;
-    // After a time without a limit there is nothing to be paid back.
+    // If there was no limit until now, start with a full bucket.
     const before = Number.isFinite(this.#allowance) ? this.#allowance : burst;
     this.#allowance = Math.min(burst, before + earned);
     return this.#allowance;
   }
 
-  /** How long until it may have some; 0 when it may now. */
+  /** Returns how long an out-of-sync replica must wait, or 0 if it may proceed. */
   pauseMs(nowMs: number): number {
     const allowed = this.allowedBytes(nowMs);
     if (allowed > 0) return 0;
     return Math.ceil(((1 - allowed) * 1_000) / this.#bytesPerSecond());
   }
 
-  /** Bytes that have gone, to a replica that lags or to one in sync: what the latter take is a second's worth of debt at most. */
+  /** Records bytes that were sent. Traffic to in-sync replicas can overdraw the bucket by at most one burst. */
   record(bytes: number, { nowMs, isInSync }: { readonly nowMs: number; readonly isInSync: boolean }): void {
     this.#count(bytes, nowMs);
     const before = this.allowedBytes(nowMs);
@@ -58,7 +58,7 @@ export class ReplicationThrottle {
     else this.#allowance = Math.min(before, Math.max(before - bytes, -this.#burstBytes(this.#bytesPerSecond())));
   }
 
-  /** What has gone lately, in bytes a second: Kafka's `byte-rate`. */
+  /** Returns the recent throughput in bytes per second, like Kafka's `byte-rate` metric. */
   byteRate(nowMs: number): number {
     const now = Math.floor(nowMs / 1_000);
     let bytes = 0;
