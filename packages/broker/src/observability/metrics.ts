@@ -16,7 +16,10 @@ import { RequestMetrics } from './request-metrics.ts';
 import { gauge } from './scalar-families.ts';
 import type { Family, HistogramFamily } from './text-format.ts';
 
-/** A scrape within this time gets the same text: many scrapers, or a fast one, cost no more than one a second. */
+/**
+ * A scrape within this time gets the same text, so many scrapers cost no more than one. After a denied request the page is built
+ * again early, at most once, so that an operator who tests an ACL sees the denial counted.
+ */
 const defaultCacheMs = 1_000;
 
 export interface MetricsOptions {
@@ -31,6 +34,15 @@ export interface MetricsOptions {
 
 /** Which leadership moved: for `jackdaw_failover_duration_seconds`. */
 export type FailoverKind = 'controller' | 'partition';
+
+interface CachedPage {
+  readonly page: Promise<PagePiece>;
+  readonly untilMs: number;
+  readonly timer: Timer;
+  readonly denials: number | null;
+  /** It has replaced a page that had not expired. */
+  readonly isEarly: boolean;
+}
 
 export class BrokerMetrics {
   readonly contentType = prometheusContentType;
@@ -49,7 +61,7 @@ export class BrokerMetrics {
   readonly #loop: LoopStats;
   readonly #process: ProcessMetrics | null;
   /** Its text stays in memory as long as it is held here. */
-  #cached: { readonly page: Promise<PagePiece>; readonly untilMs: number; readonly timer: Timer } | null = null;
+  #cached: CachedPage | null = null;
 
   constructor(options: MetricsOptions) {
     this.#options = options;
@@ -60,12 +72,14 @@ export class BrokerMetrics {
 
   /** The beginning of the whole page, in Prometheus' text format. */
   page(): Promise<PagePiece> {
-    const { cacheMs = defaultCacheMs, platform } = this.#options;
+    const { cacheMs = defaultCacheMs, platform, sources } = this.#options;
     const nowMs = platform.clock.monotonicMs();
-    if (this.#cached !== null && nowMs < this.#cached.untilMs) return this.#cached.page;
+    const denials = sources.denials();
+    const fresh = this.#cached !== null && nowMs < this.#cached.untilMs ? this.#cached : null;
+    if (fresh !== null && (fresh.isEarly || fresh.denials === denials)) return fresh.page;
     this.#forget();
     const timer = platform.scheduler.setTimer(cacheMs, () => this.#forget());
-    this.#cached = { page: this.#newPage(), untilMs: nowMs + cacheMs, timer };
+    this.#cached = { page: this.#newPage(), untilMs: nowMs + cacheMs, timer, denials, isEarly: fresh !== null };
     return this.#cached.page;
   }
 

@@ -380,3 +380,13 @@ test('label values cannot break out of their quotes', () => {
     '# HELP x h\n# TYPE x gauge\nx{a="q\\"\\\\\\n}"} 1\n',
   );
 });
+
+test('a denial replaces the cached page, but only once', async () => {
+  let denials = 0;
+  const denying: MetricSources = { ...sources, denials: () => denials };
+  const metrics = new BrokerMetrics({ sources: denying, platform, perPartition: 'off', includeProcess: false, cacheMs: 60_000 });
+  const shown: (string | undefined)[] = [];
+  for (; denials < 3; denials++) shown.push(/^jackdaw_access_denied_total (\d+)/m.exec(await textOf(metrics))?.[1]);
+  assert.deepEqual(shown, ['0', '1', '1']);
+  metrics.close();
+});
