@@ -3,7 +3,7 @@
  */
 import { Slices } from '@jackdaw/base';
 import { Producer, type ProducerRecord } from '@jackdaw/client';
-import { badRequest, type Fields, fieldsOf, optionalWhole, textOf, wholeIn, writeJsonText } from '@jackdaw/http';
+import { ApiError, badRequest, type Fields, fieldsOf, optionalWhole, textOf, wholeIn, writeJsonText } from '@jackdaw/http';
 import { isAnswered, type Call, type Route } from '../http/call.ts';
 import { download } from '../messages/download.ts';
 import { firstPositions, positionsOfCursor } from '../messages/positions.ts';
@@ -30,6 +30,10 @@ export const messageRoutes: readonly Route[] = [
       const { name: topic } = topicOf(call, call.name);
       const wanted = recordQueryOf(query);
       const limit = wholeIn(query, 'limit', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: Number.POSITIVE_INFINITY });
+      // The status is sent before the first Fetch, which could then only break the connection.
+      if (!call.rights.authorize('TOPIC', topic, 'READ')) {
+        throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `you may not read topic ${topic}`);
+      }
       // The last ones have no beginning: a file has all there is.
       const from = wanted.from === 'latest' ? 'earliest' : wanted.from;
       await ask(async (cluster) => {

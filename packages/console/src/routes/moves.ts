@@ -62,6 +62,8 @@ export const moveRoutes: readonly Route[] = [
     method: 'POST',
     path: '/brokers/:name/drain',
     answer: async (call) => {
+      // Before the checks, whose errors name topics.
+      call.rights.expectOnCluster('ALTER_CONFIGS');
       const id = brokerIdOf(call);
       expectRoomElsewhere(call, id);
       await change(call.ask, [
@@ -75,6 +77,7 @@ export const moveRoutes: readonly Route[] = [
     method: 'POST',
     path: '/brokers/:name/restore',
     answer: async (call) => {
+      call.rights.expectOnCluster('ALTER_CONFIGS');
       const id = brokerIdOf(call);
       if (!call.host.draining().includes(id)) throw notFound(`broker ${id} is not being drained`);
       await change(call.ask, [

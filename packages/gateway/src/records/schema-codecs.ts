@@ -66,8 +66,7 @@ export class SchemaCodecs {
 
   async withText({ subject, type, text }: SchemaText): Promise<StoredSchema> {
     const { schemas } = this.#host;
-    const digest = createHash('sha256').update(text).digest('base64');
-    const schema = await this.#cached(`text ${type} ${digest} ${subject}`, async (user) => {
+    const schema = await this.#cached(`text ${type} ${digestOf(text)} ${digestOf(subject)}`, async (user) => {
       const id = await schemas.idFor(subject, { type, text, references: [] }, user);
       return (await schemas.schemaOf(id, user)) ?? unknownSchema(id);
     });
@@ -76,7 +75,7 @@ export class SchemaCodecs {
 
   /** Null: the subject has none. */
   async latestOf(subject: string): Promise<StoredSchema | null> {
-    const lookup = `latest ${subject}`;
+    const lookup = `latest ${digestOf(subject)}`;
     const schema = await this.#cached(lookup, (user) => this.#host.schemas.latestOf(subject, user));
     // Not cached: the client may register a schema now, and try again.
     if (schema === null) this.#shared.cache.delete(this.#userKey + lookup);
@@ -110,6 +109,11 @@ export class SchemaCodecs {
     put(cache, key, entry);
     return schema;
   }
+}
+
+/** Clients choose texts and subjects, and their length must not determine the size of a cache key. */
+function digestOf(text: string): string {
+  return createHash('sha256').update(text).digest('base64');
 }
 
 function put(cache: Map<string, CacheEntry>, key: string, entry: CacheEntry): void {
