@@ -3,6 +3,7 @@
 export const slowTests = [
   'packages/sim/dist/test/',
   'dist/test/hardening/',
+  'dist/test/security/secrets',
   'dist/test/limits/',
   'dist/test/clients/',
   'dist/test/console/pages',

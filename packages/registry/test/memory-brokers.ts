@@ -38,6 +38,7 @@ export class MemoryBrokers {
   /** Each look at the clock takes so long. */
   clockStepMs = 0;
   caller: Caller = { may: () => true };
+  maxSizeBytes = Infinity;
   #nowMs = 0;
   #committed = 0;
   readonly #registries: SchemaRegistry[] = [];
@@ -117,7 +118,11 @@ export class MemoryBrokers {
   }
 
   #hostOf(index: number): RegistryHost {
+    const maxSizeBytes = (): number => this.maxSizeBytes;
     return {
+      get maxSizeBytes() {
+        return maxSizeBytes();
+      },
       clock: { monotonicMs: () => (this.#nowMs += this.clockStepMs), wallMs: () => 0 },
       scheduler: { defer: (next) => void setImmediate(next) },
       read: (from) => this.#read(from),

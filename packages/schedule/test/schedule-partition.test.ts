@@ -167,6 +167,28 @@ test('what is refused together goes in halves, and alone to the dead letters', (
   assert.equal(leader.state.firstNeeded(), Infinity);
 });
 
+test('a dead letter keeps its writer', () => {
+  const log = new Log();
+  const first = log.schedule([plan(1), plan(1, { target: '' })]);
+  log.note({ kind: 'failed', route: { writer, target: 'orders' }, atMs: 2, offsets: [first], reason: 'denied' });
+  const work = new Leader(log).next(10);
+  assert.deepEqual(work?.route.name, { writer, target: '' });
+  assert.deepEqual(work.kind === 'begin' && work.offsets, [first + 1, first]);
+});
+
+test('a dead letter that release 0.3.0 has delivered without a writer is not delivered again', () => {
+  const log = new Log();
+  const first = log.schedule([plan(1, { target: '' }), plan(2, { target: '' })]);
+  const route = { writer: { principal: '', host: '' }, target: '' };
+  const shipments = [{ partition: 0, baseSequence: 0, offsets: [first], reasons: ['retried'] }];
+  log.note({ kind: 'round', route, topic: 'dlq.orders', topicId: 'T', producerId: 7, atMs: 1, shipments });
+  log.note({ kind: 'settled', route, atMs: 1, refusals: [] });
+  const leader = new Leader(log);
+  assert.equal(leader.state.waiting, 1);
+  const work = leader.next(10);
+  assert.deepEqual(work?.kind === 'begin' && work.offsets, [first + 1]);
+});
+
 test('the next leader knows that a dead letter is gone, although an earlier record came while it was on its way', () => {
   const log = new Log();
   const refused = log.schedule([plan(50)]);

@@ -129,3 +129,10 @@ test('a console that sends passwords in the clear to other machines is told befo
   ];
   for (const settings of quiet) assert.equal(warnsWith(settings), false, JSON.stringify(Object.keys(settings)));
 });
+
+test('Kafka’s allow-list of OAuth URLs in KAFKA_OPTS applies to mirrors', () => {
+  const urls = ['https://login.example.com/token', 'file:///run/token'];
+  const loaded = load({}, { KAFKA_OPTS: `-Xmx1g -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${urls.join(',')} -Da=b` });
+  assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join('\n'));
+  assert.deepEqual(loaded.config.view.list('jackdaw.mirror.allowed.urls'), urls);
+});

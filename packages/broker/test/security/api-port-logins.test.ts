@@ -77,3 +77,29 @@ test('where the API port asks for client certificates, they are the login', asyn
   assert.deepEqual(await statuses(broker.registryPort, { own: certificateOf('anna') }), [200, 200]);
   await assert.rejects(statuses(broker.registryPort));
 });
+
+for (const key of ['ssl.client.auth', 'listener.name.ssl.ssl.client.auth']) {
+  test(`without an authorizer, ${key}=required closes the HTTP ports to anonymous callers`, async (context) => {
+    const ports = { 'schema.registry.port': '0', 'admin.port': '0' };
+    const { broker, lines } = await startSecured(context, {
+      ...ports,
+      ...tlsSettings(),
+      listeners: 'SSL://127.0.0.1:0',
+      [key]: 'required',
+    });
+    const urls = [`${broker.registryPort}/subjects`, `${broker.registryPort}/topics`, `${broker.adminPort}/api/v1/topics`];
+    for (const url of urls) assert.equal((await fetch(`http://127.0.0.1:${url}`)).status, 401, url);
+    assert.equal(lines('schema.registry.port requires a login').length, 1);
+  });
+}
+
+test('without an authorizer, a client certificate admits a caller to the API port', async (context) => {
+  const { broker } = await startSecured(context, {
+    ...api,
+    ...tlsSettings(),
+    listeners: 'SSL://127.0.0.1:0',
+    'ssl.client.auth': 'required',
+  });
+  assert.deepEqual(await statuses(broker.registryPort, { own: certificateOf('anna') }), [200, 200]);
+  await assert.rejects(statuses(broker.registryPort));
+});

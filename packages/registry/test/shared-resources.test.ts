@@ -1,0 +1,103 @@
+/** What the users of a registry share: the range of schema ids, and its memory. */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import type { Caller } from '../src/index.ts';
+import { MemoryBrokers } from './memory-brokers.ts';
+
+const maxId = 2 ** 31 - 1;
+const admin: Caller = { may: () => true };
+
+function tenant(name: string): Caller {
+  return { may: (_right, subject) => subject?.includes(`${name}.`) === true };
+}
+
+async function start(context: TestContext, count = 1): Promise<MemoryBrokers> {
+  const broker = await MemoryBrokers.start(count);
+  context.after(() => broker.close());
+  return broker;
+}
+
+/** The id of the schema, or the error code. */
+async function register(broker: MemoryBrokers, subject: string, body: object): Promise<unknown> {
+  const answer = await broker.send('POST', `/subjects/${subject}/versions`, body);
+  return typeof answer === 'object' ? (answer as { id: number }).id : answer;
+}
+
+test('after an import of the highest id, new schemas get low ids that were never used', async (context) => {
+  const broker = await start(context);
+  assert.equal(await register(broker, 'kept', { schema: 'a' }), 1);
+  assert.equal(await register(broker, 'deleted', { schema: 'b' }), 2);
+  await broker.send('DELETE', '/subjects/deleted');
+  await broker.send('DELETE', '/subjects/deleted?permanent=true');
+  await broker.send('PUT', '/mode/imported', { mode: 'IMPORT' });
+  assert.equal(await register(broker, 'imported', { schema: 'c', id: maxId, version: 1 }), maxId);
+  assert.deepEqual([await register(broker, 'd', { schema: 'd' }), await register(broker, 'e', { schema: 'e' })], [3, 4]);
+});
+
+test('an overflowed id that an earlier release has stored is not given out again', async (context) => {
+  const broker = await start(context);
+  broker.append({
+    key: '{"keytype":"SCHEMA","subject":"old","version":1,"magic":1}',
+    value: JSON.stringify({ subject: 'old', version: 1, id: maxId + 1, schema: 'a', deleted: false }),
+  });
+  await broker.send('DELETE', '/subjects/old');
+  assert.equal(await register(broker, 'old', { schema: 'a' }), 1);
+});
+
+test('ids and versions beyond 32 bits are rejected', async (context) => {
+  const broker = await start(context);
+  await broker.send('PUT', '/mode/s', { mode: 'IMPORT' });
+  assert.equal(await register(broker, 's', { schema: 'a', id: maxId + 1 }), 42201);
+  assert.equal(await register(broker, 's', { schema: 'a', id: 1, version: maxId + 1 }), 42201);
+  assert.equal(await register(broker, 's', { schema: 'a', id: 1, version: maxId }), 1);
+  assert.equal(await register(broker, 's', { schema: 'b', id: 2 }), 42205);
+});
+
+test('a user who fills the registry leaves room for others, and can make room by deleting', async (context) => {
+  const broker = await start(context);
+  broker.maxSizeBytes = 200_000;
+  const large = (word: string): object => ({ schema: word.padEnd(2_000, 'x') });
+  const fill = async (prefix: string): Promise<number> => {
+    for (let count = 0; count < 100; count++) {
+      if ((await register(broker, `${prefix}${count}`, large(`${prefix}${count}`))) === 42205) return count;
+    }
+    return assert.fail('there is no limit');
+  };
+  broker.caller = tenant('red');
+  assert.ok((await fill('red.')) > 25, 'one user may use three quarters');
+  assert.equal(await register(broker, 'red.0', large('red.0')), 1, 'producers still find their schemas');
+  assert.equal(await broker.send('PUT', '/config/red.new', { compatibility: 'NONE' }), 42205);
+  broker.caller = tenant('blue');
+  assert.equal(await fill('blue.'), 2);
+  broker.caller = admin;
+  assert.ok((await fill('admin.')) > 0);
+  const { body } = await broker.ask('POST', '/subjects/more/versions', { body: { schema: 'more' } });
+  assert.match(JSON.stringify(body), /limit is 200000.*schema\.registry\.max\.bytes/);
+  for (const subject of (await broker.get('/subjects')) as string[]) {
+    await broker.send('DELETE', `/subjects/${subject}`);
+    await broker.send('DELETE', `/subjects/${subject}?permanent=true`);
+  }
+  broker.maxSizeBytes = 1;
+  assert.notEqual(await register(broker, 'more', { schema: 'more' }), 42205, 'an empty registry has the size 0');
+});
+
+test('references and context names are limited', async (context) => {
+  const broker = await start(context);
+  await register(broker, 'base', { schema: 'a' });
+  const references = Array.from({ length: 1_001 }, () => ({ name: 'base', subject: 'base', version: 1 }));
+  assert.equal(await register(broker, 's', { schema: 'b', references }), 42201);
+  broker.caller = tenant('red');
+  assert.equal(await register(broker, `:.${'c'.repeat(300)}:red.s`, { schema: 'b' }), 42205);
+  assert.equal(await register(broker, ':.c:red.s', { schema: 'b' }), 1);
+});
+
+test('a schema is readable at once on every broker after the user has registered it too', async (context) => {
+  const broker = await start(context, 2);
+  const denied: (string | null)[] = [];
+  await register(broker, 'blue.s', { schema: 'a' });
+  broker.caller = { ...tenant('red'), onDenied: (_right, subject) => void denied.push(subject) };
+  assert.equal(await broker.get('/schemas/ids/1', { broker: 1 }), 403);
+  assert.equal(await register(broker, 'red.s', { schema: 'a' }), 1);
+  assert.equal((await broker.ask('GET', '/schemas/ids/1', { broker: 1 })).status, 200);
+  assert.deepEqual(denied, ['blue.s']);
+});

@@ -1,0 +1,139 @@
+/** Rows of the privilege table about records that the broker writes for a client: schedules, retries and dead letters. */
+import assert from 'node:assert/strict';
+import { alterScheduledRecords, deleteTopics, listScheduledRecords, ShareConsumer } from '@jackdaw/client';
+import { allow, type Configs, type Rows, type Tenants, type User } from './tenants.ts';
+
+const takesDeadLetters = { 'errors.deadletterqueue.group.enable': 'true' };
+const topicDenied = /TOPIC_AUTHORIZATION_FAILED|may not write/;
+const later = (target: string): Configs => ({ 'deliver-after': '1h', 'deliver-to': target });
+
+async function create({ settle }: Tenants, user: User, topics: Readonly<Record<string, Configs>>): Promise<void> {
+  for (const [name, configs] of Object.entries(topics)) assert.equal(await user.createTopic(name, configs), 'NONE', name);
+  await settle();
+}
+
+async function deliverNow({ kafka }: User, topic: string): Promise<void> {
+  const records = await listScheduledRecords(kafka, { topic, limit: 10 });
+  assert.equal(records.length, 1);
+  for (const { error } of await alterScheduledRecords(kafka, { action: 'deliver', topic, records }))
+    assert.equal(error, undefined);
+}
+
+function logged({ cluster }: Tenants, text: string): Promise<void> {
+  return cluster.waitFor(text, () => Promise.resolve(cluster.logs().includes(text)));
+}
+
+export const deliveryRows: Rows = {
+  'Deliver a scheduled record to its `deliver-to` topic': async (tenants) => {
+    const { red, blue, cluster, grant, revoke } = tenants;
+    const schedule = { 'jackdaw.schedule.enable': 'true', 'jackdaw.schedule.dead.letter.topic': 'dlq.red.later' };
+    await create(tenants, blue, { 'blue.inbox': {} });
+    await create(tenants, red, { 'red.later': schedule, 'dlq.red.later': takesDeadLetters });
+    await assert.rejects(red.produce('red.later', 'denied', later('blue.inbox')), topicDenied);
+    const write = allow('red', 'WRITE', 'TOPIC:blue.inbox');
+    await grant(write);
+    await red.produce('red.later', 'allowed', { ...later('blue.inbox'), 'deliver-after': '1' });
+    await cluster.messages('blue.inbox', { count: 1 });
+    await red.produce('red.later', 'revoked', later('blue.inbox'));
+    await revoke(write);
+    await deliverNow(tenants.admin, 'red.later');
+    assert.deepEqual(await cluster.values('dlq.red.later', { count: 1 }), ['revoked']);
+    assert.deepEqual(await cluster.values('blue.inbox'), ['allowed']);
+  },
+
+  'Send a record back to `jackdaw.retry.to`': async (tenants) => {
+    const { red, blue, cluster, grant, revoke } = tenants;
+    await create(tenants, blue, { 'blue.jobs': {} });
+    await create(tenants, red, { 'red.jobs.retry': { 'jackdaw.retry.to': 'blue.jobs', 'jackdaw.retry.delays': '1h' } });
+    await assert.rejects(red.produce('red.jobs.retry', 'denied'), topicDenied);
+    const write = allow('red', 'WRITE', 'TOPIC:blue.jobs');
+    await grant(write);
+    await red.produce('red.jobs.retry', 'revoked');
+    await revoke(write);
+    await deliverNow(red, 'red.jobs.retry');
+    await logged(tenants, 'blue.jobs does not take it: User:red may not write to it');
+    assert.deepEqual(await cluster.values('blue.jobs'), []);
+  },
+
+  'Write a dead letter of a retry or schedule topic': async (tenants) => {
+    const { red, blue, cluster, grant } = tenants;
+    const retry = {
+      'jackdaw.retry.to': 'red.gone',
+      'jackdaw.retry.delays': '1h',
+      'jackdaw.retry.dead.letter.topic': 'dlq.blue.pay',
+    };
+    await create(tenants, blue, { 'dlq.blue.pay': takesDeadLetters });
+    await create(tenants, red, { 'red.gone': {}, 'red.pay.retry': retry });
+    await assert.rejects(red.produce('red.pay.retry', 'denied', { 'retry-attempt': '9' }), topicDenied);
+    // The other way to become a dead letter: the target disappears after the record was accepted.
+    await red.produce('red.pay.retry', 'undeliverable', {
+      '__dlq.errors.topic': 'blue.pay',
+      '__dlq.errors.group': 'blue.g',
+      own: 'x',
+    });
+    await deleteTopics(red.kafka, ['red.gone']);
+    await tenants.settle();
+    await deliverNow(red, 'red.pay.retry');
+    await logged(tenants, 'denied: User:red from 127.0.0.1: WRITE on TOPIC dlq.blue.pay');
+    await cluster.waitFor('the dead letter waits', async () => {
+      const [waiting] = await listScheduledRecords(red.kafka, { topic: 'red.pay.retry', limit: 1 });
+      return waiting?.target === '';
+    });
+    // A denied writer does not block the dead letters of other writers.
+    await grant(allow('blue', 'WRITE', 'TOPIC:red.pay.retry'));
+    await blue.produce('red.pay.retry', 'of blue', { 'retry-attempt': '9' });
+    assert.deepEqual(await cluster.values('dlq.blue.pay', { count: 1 }), ['of blue']);
+    await grant(allow('red', 'WRITE', 'TOPIC:dlq.blue.pay'));
+    const [, letter] = await cluster.messages('dlq.blue.pay', { count: 2 });
+    const valuesOf = (name: string): string[] =>
+      (letter?.headers ?? []).filter(({ key }) => key === name).map(({ value }) => Buffer.from(value ?? []).toString());
+    assert.deepEqual(['__dlq.errors.topic', '__dlq.errors.group', 'own'].map(valuesOf), [['red.pay.retry'], [], ['x']]);
+  },
+
+  'List, deliver or drop waiting records': async (tenants) => {
+    const { red, blue } = tenants;
+    await create(tenants, blue, { 'blue.target': {}, 'blue.later': { 'jackdaw.schedule.enable': 'true' } });
+    await blue.produce('blue.later', 'waiting', later('blue.target'));
+    const question = { topic: 'blue.later', limit: 10 };
+    const records = await listScheduledRecords(blue.kafka, question);
+    await assert.rejects(listScheduledRecords(red.kafka, question), { codeName: 'TOPIC_AUTHORIZATION_FAILED' });
+    await tenants.grant(allow('red', 'DESCRIBE', 'TOPIC:blue.later'));
+    for (const action of ['deliver', 'drop']) {
+      const refusal = await red.console.refusal('POST', '/topics/blue.later/waiting', { action, ...records[0] });
+      assert.equal(refusal, '403 TOPIC_AUTHORIZATION_FAILED');
+    }
+    assert.deepEqual(await listScheduledRecords(red.kafka, question), records);
+  },
+
+  'Write a dead letter of a share group': async (tenants) => {
+    const { red, blue, cluster } = tenants;
+    await create(tenants, blue, { 'dlq.blue.open': takesDeadLetters, 'dlq.blue.closed': {} });
+    await create(tenants, red, { 'red.queue': {} });
+    const group = { type: 'group', name: 'red.workers' } as const;
+    const topicKey = 'errors.deadletterqueue.topic.name';
+    assert.equal(
+      await red.alter({ type: 'group', name: 'blue.workers' }, { [topicKey]: 'dlq.red.x' }),
+      'GROUP_AUTHORIZATION_FAILED',
+    );
+    assert.equal(await red.alter(group, { 'share.auto.offset.reset': 'earliest', [topicKey]: 'dlq.blue.closed' }), 'NONE');
+    await tenants.settle();
+    await red.produce('red.queue', 'job', { '__dlq.errors.group': 'blue.workers' });
+    const worker = new ShareConsumer(red.kafka, { groupId: group.name, topics: ['red.queue'] });
+    await cluster.waitFor('the job is rejected', async () => {
+      const records = await worker.poll(200);
+      await worker.acknowledge(records, 'reject');
+      return records.length > 0;
+    });
+    await worker.close();
+    await logged(tenants, 'errors.deadletterqueue.group.enable is false');
+    // Kafka's rule: a topic that accepts dead letters accepts those of any group.
+    assert.equal(await red.alter(group, { [topicKey]: 'dlq.blue.open' }), 'NONE');
+    const [letter] = await cluster.messages('dlq.blue.open', { count: 1 });
+    const groups = letter?.headers.filter(({ key }) => key === '__dlq.errors.group');
+    assert.deepEqual(
+      groups?.map(({ value }) => Buffer.from(value ?? []).toString()),
+      ['red.workers'],
+    );
+    assert.deepEqual(await cluster.values('dlq.blue.closed'), []);
+  },
+};

@@ -1,0 +1,190 @@
+/** Rows of the privilege table about HTTP ports, open streams and delegation tokens. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { request, type IncomingMessage } from 'node:http';
+import { apis, Cluster, commitOffsets, createPartitions, deleteUser, listTopics, listUsers, setPassword } from '@jackdaw/client';
+import { ErrorCode } from '@jackdaw/protocol';
+import { ApiClient } from '../console-api/api-client.ts';
+import { HttpClient, jsonRecords } from '../gateway/http-client.ts';
+import { allow, passwordOf, type Rows, type Tenants } from './tenants.ts';
+
+const v2 = 'application/vnd.kafka.v2+json';
+
+/** A topic of blue with one record, and the ACL that lets red read it. */
+async function topicOfBlue({ blue, settle }: Tenants, topic: string) {
+  assert.equal(await blue.createTopic(topic), 'NONE');
+  await blue.produce(topic, '"before"');
+  await settle();
+  return allow('red', 'READ', `TOPIC:${topic}`);
+}
+
+export const httpRows: Rows = {
+  'Accept a request on the API port or in the console': async ({ cluster }) => {
+    for (const http of [HttpClient.of(cluster), HttpClient.of(cluster, 1, `blue:${passwordOf('red')}`)]) {
+      for (const path of ['/subjects', '/topics', '/v3/clusters']) assert.equal((await http.ask('GET', path)).status, 401);
+    }
+    assert.equal(await ApiClient.of(cluster).refusal('GET', '/topics'), '401 LOGIN_REQUIRED');
+  },
+
+  'Read, write or administer a topic over HTTP': async (tenants) => {
+    const { red, cluster } = tenants;
+    await topicOfBlue(tenants, 'blue.rest');
+    const statuses = [
+      await red.http.ask('GET', '/topics/blue.rest/partitions/0/records?offset=0'),
+      await red.http.ask('POST', '/topics/blue.rest', { body: '{"records":[{"value":1}]}', type: jsonRecords }),
+      await red.send('DELETE', `/v3/clusters/${cluster.broker(1).broker?.clusterId}/topics/blue.rest`),
+      await red.console.ask('/api/v1/topics/blue.rest', { method: 'DELETE', body: { name: 'blue.rest' } }),
+      await red.console.ask('/api/v1/topics/blue.rest/config'),
+    ].map(({ status }) => status);
+    assert.deepEqual(statuses, [403, 403, 403, 403, 403]);
+    assert.deepEqual(await cluster.values('blue.rest'), ['"before"']);
+  },
+
+  'Serve an event stream of the gateway': async (tenants) => {
+    const { red, blue, grant, revoke } = tenants;
+    const read = await topicOfBlue(tenants, 'blue.events');
+    assert.equal(await red.http.refusal('GET', '/topics/blue.events/events'), '403 40301');
+    await grant(read);
+    const events = red.http.events('/topics/blue.events/events?from=earliest');
+    assert.equal((await events.next()).value?.data.value, 'before');
+    await revoke(read);
+    // A Fetch that was authorized before may still be waiting, and returns the next record.
+    const values: unknown[] = [];
+    const ended = (async () => {
+      for await (const { data } of events) values.push(data.value);
+    })();
+    await blue.produce('blue.events', '"in flight"');
+    await ended;
+    assert.ok(values.length <= 1);
+  },
+
+  'Serve a produce stream of the gateway': async ({ cluster, admin, red, grant, revoke, settle }) => {
+    await setPassword(admin.kafka, 'temp', { password: 'temp', mechanisms: ['SCRAM-SHA-512'], iterations: 4_096 });
+    assert.equal(await red.createTopic('red.stream'), 'NONE');
+    const write = allow('temp', 'WRITE', 'TOPIC:red.stream');
+    const { registryPort: port, clusterId } = cluster.broker(1).broker ?? assert.fail();
+    const path = `/v3/clusters/${clusterId}/topics/red.stream/records`;
+    const deleteTemp = async (): Promise<void> => {
+      for (const user of await listUsers(admin.kafka, ['temp'])) await deleteUser(admin.kafka, user);
+      await settle();
+    };
+    for (const lockOut of [() => revoke(write), deleteTemp]) {
+      await grant(write);
+      const stream = request({
+        host: '127.0.0.1',
+        port,
+        path,
+        method: 'POST',
+        auth: 'temp:temp',
+        headers: { 'content-type': 'application/json' },
+      });
+      stream.on('error', () => undefined).write('{"value":{"type":"STRING","data":"before"}}');
+      const [response] = (await once(stream, 'response')) as [IncomingMessage];
+      const closed = new Promise((resolve) => response.on('error', () => undefined).on('close', resolve));
+      await once(response, 'data');
+      await lockOut();
+      stream.end('{"value":{"type":"STRING","data":"after"}}');
+      await closed;
+    }
+    assert.deepEqual(await cluster.values('red.stream'), ['before', 'before']);
+  },
+
+  'Run an HTTP consumer': async ({ red, blue }) => {
+    const create = { body: '{"name":"a"}', type: v2 };
+    assert.equal(await red.http.refusal('POST', '/consumers/blue.http', create), '403 40301');
+    assert.equal((await blue.http.ask('POST', '/consumers/blue.http', create)).status, 200);
+    assert.equal((await red.http.ask('GET', '/consumers/blue.http/instances/a/records')).status, 404);
+    assert.equal((await blue.http.ask('DELETE', '/consumers/blue.http/instances/a')).status, 204);
+  },
+
+  'Tail or download a topic in the console': async (tenants) => {
+    const { red, blue, cluster, grant, revoke } = tenants;
+    const read = await topicOfBlue(tenants, 'blue.tail');
+    await grant(allow('red', 'DESCRIBE', 'TOPIC:blue.tail'));
+    for (const route of ['messages', 'download']) {
+      assert.equal(await red.console.refusal('GET', `/topics/blue.tail/${route}?from=start`), '403 TOPIC_AUTHORIZATION_FAILED');
+    }
+    await grant(read);
+    const tail = await red.console.events('/topics/blue.tail/tail');
+    await cluster.waitFor('a record in the tail', async () => {
+      await blue.produce('blue.tail', 'allowed');
+      return JSON.stringify(tail.events).includes('allowed');
+    });
+    await revoke(read);
+    await blue.produce('blue.tail', 'in flight');
+    await cluster.waitFor('the end of the tail', () => Promise.resolve(tail.isOver));
+  },
+
+  'Show metadata, lag and live events in the console': async (tenants) => {
+    const { red, blue, cluster, grant, revoke } = tenants;
+    const read = await topicOfBlue(tenants, 'blue.lag');
+    await topicOfBlue(tenants, 'blue.watched');
+    assert.equal(await red.createTopic('red.watched'), 'NONE');
+    assert.equal(await red.console.refusal('GET', '/overview'), '403 CLUSTER_AUTHORIZATION_FAILED');
+    assert.match(cluster.logs(), /denied: User:red .* DESCRIBE on CLUSTER .*"api":"console"/);
+    assert.equal(await red.console.refusal('POST', '/brokers/1/drain', {}), '403 CLUSTER_AUTHORIZATION_FAILED');
+    await grant(read);
+    await commitOffsets(red.kafka, 'red.lag', { offsets: [{ topic: 'blue.lag', partition: 0, offset: 0 }] });
+    const lagOf = async (): Promise<number | undefined> => {
+      const { items } = await red.console.get<{ items: { id: string; lag: number }[] }>('/groups');
+      return items.find(({ id }) => id === 'red.lag')?.lag;
+    };
+    await cluster.waitFor('the lag', async () => (await lagOf()) === 1);
+    const watch = allow('red', 'DESCRIBE', 'TOPIC:blue.watched');
+    await grant(watch);
+    const page = await red.console.events('/events?topics=blue.watched,red.watched');
+    await revoke(read, watch);
+    assert.equal(await lagOf(), 0);
+    assert.doesNotMatch((await red.console.ask('/api/v1/groups/red.lag')).text, /blue\.lag/);
+    await createPartitions(blue.kafka, [{ name: 'blue.watched', partitions: 2 }]);
+    await createPartitions(red.kafka, [{ name: 'red.watched', partitions: 2 }]);
+    await cluster.waitFor('the event', () => Promise.resolve(page.isOver || page.of('partitions').length > 0));
+    page.close();
+    assert.doesNotMatch(JSON.stringify(page.events), /blue/);
+  },
+
+  'Serve metrics and health checks': async ({ cluster, red }) => {
+    const anonymous = ApiClient.of(cluster);
+    assert.equal((await anonymous.ask('/health/ready')).status, 200);
+    const denials = async (): Promise<number> =>
+      Number(/^jackdaw_access_denied_total (\d+)/m.exec((await anonymous.ask('/metrics')).text)?.[1]);
+    const before = await denials();
+    assert.equal((await red.send('GET', '/subjects/blue.counted/versions')).status, 403);
+    await cluster.waitFor('the denial is counted', async () => (await denials()) > before);
+  },
+
+  'Create, describe or use a delegation token': async ({ cluster, red, blue, settle }) => {
+    const own = { renewers: [], maxLifetimeMs: -1, ownerPrincipalType: null, ownerPrincipalName: null };
+    const forBlue = await red.kafka.callAny(apis.createDelegationToken, {
+      ...own,
+      ownerPrincipalType: 'User',
+      ownerPrincipalName: 'blue',
+    });
+    assert.equal(forBlue.errorCode, ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED);
+    const { tokenId: username, hmac } = await red.kafka.callAny(apis.createDelegationToken, own);
+    await settle();
+    assert.deepEqual((await blue.kafka.callAny(apis.describeDelegationToken, { owners: null })).tokens, []);
+    const password = Buffer.from(hmac).toString('base64');
+    assert.equal((await HttpClient.of(cluster, 1, `${username}:${password}`).ask('GET', '/topics')).status, 401);
+    assert.deepEqual([await red.createTopic('red.token'), await blue.createTopic('blue.token')], ['NONE', 'NONE']);
+    await settle();
+    const sasl = { mechanism: 'SCRAM-SHA-512', username, password, isDelegationToken: true } as const;
+    const worker = await Cluster.connect({
+      bootstrapServers: cluster.bootstrapServers,
+      tls: { ca: cluster.login?.ca ?? '' },
+      sasl,
+    });
+    try {
+      assert.deepEqual(
+        (await listTopics(worker)).map(({ name }) => name).filter((name) => name.endsWith('.token')),
+        ['red.token'],
+      );
+      assert.equal(
+        (await worker.callAny(apis.createDelegationToken, own)).errorCode,
+        ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,
+      );
+    } finally {
+      await worker.close();
+    }
+  },
+};

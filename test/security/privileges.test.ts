@@ -1,0 +1,29 @@
+/** Runs every row of the privilege table in docs/authorization.md against three brokers with two tenants. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { root } from '../tidy/source-tree.ts';
+import { allowedTokenUrl, configRows } from './config-rows.ts';
+import { deliveryRows } from './delivery-rows.ts';
+import { httpRows } from './http-rows.ts';
+import { schemaRows } from './schema-rows.ts';
+import { startTenants, type Tenants } from './tenants.ts';
+
+const rows = { ...configRows, ...deliveryRows, ...schemaRows, ...httpRows };
+let tenants: Tenants;
+
+before(async () => {
+  tenants = await startTenants(3, { 'jackdaw.mirror.allowed.urls': allowedTokenUrl });
+});
+after(() => tenants.stop());
+
+test('the documented privilege table has exactly the tested rows', () => {
+  const page = readFileSync(`${root}docs/authorization.md`, 'utf8');
+  const actions = Array.from(page.matchAll(/^\| (.+?) \| .+ \| .+ \|$/gm), ([, action]) => action);
+  assert.deepEqual(
+    actions.filter((action) => action !== 'action'),
+    Object.keys(rows),
+  );
+});
+
+for (const [action, check] of Object.entries(rows)) test(action, { timeout: 120_000 }, () => check(tenants));
