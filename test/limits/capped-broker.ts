@@ -117,7 +117,7 @@ export class CappedBroker {
         this.#expectAlive();
         throw error;
       });
-      await sleep(2);
+      await sleep(10);
       longestMs = Math.max(longestMs, this.eventLoopCpuMs - beforeMs);
     }
     other.close();

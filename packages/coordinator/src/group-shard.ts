@@ -16,8 +16,10 @@ import type { Partitions } from './consumer/assignor.ts';
 import { consumerGroupError, describeConsumerGroup } from './consumer/describe.ts';
 import { heartbeatError, refusal } from './consumer/heartbeat-request.ts';
 import { consumerGroupHeartbeat } from './consumer/heartbeat.ts';
+import { continueMatching } from './consumer/patterns.ts';
 import { TopicHashes } from './consumer/subscriptions.ts';
 import { type Deadline, Deadlines } from './deadlines.ts';
+import { growthOf, sizeOfGroup, type GroupGrowth } from './group-size.ts';
 import { listGroups } from './list-groups.ts';
 import { onGroupsLoaded, openRecords, replayMarker, replayRecord, snapshotRecords } from './loading.ts';
 import type * as messages from './messages.ts';
@@ -315,6 +317,26 @@ export class GroupShard implements GroupShardApi {
   /** The groups of an active shard, to be looked at. */
   groups(): Iterable<GroupView> {
     return this.#phase === 'active' ? this.#state.groups.values() : [];
+  }
+
+  /** Estimated bytes of memory that the request would add. */
+  growthOf(growth: GroupGrowth): number {
+    return this.#phase === 'active' ? growthOf(this.#state, growth) : 0;
+  }
+
+  sizeOf(groupId: string): number {
+    return sizeOfGroup(this.#state, groupId);
+  }
+
+  *sizes(): Generator<readonly [groupId: string, bytes: number]> {
+    const { groups, transactions } = this.#state;
+    for (const groupId of groups.keys()) yield [groupId, this.sizeOf(groupId)];
+    for (const groupId of transactions.groupIds()) if (!groups.has(groupId)) yield [groupId, this.sizeOf(groupId)];
+  }
+
+  /** Matches some more topics against the group's regular expressions. Returns whether any are left. */
+  continueMatching(groupId: string): boolean {
+    return this.#phase === 'active' && continueMatching(this.#state, groupId);
   }
 
   counts(): GroupCounts {

@@ -46,7 +46,7 @@ export {
   type Partitions,
 } from './consumer/assignor.ts';
 export { compilePattern, type SubscriptionPattern } from './consumer/subscription-pattern.ts';
-export { maxTickIntervalMs } from './limits.ts';
+export { maxMemberIdLength, maxTickIntervalMs } from './limits.ts';
 export { transactionStatuses } from './transactions/transaction-records.ts';
 export { TransactionShard } from './transactions/transaction-shard.ts';
 export { markerOutcome, type MarkerOutcome } from './transactions/markers.ts';
@@ -78,3 +78,4 @@ export {
   type ShareStateSummary,
   type StateBatch,
 } from './share-state/types.ts';
+export type { GroupGrowth } from './group-size.ts';

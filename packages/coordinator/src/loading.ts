@@ -31,7 +31,7 @@ export function replayRecord(
   { key, value }: CoordinatorRecord,
   transaction: TransactionOfRecord | null,
 ): void {
-  const record = decodeRecord(key, value === null ? null : value.slice());
+  const record = decodeRecord(key, value === null ? null : new Uint8Array(value));
   switch (record.kind) {
     case 'offset':
       if (record.value !== null && !state.groups.has(record.key.groupId)) loadSimpleGroup(state, record.key.groupId);
@@ -48,7 +48,7 @@ export function replayRecord(
         loadGroup(state, {
           groupId: record.groupId,
           value: record.value,
-          record: { key: key.slice(), value: value?.slice() ?? null },
+          record: { key: new Uint8Array(key), value: value === null ? null : new Uint8Array(value) },
         });
       return;
     case 'consumer':

@@ -10,6 +10,7 @@ import { ApiKey, apiDefinitions } from './apis.ts';
 import { bodySteps, writeBody } from './codec.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { Reader } from './reader.ts';
+import { MessageLimitError } from './request-limits.ts';
 import type { MessageSchema } from './schema.ts';
 import { maxMessageBytes, tooLong, Writer } from './writer.ts';
 
@@ -118,7 +119,10 @@ export function encodeShortResponseFrame<B, D>(frame: ResponseFrame<B, D>): Uint
 }
 
 /** As `encodeResponseFrame`, in steps of a millisecond or two. The body must stay as it is until the last. */
-export function* responseFrameSteps<B, D>({ schema, header, body }: ResponseFrame<B, D>): Generator<void, Uint8Array[]> {
+export function* responseFrameSteps<B, D>(
+  { schema, header, body }: ResponseFrame<B, D>,
+  maxBytes = Infinity,
+): Generator<void, Uint8Array[]> {
   const writer = new Writer(longSlabBytes);
   writer.reserve(frameSizeBytes);
   writeResponseHeader(writer, header);
@@ -126,6 +130,7 @@ export function* responseFrameSteps<B, D>({ schema, header, body }: ResponseFram
   let size = 0;
   const takePiece = (): void => {
     size += writer.size;
+    if (size > maxBytes) throw new MessageLimitError(`the response would be larger than ${maxBytes} bytes`);
     if (size > maxMessageBytes) throw new ProtocolError('message larger than 2 GiB');
     chunks.push(...writer.takeChunks());
   };

@@ -7,6 +7,7 @@
  */
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
 import { ProtocolError } from './protocol-error.ts';
+import { longNameBytes, MessageLimitError, stringBytesPerElement } from './request-limits.ts';
 import { uuidBytes, uuidFromBytes } from './uuid.ts';
 
 /**
@@ -25,9 +26,15 @@ export class Reader {
   readonly view: DataView;
   /** Next byte to read; 0 ≤ position ≤ bytes.length. */
   position: number;
+  /** Array elements, tagged fields and string bytes read so far, in elements. It estimates the size of the decoded message. */
+  elements = 0;
+  hasLongName = false;
+  readonly #maxRequestElements: number;
   #elementsLeft = maxElementsPerMessage;
 
-  constructor(bytes: Uint8Array, position = 0) {
+  /** Reads beyond `maxRequestElements` throw {@link MessageLimitError} before they allocate anything. */
+  constructor(bytes: Uint8Array, position = 0, maxRequestElements = 0x3fff_ffff) {
+    this.#maxRequestElements = maxRequestElements;
     this.bytes = bytes;
     this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.position = position;
@@ -35,6 +42,15 @@ export class Reader {
 
   get remaining(): number {
     return this.bytes.length - this.position;
+  }
+
+  /** Adds to {@link elements}, and throws if that exceeds the limit. */
+  addElements(count: number): void {
+    this.elements += count;
+    if (this.elements <= this.#maxRequestElements) return;
+    throw new MessageLimitError(
+      `the request has at least ${this.elements} elements, and the limit is ${this.#maxRequestElements}`,
+    );
   }
 
   /** Moves past `size` bytes and returns where they begin. */
@@ -168,6 +184,7 @@ export class Reader {
     if (count === 0) return 0;
     // A tagged field takes two bytes at least: its number and its size.
     if (count * 2 > this.remaining) throw new ProtocolError(`${count} tagged fields in ${this.remaining} bytes`);
+    this.addElements(count);
     return count;
   }
 
@@ -218,6 +235,7 @@ export class Reader {
     if (count < 0 || count * elementBytes > this.remaining) {
       throw new ProtocolError(`${count} elements of ${elementBytes} bytes or more in ${this.remaining} bytes`);
     }
+    this.addElements(count);
     this.#elementsLeft -= count;
     if (this.#elementsLeft < 0) throw new ProtocolError(`more than ${maxElementsPerMessage} array elements`);
     return count;
@@ -235,6 +253,8 @@ export class Reader {
       const text = asciiText(this.bytes, start, length);
       if (text !== null) return text;
     }
+    this.addElements(Math.floor(length / stringBytesPerElement));
+    if (length >= longNameBytes) this.hasLongName = true;
     const text = decodeText(this.bytes.subarray(start, start + length));
     if (length > maxStringBytes / replacementBytes) expectWritable(text);
     return text;

@@ -63,6 +63,7 @@ const services = {
   clock: { monotonicMs: () => 0, wallMs: () => 0 },
   access: { guardFor: () => openGuard },
   budgets: { of: () => null },
+  admission: { maxElements: 200_000, costOf: () => null },
 } as unknown as BrokerServices;
 const dispatcher = new Dispatcher(services, failing, {
   onResponse: () => undefined,

@@ -1,10 +1,11 @@
 /**
  * Produce v3–13: appends one record batch to each of the partitions named.
  *
- * Everything up to the append happens before the first await, so batches of one connection land in the order in which they were
- * sent. Only the first batch of a transaction in a partition waits for the coordinator, and what follows it there waits behind it
- * (`transactions/first-batches.ts`). acks=all waits for the high watermark, acks=1 for nothing, acks=0 gets no answer (and loses
- * its connection on an error, as in Kafka). v10+ names the new leader when it has moved (KIP-951); v13 has topic ids.
+ * Batches of one connection land in the order in which they were sent. A usual request is appended before the first await, and a
+ * large one in several turns (`produce-work.ts`). The first batch of a transaction in a partition waits for the coordinator, and
+ * what follows it there waits behind it (`transactions/first-batches.ts`). acks=all waits for the high watermark, acks=1 for
+ * nothing, acks=0 gets no answer (and loses its connection on an error, as in Kafka). v10+ names the new leader when it has moved
+ * (KIP-951); v13 has topic ids.
  */
 import { buggify } from '@jackdaw/base';
 import {
@@ -30,9 +31,10 @@ import { to } from '../security/access-guard.ts';
 import { naming } from './access-rules.ts';
 import { produceErrorOf } from '../transactions/enlist.ts';
 import type { FirstBatch } from '../transactions/first-batches.ts';
-import { closeConnection, defineHandler, noResponse, type Answer } from './handler.ts';
+import { closeConnection, defineHandler, noResponse, type Answer, type Outcome } from './handler.ts';
 import { endpointsOf, findLedPartition, findTopic, leaderHint, topicNameOf, type LedPartition } from '../replica/topic-lookup.ts';
 import { whenLed } from './new-leaderships.ts';
+import { LargeBatchError, ProduceWork } from './produce-work.ts';
 import { schemaCheck, schemaRefusalOf } from './schema-checks.ts';
 import { planSchedules, type SchedulingClient } from './schedule-plans.ts';
 import { producesInTransaction } from './transaction-access.ts';
@@ -54,6 +56,7 @@ interface PartitionOutcome {
 interface TopicOutcome {
   readonly name: string;
   readonly topicId: string;
+  readonly isKnown: boolean;
   readonly partitions: PartitionOutcome[];
 }
 
@@ -66,13 +69,14 @@ const noRecords = new Uint8Array(0);
 const noRecordErrors: readonly RecordError[] = [];
 /** How much later a simulation may begin to wait: as late as this, its leader may have resigned. */
 const lateMs = 300;
+/** Most record errors in one response. A batch that is rejected after that has only its error message. */
+const maxRecordErrorsPerResponse = 10_000;
 
 export const produceHandler = defineHandler({
   api: apis.produce,
   access: ({ requiresOfEach, inTurn }) =>
     inTurn(producesInTransaction, requiresOfEach('topicData', 'responses', naming(to('WRITE', 'TOPIC'), topicNameOf))),
-  begin: (broker, { body: request, context: { connection }, proceed }) =>
-    whenLed(broker, { request, connection, proceed, prepare: schemaCheck(broker, request) }),
+  begin: (broker, { body: request, context: { connection }, proceed }) => whenLed(broker, { request, connection, proceed }),
   handle: (broker, request, context) => handleProduce(broker, request, context),
   refuse: (request, refusal) => {
     if (request.acks === 0) return closeConnection;
@@ -91,22 +95,22 @@ export async function produceForBroker(
   request: ProduceRequest,
   version: number,
 ): Promise<ProduceResponseDraft> {
-  const { image } = broker;
-  const topicData = request.topicData.filter(({ name, topicId }) => {
-    const topic = findTopic(image(), { name, id: topicId });
-    return typeof topic !== 'number' && !isForDeadLetters(topic.name, image());
-  });
-  await schemaCheck(broker, { topicData })?.();
-  const connection = { listenerName: '', addCloseListener: () => undefined, removeCloseListener: () => undefined };
-  const answered = await handleProduce(broker, { ...request, acks: acksAll }, { version, connection });
+  const connection = {
+    listenerName: '',
+    isClosed: false,
+    addCloseListener: () => undefined,
+    removeCloseListener: () => undefined,
+  };
+  const answered = await handleProduce(broker, { ...request, acks: acksAll }, { version, connection, isBroker: true });
   return answered === closeConnection || answered === noResponse ? { responses: [] } : answered;
 }
 
 /** Who produces. */
 interface ProduceContext extends SchedulingClient {
   readonly version: number;
+  readonly isBroker?: true;
   readonly connection: SchedulingClient['connection'] &
-    Pick<Connection, 'listenerName' | 'addCloseListener' | 'removeCloseListener'>;
+    Pick<Connection, 'listenerName' | 'isClosed' | 'addCloseListener' | 'removeCloseListener'>;
 }
 
 function handleProduce(
@@ -114,8 +118,29 @@ function handleProduce(
   request: ProduceRequest,
   context: ProduceContext,
 ): Answer<ProduceResponseDraft> | Promise<Answer<ProduceResponseDraft>> {
-  const append: TopicAppend = { request, context, waiting: [], firstBatches: [] };
+  const work = new ProduceWork(broker.codecs, broker.produceQueues);
+  const progress = { isDeferring: broker.produceQueues.isBusy(context.connection), recordErrors: 0 };
+  const append: TopicAppend = { request, context, work, progress, deferred: [], waiting: [], firstBatches: [] };
   const outcomes = request.topicData.map((topic) => appendTopic(broker, topic, append));
+  if (append.deferred.length === 0) return afterAppends(broker, append, outcomes);
+  const appended = broker.produceQueues.inOrder<{ answered: Outcome<ProduceResponseDraft> }>(context.connection, async () => {
+    for (const partition of append.deferred) await appendDeferred(broker, append, partition);
+    // Wrapped, so that the connection's next request does not wait for this one's replication.
+    return { answered: afterAppends(broker, append, outcomes) };
+  });
+  return appended.then<Answer<ProduceResponseDraft>>(({ answered }) => answered);
+}
+
+function afterAppends(
+  broker: BrokerServices,
+  append: TopicAppend,
+  outcomes: readonly TopicOutcome[],
+): Answer<ProduceResponseDraft> | Promise<Answer<ProduceResponseDraft>> {
+  const { request, context } = append;
+  for (const { name, isKnown, partitions } of outcomes) {
+    if (isKnown && partitions.some(({ errorCode }) => errorCode !== ErrorCode.NONE))
+      broker.traffic.of(name).failedProduceRequests++;
+  }
   if (append.firstBatches.length === 0) return answer(broker, append, outcomes);
   const transaction = {
     transactionalId: request.transactionalId ?? '',
@@ -149,6 +174,11 @@ function answer(
 interface TopicAppend {
   readonly request: ProduceRequest;
   readonly context: ProduceContext;
+  readonly work: ProduceWork;
+  /** Once one partition is deferred, all later ones are, which keeps their order. */
+  readonly progress: { isDeferring: boolean; recordErrors: number };
+  /** Partitions that are appended in later turns. */
+  readonly deferred: DeferredAppend[];
   readonly waiting: ReplicationWait[];
   /** Batches that wait for the coordinator of their transaction. */
   readonly firstBatches: FirstBatch[];
@@ -160,13 +190,11 @@ function appendTopic(broker: BrokerServices, topic: TopicData, append: TopicAppe
   const partitions = topic.partitionData.map(({ index, records }) => {
     if (request.acks < -1 || request.acks > 1) return failed(index, ErrorCode.INVALID_REQUIRED_ACKS);
     if (typeof found === 'number') return failed(index, found);
-    return appendPartition(broker, { ...append, found, index, records: records ?? noRecords });
+    return appendOrDefer(broker, append, { found, index, records: records ?? noRecords });
   });
-  if (typeof found === 'number') return { name: topic.name, topicId: topic.topicId, partitions };
-  const traffic = broker.traffic.of(found.name);
-  traffic.produceRequests++;
-  if (partitions.some(({ errorCode }) => errorCode !== ErrorCode.NONE)) traffic.failedProduceRequests++;
-  return { name: found.name, topicId: found.id, partitions };
+  if (typeof found === 'number') return { name: topic.name, topicId: topic.topicId, isKnown: false, partitions };
+  broker.traffic.of(found.name).produceRequests++;
+  return { name: found.name, topicId: found.id, isKnown: true, partitions };
 }
 
 interface PartitionAppend extends TopicAppend {
@@ -174,13 +202,87 @@ interface PartitionAppend extends TopicAppend {
   readonly index: number;
   readonly records: Uint8Array;
   /** Already part of the answer, to be filled in; by default there is none yet. */
-  readonly outcome?: PartitionOutcome;
+  readonly outcome: PartitionOutcome | undefined;
   /** What the log says before the records about when they are due; only where records wait. */
   readonly schedules?: Uint8Array;
 }
 
+type PartitionRecords = Pick<PartitionAppend, 'found' | 'index' | 'records'>;
+
+interface DeferredAppend {
+  readonly partition: PartitionRecords;
+  readonly outcome: PartitionOutcome;
+}
+
+/** Lists the fields, because spreading them is several times slower. */
+function partitionAppend(
+  append: TopicAppend,
+  { found, index, records }: PartitionRecords,
+  outcome?: PartitionOutcome,
+): PartitionAppend {
+  const { request, context, work, progress, deferred, waiting, firstBatches } = append;
+  return { request, context, work, progress, deferred, waiting, firstBatches, found, index, records, outcome };
+}
+
+function appendOrDefer(broker: BrokerServices, append: TopicAppend, partition: PartitionRecords): PartitionOutcome {
+  const { work, progress, context } = append;
+  if (!progress.isDeferring && !work.isTurnOver && !hasSchemaCheck(broker, partition.found, context)) {
+    try {
+      return appendPartition(broker, partitionAppend(append, partition));
+    } catch (error) {
+      if (!(error instanceof LargeBatchError)) throw error;
+    } finally {
+      work.endBatch();
+    }
+  }
+  progress.isDeferring = true;
+  const outcome = failed(partition.index, ErrorCode.NONE);
+  append.deferred.push({ partition, outcome });
+  return outcome;
+}
+
+function hasSchemaCheck(broker: BrokerServices, found: TopicImage, context: ProduceContext): boolean {
+  const config = broker.topicConfigs.of(found.name);
+  if (!config.areKeySchemasChecked && !config.areValueSchemasChecked) return false;
+  return context.isBroker !== true || !isForDeadLetters(found.name, broker.image());
+}
+
+async function appendDeferred(
+  broker: BrokerServices,
+  append: TopicAppend,
+  { partition, outcome }: DeferredAppend,
+): Promise<void> {
+  const { request, context, work } = append;
+  const { found, index, records } = partition;
+  if (work.isTurnOver) await work.nextTurn();
+  // A producer whose connection has ended sends the request again, unless it expects no response.
+  const message = context.connection.isClosed && request.acks !== 0 ? 'the connection has ended' : work.limitMessage;
+  if (message !== null) {
+    Object.assign(outcome, failed(index, ErrorCode.REQUEST_TIMED_OUT, message));
+    return;
+  }
+  await work.withDecompressed(records, broker.topicConfigs.of(found.name).maxDecompressedMessageBytes, async () => {
+    if (hasSchemaCheck(broker, found, context)) {
+      const topicData = [{ name: found.name, topicId: found.id, partitionData: [{ index, records }] }];
+      await schemaCheck({ ...broker, codecs: work }, { topicData })?.();
+    }
+    Object.assign(outcome, appendPartition(broker, partitionAppend(append, partition, outcome)));
+  });
+  work.endBatch();
+}
+
+function rejected(
+  { index, progress }: PartitionAppend,
+  { error, message, recordErrors }: { error: number; message: string; recordErrors: readonly RecordError[] },
+): PartitionOutcome {
+  progress.recordErrors += recordErrors.length;
+  const outcome = failed(index, error, message);
+  return progress.recordErrors > maxRecordErrorsPerResponse ? outcome : { ...outcome, recordErrors };
+}
+
 function appendPartition(broker: BrokerServices, append: PartitionAppend): PartitionOutcome {
-  const { found, index, records, request, context } = append;
+  const { found, index, records, request, context, work } = append;
+  work.addPartition(records);
   if (isInternalTopic(found.name)) {
     return failed(index, ErrorCode.INVALID_TOPIC_EXCEPTION, `clients may not write to the internal topic ${found.name}`);
   }
@@ -204,26 +306,26 @@ function appendPartition(broker: BrokerServices, append: PartitionAppend): Parti
     compressionType: config.compressionType,
     compressionLevel: compressionLevel(config),
     isCompacted: config.isCompacting,
-    codecs: broker.codecs,
+    codecs: work,
     maxDecompressedBytes: config.maxDecompressedMessageBytes,
     requestVersion: context.version,
   });
   const traffic = broker.traffic.of(found.name);
   if (valid.error !== null) {
     traffic.bytesRejected += records.length;
-    return { ...failed(index, valid.error, valid.message), recordErrors: valid.recordErrors };
+    return rejected(append, valid);
   }
   const refused = config.areValueSchemasChecked || config.areKeySchemasChecked ? schemaRefusalOf(records) : null;
   if (refused !== null) {
     traffic.bytesRejected += records.length;
-    return { ...failed(index, refused.errorCode, refused.message), recordErrors: refused.recordErrors };
+    return rejected(append, { ...refused, error: refused.errorCode });
   }
   const settings = broker.topicConfigs.scheduledOf(found.name);
   if (settings === null) return appendChecked(broker, append, { led, valid });
   const schedules = planSchedules(broker, valid.batches, { topic: found.name, settings, client: context });
   if (schedules instanceof Uint8Array) return appendChecked(broker, { ...append, schedules }, { led, valid });
   traffic.bytesRejected += records.length;
-  return { ...failed(index, schedules.error, schedules.message), recordErrors: schedules.recordErrors };
+  return rejected(append, schedules);
 }
 
 function appendChecked(broker: BrokerServices, append: PartitionAppend, ready: ValidAppend): PartitionOutcome {
@@ -267,7 +369,7 @@ function appendTransactional(broker: BrokerServices, append: PartitionAppend, { 
     return appendValid(broker, append, { led, valid });
   }
   if (firstBatches.some((other) => other.producerId !== producerId)) return failed(index, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  const outcome = failed(index, ErrorCode.NONE);
+  const outcome = append.outcome ?? failed(index, ErrorCode.NONE);
   const baseSequence = batchBaseSequence(valid.batches, 0);
   const settle = (errorCode: number, verification: Verification | undefined): void => {
     const error =
@@ -350,7 +452,7 @@ function response(broker: BrokerServices, outcomes: readonly TopicOutcome[], con
 
 type Hint = (index: number) => { leaderId: number; leaderEpoch: number };
 
-function toResponse(topic: TopicOutcome, hint?: Hint): ProduceResponseDraft['responses'][number] {
+function toResponse(topic: Omit<TopicOutcome, 'isKnown'>, hint?: Hint): ProduceResponseDraft['responses'][number] {
   return {
     name: topic.name,
     topicId: topic.topicId,

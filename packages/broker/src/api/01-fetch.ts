@@ -12,6 +12,7 @@ import type { BrokerServices } from './broker-services.ts';
 import { seeDelayed } from '../fetch/delayed-records.ts';
 import { partitionKey, type FetchPartition, type FetchPlan } from '../fetch/fetch-sessions.ts';
 import { failed, readPartition, type PartitionRead } from '../fetch/read-partition.ts';
+import { withinMemory } from '../fetch/within-memory.ts';
 import type { Connection } from '../net/connection.ts';
 import { mayMissRecords } from '../replica/cut-off.ts';
 import type { Partition, PartitionListener } from '../replica/partition.ts';
@@ -58,7 +59,7 @@ function handleFetch(
   context: RequestContext,
 ): Answer<FetchResponseDraft> | Promise<Answer<FetchResponseDraft>> {
   if (request.replicaId >= 0 || request.replicaState.replicaId >= 0) return closeConnection;
-  const plan = broker.fetchSessions.plan(request, context.version >= firstVersionWithTopicIds);
+  const plan = broker.fetchSessions.plan(request, context.version >= firstVersionWithTopicIds, context.connection.owner);
   if ('error' in plan) return { throttleTimeMs: 0, errorCode: plan.error, responses: [] };
   return fetchUntilEnough(broker, { request, context, plan });
 }
@@ -91,16 +92,13 @@ function sendAwayFromCutOff(broker: BrokerServices, one: Read): Read {
   return { wanted: one.wanted, read: failed(ErrorCode.NOT_LEADER_OR_FOLLOWER) };
 }
 
-/** From the end of the read on, the connection counts the answer. */
-async function readWithinMemory(broker: BrokerServices, fetch: Fetch): Promise<Read[]> {
-  let wantedBytes = 0;
-  for (const { maxBytes } of fetch.plan.partitions) wantedBytes += Math.max(0, maxBytes);
-  const granted = broker.responseMemory.grant(Math.min(maxAnswerBytes(broker, fetch), wantedBytes));
-  try {
-    return await readAll(broker, fetch, granted);
-  } finally {
-    broker.responseMemory.release(granted);
-  }
+function readWithinMemory(broker: BrokerServices, fetch: Fetch): Promise<Read[]> {
+  const { partitions } = fetch.plan;
+  let askedBytes = 0;
+  for (const { maxBytes } of partitions) askedBytes += Math.max(0, maxBytes);
+  const wantedBytes = Math.min(maxAnswerBytes(broker, fetch), askedBytes);
+  const { owner } = fetch.context.connection;
+  return withinMemory(broker, { owner, wantedBytes, partitions }, (maxBytes) => readAll(broker, fetch, maxBytes));
 }
 
 async function readAll(broker: BrokerServices, { plan, request, context }: Fetch, maxBytes: number): Promise<Read[]> {

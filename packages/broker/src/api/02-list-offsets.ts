@@ -7,7 +7,7 @@
  * OFFSET_NOT_AVAILABLE, before v5 LEADER_NOT_AVAILABLE. There is no tiered storage: -4 is the start of the log, -5 and
  * -6 are unknown (-1). A request that poses as a broker ends its connection; replica id -2 is taken for a consumer.
  */
-import { sometimes } from '@jackdaw/base';
+import { Slices, sometimes } from '@jackdaw/base';
 import { apis, batchMaxTimestamp, ErrorCode } from '@jackdaw/protocol';
 import type { ListOffsetsRequest, ListOffsetsResponseDraft } from '@jackdaw/protocol';
 import type { TimestampOffset } from '@jackdaw/log';
@@ -20,7 +20,6 @@ import { closeConnection, defineHandler } from './handler.ts';
 import { readCommitted } from './01-fetch.ts';
 import { segmentOffsets } from './segment-offsets.ts';
 import { findTopic, type LedPartition } from '../replica/topic-lookup.ts';
-import { mapInSlices } from '../time/map-in-slices.ts';
 
 const timestamps = {
   latest: -1,
@@ -39,6 +38,8 @@ const firstVersions: ReadonlyMap<number, number> = new Map<number, number>([
   [timestamps.earliestPendingUpload, 11],
 ]);
 const offsetNotAvailableVersion = 5;
+/** Each search by timestamp reads and decompresses a batch. */
+const maxConcurrentSearches = 4;
 
 type WantedPartition = ListOffsetsRequest['topics'][number]['partitions'][number];
 type Result = ListOffsetsResponseDraft['topics'][number]['partitions'][number];
@@ -75,19 +76,28 @@ export async function listOffsets(
     isDuplicate: duplicatesOf(request),
     isCommittedOnly: request.isolationLevel === readCommitted,
   };
-  const late: Promise<void>[] = [];
-  const topics = await mapInSlices({ work: 'ListOffsets', loop: broker }, request.topics, ({ name, partitions }) => {
-    const results = partitions.map((wanted) => offsetOf(broker, wanted, { topic: name, ...asked }));
-    for (const [i, result] of results.entries()) {
-      if (!(result instanceof Promise)) continue;
-      const settled = result.then((one) => void (results[i] = one));
-      // Of a failure, whoever waits for all of them hears below.
-      settled.catch(() => undefined);
-      late.push(settled);
+  const slices = new Slices('ListOffsets', broker);
+  const searches: Promise<unknown>[] = [];
+  const topics: { name: string; partitions: Result[] }[] = [];
+  for (const { name, partitions } of request.topics) {
+    const results: Result[] = [];
+    const ofTopic = { topic: name, ...asked };
+    topics.push({ name, partitions: results });
+    for (const [i, wanted] of partitions.entries()) {
+      if (searches.length === maxConcurrentSearches) await Promise.all(searches.splice(0));
+      if (slices.isOver) await new Promise<void>(slices.next);
+      const result = offsetOf(broker, wanted, ofTopic);
+      if (!(result instanceof Promise)) {
+        results[i] = result;
+        continue;
+      }
+      const search = result.then((found) => (results[i] = found));
+      // A failure surfaces where the searches are awaited.
+      search.catch(() => undefined);
+      searches.push(search);
     }
-    return { name, partitions: results as Result[] };
-  });
-  await Promise.all(late);
+  }
+  await Promise.all(searches);
   return { topics };
 }
 

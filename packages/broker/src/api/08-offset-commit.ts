@@ -14,6 +14,7 @@ import { naming } from './access-rules.ts';
 import { coordinatorContext } from './group-requests.ts';
 import { defineHandler } from './handler.ts';
 import { topicNameOf } from '../replica/topic-lookup.ts';
+import { checkGroupGrowth } from './state-growth.ts';
 
 export const offsetCommitHandler = defineHandler({
   api: apis.offsetCommit,
@@ -22,7 +23,11 @@ export const offsetCommitHandler = defineHandler({
       requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
       requiresOfEach('topics', 'topics', naming(to('READ', 'TOPIC'), topicNameOf)),
     ),
-  handle: (broker, request, context) => commit(broker, request, coordinatorContext(broker, context)),
+  handle: (broker, request, context) => {
+    const refusal = checkGroupGrowth(broker, context, { kind: 'commit', request });
+    if (refusal !== null) return offsetCommitError(request, refusal.errorCode);
+    return commit(broker, request, coordinatorContext(broker, context));
+  },
   refuse: (request, { errorCode }) => offsetCommitError(request, errorCode),
 });
 

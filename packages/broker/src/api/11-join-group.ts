@@ -8,6 +8,7 @@ import { apis, type JoinGroupResponseDraft } from '@jackdaw/protocol';
 import { answerToMember, coordinatorContext, managedShardOf } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
+import { checkGroupGrowth } from './state-growth.ts';
 
 /** From this version on "no protocol" is null, before it was ''. */
 const nullProtocolVersion = 7;
@@ -18,8 +19,12 @@ export const joinGroupHandler = defineHandler({
   handle: (broker, request, context) => {
     const shard = managedShardOf(broker, request.groupId);
     if (typeof shard === 'number') return joinGroupError(shard, { memberId: request.memberId, version: context.version });
+    const refusal = checkGroupGrowth(broker, context, { kind: 'join', request, clientId: context.clientId });
+    if (refusal !== null) return joinGroupError(refusal.errorCode, { memberId: request.memberId, version: context.version });
+    // The group keeps the metadata. A view would keep the whole request in memory with it.
+    const protocols = request.protocols.map(({ name, metadata }) => ({ name, metadata: new Uint8Array(metadata) }));
     return answerToMember<JoinGroupResponseDraft>(context, (reply) => {
-      shard.joinGroup(request, coordinatorContext(broker, context), reply);
+      shard.joinGroup({ ...request, protocols }, coordinatorContext(broker, context), reply);
     });
   },
   refuse: (_request, { errorCode }, { version }) => joinGroupError(errorCode, { memberId: '', version }),

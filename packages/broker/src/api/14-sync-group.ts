@@ -8,6 +8,7 @@ import { apis, ErrorCode, type SyncGroupResponseDraft } from '@jackdaw/protocol'
 import { answerToMember, coordinatorContext, managedShardOf } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
+import { checkGroupGrowth } from './state-growth.ts';
 
 const protocolVersion = 5;
 
@@ -19,8 +20,15 @@ export const syncGroupHandler = defineHandler({
     if (context.version >= protocolVersion && isProtocolMissing) return syncGroupError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     const shard = managedShardOf(broker, request.groupId);
     if (typeof shard === 'number') return syncGroupError(shard);
+    const refusal = checkGroupGrowth(broker, context, { kind: 'sync', request });
+    if (refusal !== null) return syncGroupError(refusal.errorCode);
+    // The group keeps the assignments. A view would keep the whole request in memory with them.
+    const assignments = request.assignments.map(({ memberId, assignment }) => ({
+      memberId,
+      assignment: new Uint8Array(assignment),
+    }));
     return answerToMember<SyncGroupResponseDraft>(context, (reply) => {
-      shard.syncGroup(request, coordinatorContext(broker, context), reply);
+      shard.syncGroup({ ...request, assignments }, coordinatorContext(broker, context), reply);
     });
   },
   refuse: (_request, { errorCode }) => syncGroupError(errorCode),

@@ -11,6 +11,9 @@ import { describeCluster } from './authorized-operations.ts';
 import { defineHandler } from './handler.ts';
 
 const describeGroup = to('DESCRIBE', 'GROUP');
+/** The states and types of groups. */
+const filterWords =
+  /^\s*(empty|preparingrebalance|completingrebalance|assigning|reconciling|stable|dead|classic|consumer|share)\s*$/i;
 
 export const listGroupsHandler = defineHandler({
   api: apis.listGroups,
@@ -19,8 +22,9 @@ export const listGroupsHandler = defineHandler({
     const { access } = context;
     const seesAll = access.wouldAllow(describeCluster, clusterResourceName);
     const groups: ListGroupsResponseDraft['groups'][number][] = [];
+    const filters = { statesFilter: shortened(request.statesFilter), typesFilter: shortened(request.typesFilter) };
     for (const shard of broker.groups.shards()) {
-      const listed = shard.listGroups(request, coordinatorContext(broker, context));
+      const listed = shard.listGroups(filters, coordinatorContext(broker, context));
       if (listed.errorCode !== ErrorCode.NONE) return { errorCode: listed.errorCode, groups: [] };
       for (const group of listed.groups) {
         if (seesAll || access.wouldAllow(describeGroup, group.groupId)) groups.push(group);
@@ -30,3 +34,8 @@ export const listGroupsHandler = defineHandler({
   },
   refuse: (_request, { errorCode }) => ({ errorCode, groups: [] }),
 });
+
+/** Every shard reads the filters, so all words that can match nothing are replaced with one. */
+function shortened(filter: readonly string[]): string[] {
+  return [...new Set(filter.map((word) => (filterWords.test(word) ? word.toLowerCase().trim() : 'unknown')))];
+}

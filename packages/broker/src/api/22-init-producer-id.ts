@@ -8,7 +8,7 @@
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { InitProducerIdRequest, InitProducerIdResponseDraft } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
-import { defineHandler } from './handler.ts';
+import { defineHandler, type RequestContext } from './handler.ts';
 import { initialisesProducer } from './transaction-access.ts';
 import { fencedFor, transactionsRefused } from './transaction-requests.ts';
 
@@ -17,10 +17,10 @@ const firstVersionWithFenced = 4;
 export const initProducerIdHandler = defineHandler({
   api: apis.initProducerId,
   access: () => initialisesProducer,
-  handle: async (broker, request, { version }) => {
+  handle: async (broker, request, context) => {
     const { transactionalId, producerId, producerEpoch } = request;
     if ((producerId === -1) !== (producerEpoch === -1) || transactionalId === '') return failed(ErrorCode.INVALID_REQUEST);
-    if (transactionalId !== null) return await initTransactions(broker, { ...request, transactionalId }, version);
+    if (transactionalId !== null) return await initTransactions(broker, { ...request, transactionalId }, context);
     return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, producerId: await broker.producerIds.next(), producerEpoch: 0 };
   },
   refuse: (_request, { errorCode }) => failed(errorCode),
@@ -29,13 +29,15 @@ export const initProducerIdHandler = defineHandler({
 function initTransactions(
   broker: BrokerServices,
   request: InitProducerIdRequest & { transactionalId: string },
-  version: number,
+  { version, connection }: RequestContext,
 ): Promise<InitProducerIdResponseDraft> | InitProducerIdResponseDraft {
   const { transactionalId, producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request;
   const refusal = transactionsRefused(broker);
   if (refusal !== null) return failed(refusal.errorCode);
   const shard = broker.transactions.shardOf(transactionalId);
   if (typeof shard === 'number') return failed(shard);
+  const growth = { kind: 'transaction', id: transactionalId, bytes: shard.growthOf(transactionalId, 0) } as const;
+  if (broker.stateBudget.tryGrow(connection.owner, growth) !== null) return failed(ErrorCode.POLICY_VIOLATION);
   const expected = producerId === -1 ? null : { producerId, producerEpoch };
   return new Promise((resolve) => {
     shard.initProducerId({ transactionalId, timeoutMs, expected }, broker.transactions.now(), (answer) => {

@@ -3,7 +3,7 @@
  * many, before they append (KIP-890).
  */
 import type { TopicPartition } from '@jackdaw/coordinator';
-import { type AddPartitionsToTxnRequest, type AddPartitionsToTxnResponseDraft, apis } from '@jackdaw/protocol';
+import { ErrorCode, type AddPartitionsToTxnRequest, type AddPartitionsToTxnResponseDraft, apis } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { defineHandler } from './handler.ts';
 import { addsPartitionsToTransaction } from './transaction-access.ts';
@@ -18,7 +18,14 @@ type TopicResults = NonNullable<AddPartitionsToTxnResponseDraft['resultsByTopicV
 export const addPartitionsToTxnHandler = defineHandler({
   api: apis.addPartitionsToTxn,
   access: () => addsPartitionsToTransaction,
-  handle: (broker, request, { version }) => addPartitionsToTransactions(broker, request, version),
+  handle: (broker, request, { version, connection }) => {
+    // Only brokers may send later versions.
+    const transaction = version < firstBatchedVersion ? transactionsOf(request, version)[0] : undefined;
+    if (transaction === undefined || hasMemoryFor(broker, transaction, connection.owner)) {
+      return addPartitionsToTransactions(broker, request, version);
+    }
+    return responseOf([resultOf(transaction, () => ErrorCode.POLICY_VIOLATION)], version);
+  },
   refuse: (request, { errorCode }, { version }) => {
     if (version >= firstBatchedVersion) return { throttleTimeMs: 0, errorCode };
     return responseOf(
@@ -43,6 +50,16 @@ export async function addPartitionsToTransactions(
     return resultOf(transaction, errorOf);
   });
   return responseOf(await Promise.all(results), version);
+}
+
+function hasMemoryFor(broker: BrokerServices, { transactionalId: id, topics }: Transaction, owner: string): boolean {
+  const shard = broker.transactions.shardOf(id);
+  if (typeof shard === 'number') return true;
+  const bytes = shard.growthOf(
+    id,
+    topics.reduce((sum, { partitions }) => sum + partitions.length, 0),
+  );
+  return broker.stateBudget.tryGrow(owner, { kind: 'transaction', id, bytes }) === null;
 }
 
 function add(

@@ -14,6 +14,7 @@ import { naming } from './access-rules.ts';
 import { coordinatorContext } from './group-requests.ts';
 import { defineHandler } from './handler.ts';
 import { topicNameOf } from '../replica/topic-lookup.ts';
+import { checkGroupGrowth } from './state-growth.ts';
 
 const firstVersionWithAbortable = 4;
 const firstVersionThatAdds = 5;
@@ -36,6 +37,8 @@ export const txnOffsetCommitHandler = defineHandler({
     if (refusal !== ErrorCode.NONE) return offsetsRefused(request, errorFor(refusal, version));
     const shard = broker.groups.shardOf(request.groupId);
     if (typeof shard === 'number') return offsetsRefused(request, errorFor(shard, version));
+    const overLimit = checkGroupGrowth(broker, context, { kind: 'transactionalCommit', request });
+    if (overLimit !== null) return offsetsRefused(request, overLimit.errorCode);
     return await new Promise<TxnOffsetCommitResponseDraft>((resolve) => {
       shard.transactionalCommit(request, coordinatorContext(broker, context), (response) => {
         for (const { partitions } of response.topics) {

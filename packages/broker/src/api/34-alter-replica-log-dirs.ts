@@ -44,7 +44,8 @@ function answerOf(outcomes: readonly (WantedPlace & { readonly errorCode: number
   const results = new Map<string, { partitionIndex: number; errorCode: number }[]>();
   for (const { name, index: partitionIndex, errorCode } of outcomes) {
     const ofTopic = results.get(name) ?? [];
-    results.set(name, [...ofTopic, { partitionIndex, errorCode }]);
+    results.set(name, ofTopic);
+    ofTopic.push({ partitionIndex, errorCode });
   }
   return { throttleTimeMs: 0, results: Array.from(results, ([topicName, partitions]) => ({ topicName, partitions })) };
 }

@@ -19,7 +19,8 @@ export const describeTransactionsHandler = defineHandler({
     ),
   handle: (broker, { transactionalIds }, { access }) => ({
     throttleTimeMs: 0,
-    transactionStates: transactionalIds.map((id) => {
+    // Each id once: its partitions may be a thousand times as long as its name.
+    transactionStates: [...new Set(transactionalIds)].map((id) => {
       if (id === '') return transactionError(id, ErrorCode.INVALID_REQUEST);
       const shard = broker.transactions.shardOf(id);
       if (typeof shard === 'number') return transactionError(id, shard);

@@ -8,6 +8,7 @@ import type { ListTransactionsResponseDraft } from '@jackdaw/protocol';
 import { to } from '../security/access-guard.ts';
 import { idPattern } from '../transactions/id-pattern.ts';
 import { defineHandler } from './handler.ts';
+import { mapInSlices } from '../time/map-in-slices.ts';
 
 /** Kafka has two more, in which no transaction is ever seen. */
 const states: ReadonlySet<string> = new Set([...transactionStatuses, 'Dead', 'PrepareEpochFence']);
@@ -17,22 +18,27 @@ const describeTransaction = to('DESCRIBE', 'TRANSACTIONAL_ID');
 export const listTransactionsHandler = defineHandler({
   api: apis.listTransactions,
   access: ({ askedByHandler }) => askedByHandler(describeTransaction),
-  handle: (broker, { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern }, { access }) => {
+  handle: async (broker, { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern }, { access, connection }) => {
     const matchesId = idPattern(transactionalIdPattern ?? '');
     if (matchesId === null) return answer(ErrorCode.INVALID_REGULAR_EXPRESSION);
     const filter = {
       statuses: new Set(stateFilters),
       producerIds: new Set(producerIdFilters),
       olderThanMs: durationFilter,
-      matchesId: (id: string): boolean => matchesId(id) && access.wouldAllow(describeTransaction, id),
+      matchesId: (id: string): boolean => access.wouldAllow(describeTransaction, id),
     };
     const listed = Array.from(broker.transactions.shards(), (shard) => shard.list(filter, broker.transactions.now()));
     const failed = listed.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (failed !== undefined) return answer(failed.errorCode);
+    const matched = await mapInSlices(
+      { work: 'ListTransactions', loop: broker },
+      listed.flatMap(({ transactions }) => transactions),
+      (transaction) => (!connection.isClosed && matchesId(transaction.transactionalId) ? transaction : null),
+    );
     return {
       ...answer(ErrorCode.NONE),
       unknownStateFilters: stateFilters.filter((state) => !states.has(state)),
-      transactionStates: listed.flatMap(({ transactions }) => transactions),
+      transactionStates: matched.filter((transaction) => transaction !== null),
     };
   },
   refuse: (_request, { errorCode }) => answer(errorCode),

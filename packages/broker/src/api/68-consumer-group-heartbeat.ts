@@ -4,14 +4,19 @@
  * Whoever subscribes to a topic by name must be allowed to describe it, or the whole request is refused. A regular expression
  * finds only topics that the member may describe.
  */
+import { Slices, type EventLoop } from '@jackdaw/base';
+import type { GroupShard } from '@jackdaw/coordinator';
 import { apis, ErrorCode, refusalFor, type ConsumerGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
 import { hasConsumerGroups } from '../groups/consumer-groups.ts';
 import { to } from '../security/access-guard.ts';
 import { coordinatorContext } from './group-requests.ts';
 import { defineHandler } from './handler.ts';
+import { checkGroupGrowth } from './state-growth.ts';
 
 const readGroup = to('READ', 'GROUP');
 const describeTopic = to('DESCRIBE', 'TOPIC');
+/** The longest that a heartbeat's response waits for matching. Later heartbeats continue it. */
+const maxMatchingMs = 500;
 
 export const consumerGroupHeartbeatHandler = defineHandler({
   api: apis.consumerGroupHeartbeat,
@@ -20,7 +25,7 @@ export const consumerGroupHeartbeatHandler = defineHandler({
       requires(readGroup, ({ groupId }) => groupId),
       askedByHandler(describeTopic),
     ),
-  handle: (broker, request, context) => {
+  handle: async (broker, request, context) => {
     const { access } = context;
     if (!hasConsumerGroups(broker.image(), broker.config.view))
       return heartbeatError({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
@@ -28,14 +33,28 @@ export const consumerGroupHeartbeatHandler = defineHandler({
     if (hidden.length > 0) return heartbeatError(refusalFor(describeTopic.resourceType));
     const shard = broker.groups.shardOf(request.groupId);
     if (typeof shard === 'number') return heartbeatError({ errorCode: shard });
+    const refusal = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
+    if (refusal !== null) return heartbeatError(refusal);
     const mayRead = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
     const call = { ...coordinatorContext(broker, context), ...(access.isOpen ? {} : { mayRead }) };
-    return new Promise<ConsumerGroupHeartbeatResponseDraft>((resolve) => {
+    const response = await new Promise<ConsumerGroupHeartbeatResponseDraft>((resolve) => {
       shard.consumerGroupHeartbeat(request, call, resolve);
     });
+    if (response.errorCode === ErrorCode.NONE) await continueMatching(broker, shard, request.groupId);
+    return response;
   },
   refuse: (_request, refusal) => heartbeatError(refusal),
 });
+
+/** Matches topics against the group's regular expressions between other requests. The next heartbeat applies the result. */
+async function continueMatching(loop: EventLoop, shard: GroupShard, groupId: string): Promise<void> {
+  if (!shard.continueMatching(groupId)) return;
+  const slices = new Slices('ConsumerGroupHeartbeat', loop);
+  const deadlineMs = loop.clock.monotonicMs() + maxMatchingMs;
+  do {
+    if (slices.isOver) await new Promise<void>(slices.next);
+  } while (loop.clock.monotonicMs() < deadlineMs && shard.continueMatching(groupId));
+}
 
 function heartbeatError({
   errorCode,

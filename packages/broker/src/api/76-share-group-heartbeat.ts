@@ -9,6 +9,7 @@ import { to } from '../security/access-guard.ts';
 import { describeTopic } from './described-groups.ts';
 import { coordinatorContext } from './group-requests.ts';
 import { defineHandler } from './handler.ts';
+import { checkGroupGrowth } from './state-growth.ts';
 
 const unsupported = { errorCode: ErrorCode.UNSUPPORTED_VERSION };
 
@@ -26,6 +27,8 @@ export const shareGroupHeartbeatHandler = defineHandler({
     if (request.subscribedTopicNames?.every(mayDescribe) === false) return heartbeatError(refusalFor(describeTopic.resourceType));
     const shard = broker.groups.shardOf(request.groupId);
     if (typeof shard === 'number') return heartbeatError({ errorCode: shard });
+    const refusal = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
+    if (refusal !== null) return heartbeatError(refusal);
     return new Promise<ShareGroupHeartbeatResponseDraft>((resolve) => {
       shard.shareGroupHeartbeat(request, coordinatorContext(broker, context), resolve);
     });

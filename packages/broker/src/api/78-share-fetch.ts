@@ -4,11 +4,12 @@
  * Acknowledgements are dealt with first, so that what they release can be handed out by the same request. One that renews locks
  * asks for no records (KIP-1222), and neither does the one that closes the session.
  */
+import { maxMemberIdLength } from '@jackdaw/coordinator';
 import { apis, ErrorCode, type ShareFetchRequest, type ShareFetchResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { acknowledgeAll, type AcknowledgeResult } from '../share/acknowledge.ts';
 import { fetchRecords, type PartitionAnswer, type ShareAnswer } from '../share/fetch-records.ts';
-import { finalEpoch, moveToEnd, type ShareSession } from '../share/share-sessions.ts';
+import { finalEpoch, maxShareSessionPartitions, moveToEnd, type ShareSession } from '../share/share-sessions.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 import { byTopic, partitionsOf, readableTopics, readGroup, readTopic } from './share-requests.ts';
@@ -26,6 +27,8 @@ export const shareFetchHandler = defineHandler({
   handle: async (broker, request, context) => {
     if (!hasShareGroups(broker.image())) return failed({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
     const session = sessionOf(broker, request, context);
+    if (session === ErrorCode.SHARE_SESSION_LIMIT_REACHED)
+      return failed({ errorCode: session, errorMessage: limitMessage(broker) });
     if (typeof session === 'number') return failed({ errorCode: session });
     const words = partitionsOf(request.topics).filter(({ batches }) => batches.length > 0);
     const mayRead = readableTopics(broker, context);
@@ -41,9 +44,16 @@ export const shareFetchHandler = defineHandler({
 
 const nothing: ShareAnswer = { throttleTimeMs: 0, partitions: [] };
 
+function limitMessage({ shares: { sessions } }: BrokerServices): string {
+  const usage = `This broker has ${sessions.size} share sessions with ${sessions.partitionCount} partitions`;
+  const limits = `the limits are group.share.max.share.sessions and ${maxShareSessionPartitions} partitions`;
+  return `${usage}; ${limits}. Close consumers, or subscribe to fewer topics.`;
+}
+
 function sessionOf(broker: BrokerServices, request: ShareFetchRequest, context: RequestContext): ShareSession | number {
   const { groupId, memberId, isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs, shareSessionEpoch: epoch } = request;
   if (groupId === null || memberId === null || memberId === '') return ErrorCode.INVALID_REQUEST;
+  if (groupId.length > maxMemberIdLength || memberId.length > maxMemberIdLength) return ErrorCode.INVALID_REQUEST;
   // So says Kafka.
   if (request.shareAcquireMode < 0 || request.shareAcquireMode > recordLimitMode) return ErrorCode.UNKNOWN_SERVER_ERROR;
   if (isRenewAck && (maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0)) return ErrorCode.INVALID_REQUEST;

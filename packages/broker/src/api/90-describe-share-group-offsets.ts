@@ -12,7 +12,7 @@ import { naming } from './access-rules.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { describeTopic } from './described-groups.ts';
 import { endOffsetsOf, endOffsetKey } from './end-offsets.ts';
-import { coordinatorContext } from './group-requests.ts';
+import { coordinatorContext, withoutRepeatedListings } from './group-requests.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 
 type Asked = DescribeShareGroupOffsetsRequest['groups'][number];
@@ -33,7 +33,7 @@ export const describeShareGroupOffsetsHandler = defineHandler({
     ),
   handle: async (broker, { groups }, context) => ({
     throttleTimeMs: 0,
-    groups: await Promise.all(groups.map((asked) => describeGroup(broker, asked, context))),
+    groups: await Promise.all(withoutRepeatedListings(groups).map((asked) => describeGroup(broker, asked, context))),
   }),
   refuse: ({ groups }, { errorCode }) => ({
     throttleTimeMs: 0,

@@ -13,9 +13,12 @@ import {
   encodeShortResponseFrame,
   ErrorCode,
   errorName,
+  errorOnlyResponse,
+  MessageLimitError,
   ProtocolError,
   Reader,
   readRequestHeader,
+  repeatedNameElements,
   responseFrameSteps,
   type RequestHeader,
   type ResponseFrame,
@@ -24,6 +27,7 @@ import type { Buffer } from 'node:buffer';
 import type { BrokerServices } from './broker-services.ts';
 import type { Connection, ConnectionHandler, ResponseSlot } from '../net/connection.ts';
 import { ControllerError } from '../quorum/controller-driver.ts';
+import type { Admission } from './request-admission.ts';
 import { apiVersionsForUnknownVersion } from './18-api-versions.ts';
 import { closeConnection, noResponse, type Answer, type ApiHandler, type Refusal, type RequestContext } from './handler.ts';
 
@@ -31,7 +35,9 @@ interface ReceivedRequest {
   readonly header: RequestHeader;
   readonly reader: Reader;
   readonly slot: ResponseSlot;
-  readonly frameBytes: number;
+  readonly frame: Buffer;
+  /** The request has waited for its memory, and is being decoded for the second time. */
+  readonly isAdmitted: boolean;
 }
 
 interface Call {
@@ -73,6 +79,8 @@ export interface WaitingRequests {
 
 /** The decoding of thousands of elements takes a turn of its own. */
 const longRequestBytes = 131_072;
+/** For every API but the fetches, which `fetch.max.bytes` limits. */
+const maxResponseBytes = 128 * 1024 * 1024;
 
 export class Dispatcher implements ConnectionHandler {
   readonly #broker: BrokerServices;
@@ -117,12 +125,20 @@ export class Dispatcher implements ConnectionHandler {
   }
 
   onRequest(connection: Connection, frame: Buffer, slot: ResponseSlot): void {
+    this.#receive(connection, { frame, slot, isAdmitted: false });
+  }
+
+  #receive(connection: Connection, { frame, slot, isAdmitted }: Omit<ReceivedRequest, 'header' | 'reader'>): void {
     let header: RequestHeader | null = null;
     try {
-      const reader = new Reader(frame);
+      const reader = new Reader(frame, 0, this.#broker.admission.maxElements);
       header = readRequestHeader(reader);
-      this.#dispatch(connection, { header, reader, slot, frameBytes: frame.length });
+      this.#dispatch(connection, { header, reader, slot, frame, isAdmitted });
     } catch (error) {
+      if (error instanceof MessageLimitError) {
+        this.#rejectTooLarge(connection, { header, slot }, error);
+        return;
+      }
       if (!(error instanceof ProtocolError)) throw error;
       const what = header === null ? 'a malformed header' : `a malformed ${apiName(header.apiKey)} v${header.apiVersion}`;
       this.#reject(connection, { header, slot }, `${what}: ${error.message}`);
@@ -134,7 +150,7 @@ export class Dispatcher implements ConnectionHandler {
   }
 
   #dispatch(connection: Connection, request: ReceivedRequest): void {
-    const { header, reader, slot } = request;
+    const { header, reader, slot, frame } = request;
     const handler = this.#handlers.get(header.apiKey);
     const definition = apiDefinitions.get(header.apiKey);
     if (handler === undefined || definition === undefined) {
@@ -164,13 +180,45 @@ export class Dispatcher implements ConnectionHandler {
     const outer = beginWork(definition.name);
     try {
       const body = decodeBody(handler.request, header.apiVersion, reader);
-      const call = (): void => this.#call(handler, body, { context, slot, frameBytes: request.frameBytes });
+      if (reader.hasLongName) reader.addElements(repeatedNameElements(body));
+      const admitted = request.isAdmitted ? slot : this.#admit(connection, request, body);
+      if (admitted === null) return;
+      const call = (): void => this.#call(handler, body, { context, slot: admitted, frameBytes: frame.length });
       // Only writes have to begin before the connection's next request, and most of them is bytes that nobody decodes.
-      if (request.frameBytes < longRequestBytes || header.apiKey === ApiKey.Produce) call();
+      if (frame.length < longRequestBytes || header.apiKey === ApiKey.Produce) call();
       else new Slices(definition.name, this.#broker).next(call);
     } finally {
       endWork(outer);
     }
+  }
+
+  /** Returns the slot to answer through, or null if the request must wait. A request that waits keeps only its frame. */
+  #admit(connection: Connection, { header, reader, slot, frame }: ReceivedRequest, body: unknown): ResponseSlot | null {
+    const cost = this.#broker.admission.costOf(header, body, reader.elements);
+    if (cost === null) return slot;
+    const admission = this.#broker.admission.admit(connection, cost);
+    const releasing = releasingSlot(slot, admission);
+    if (admission.whenAdmitted === null) return releasing;
+    // Later Produce requests must not overtake this one.
+    connection.mute();
+    void admission.whenAdmitted.then((isAdmitted) => {
+      if (isAdmitted) this.#receive(connection, { frame, slot: releasing, isAdmitted });
+      else releasing.abort('the connection ended while its request waited for memory');
+      return connection.unmute();
+    });
+    return null;
+  }
+
+  /** The request was not decoded, so only a response with a top-level error code can report the error. */
+  #rejectTooLarge(connection: Connection, request: { header: RequestHeader | null; slot: ResponseSlot }, error: Error): void {
+    const { header, slot } = request;
+    const errorMessage = `${error.message}: split the request, or raise jackdaw.max.request.elements`;
+    const schema = this.#handlers.get(header?.apiKey ?? -1)?.response;
+    const refusal = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
+    const body = header === null || schema === undefined ? null : errorOnlyResponse(schema, header.apiVersion, refusal);
+    this.#observer.onRejected(connection, errorMessage, header);
+    if (header === null || schema === undefined || body === null) slot.abort(errorMessage);
+    else slot.send(encodeResponseFrame({ schema, header, body }));
   }
 
   #call(handler: ApiHandler, body: unknown, { context, slot, frameBytes }: Call): void {
@@ -275,7 +323,8 @@ export class Dispatcher implements ConnectionHandler {
   /** Gives the milliseconds that it took. */
   async #answerInSlices(frame: ResponseFrame<unknown, unknown>, slot: ResponseSlot): Promise<number> {
     const slices = new Slices(apiName(frame.header.apiKey), this.#broker);
-    const steps = responseFrameSteps(frame);
+    const isFetch = frame.header.apiKey === ApiKey.Fetch || frame.header.apiKey === ApiKey.ShareFetch;
+    const steps = responseFrameSteps(frame, isFetch ? Infinity : maxResponseBytes);
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) if (slices.isOver) await new Promise<void>(slices.next);
     slot.send(step.value);
@@ -284,6 +333,9 @@ export class Dispatcher implements ConnectionHandler {
 
   #refusalOf(apiKey: number, error: unknown): Refusal {
     if (error instanceof ControllerError) return { errorCode: error.errorCode, errorMessage: error.message };
+    if (error instanceof MessageLimitError) {
+      return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `${error.message}: ask for less in one request` };
+    }
     this.#observer.onError(apiKey, error);
     return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: errorName(ErrorCode.UNKNOWN_SERVER_ERROR) };
   }
@@ -292,6 +344,21 @@ export class Dispatcher implements ConnectionHandler {
     this.#observer.onRejected(connection, reason, header);
     slot.abort(reason);
   }
+}
+
+/** A slot that releases the request's memory when it is answered. */
+function releasingSlot(slot: ResponseSlot, admission: Admission): ResponseSlot {
+  const releasing =
+    <T extends unknown[]>(settle: (...args: T) => void) =>
+    (...args: T): void => {
+      admission.release();
+      settle(...args);
+    };
+  return {
+    send: releasing((chunks: readonly Uint8Array[]) => slot.send(chunks)),
+    skip: releasing(() => slot.skip()),
+    abort: releasing((reason: string) => slot.abort(reason)),
+  };
 }
 
 /** What a handler has found out itself: Fetch about its bytes, others about changes of the metadata. */

@@ -30,7 +30,9 @@ export async function endOffsetsOf(
     const leader = broker.image().topicByName(topicName)?.partitions.get(partition)?.leader ?? -1;
     if (leader < 0) continue;
     const topics = byLeader.get(leader) ?? new Map<string, number[]>();
-    topics.set(topicName, [...(topics.get(topicName) ?? []), partition]);
+    const ofTopic = topics.get(topicName) ?? [];
+    topics.set(topicName, ofTopic);
+    ofTopic.push(partition);
     byLeader.set(leader, topics);
   }
   const ends = new Map<string, number>();

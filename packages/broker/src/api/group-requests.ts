@@ -48,3 +48,13 @@ export function groupsByShard(broker: BrokerServices, groupIds: Iterable<string>
   }
   return byShard;
 }
+
+/**
+ * Drops repeated entries that ask for all offsets of the same group. Each takes a few bytes, and its answer may take megabytes.
+ */
+export function withoutRepeatedListings<G extends { readonly groupId: string; readonly topics: unknown }>(
+  groups: readonly G[],
+): G[] {
+  const listed = new Set<string>();
+  return groups.filter(({ groupId, topics }) => topics !== null || (!listed.has(groupId) && listed.add(groupId).size > 0));
+}

@@ -25,8 +25,6 @@ interface Attempt<RD> {
   readonly request: Pick<ProduceRequest, 'topicData' | 'timeoutMs'>;
   readonly connection: RequestContext['connection'];
   readonly proceed: () => Outcome<RD>;
-  /** What else has to be known before; null: nothing. */
-  readonly prepare?: (() => Promise<void>) | null;
 }
 
 /** By connection: what the last request that came waits for. */
@@ -34,13 +32,13 @@ const waiting = new WeakMap<RequestContext['connection'], Promise<void>>();
 
 /** Proceeds at once, unless the request or one before it on its connection has to wait. */
 export function whenLed<RD>(broker: Broker, attempt: Attempt<RD>): Outcome<RD> {
-  const isReady = !waiting.has(attempt.connection) && (attempt.prepare ?? null) === null;
+  const isReady = !waiting.has(attempt.connection);
   return isReady && longestWaitMs(broker, attempt.request) === 0 ? attempt.proceed() : proceedInTurn(broker, attempt);
 }
 
-async function proceedInTurn<RD>(broker: Broker, { request, connection, proceed, prepare }: Attempt<RD>): Promise<Answer<RD>> {
+async function proceedInTurn<RD>(broker: Broker, { request, connection, proceed }: Attempt<RD>): Promise<Answer<RD>> {
   const before = waiting.get(connection) ?? Promise.resolve();
-  const isReady = before.then(() => untilLed(broker, request)).then(() => prepare?.());
+  const isReady = before.then(() => untilLed(broker, request));
   waiting.set(connection, isReady);
   // Whoever comes next waits for the same promise from later on, and so proceeds after this one.
   await isReady;

@@ -104,7 +104,9 @@ function ledSchedules(broker: BrokerServices, access: AccessGuard): { name: stri
   const topics = new Map<string, number[]>();
   for (const { topicName, partition } of broker.schedules.stats()) {
     if (!access.wouldAllow(describeTopic, topicName)) continue;
-    topics.set(topicName, [...(topics.get(topicName) ?? []), partition]);
+    const ofTopic = topics.get(topicName) ?? [];
+    topics.set(topicName, ofTopic);
+    ofTopic.push(partition);
   }
   return Array.from(topics, ([name, partitions]) => ({ name, partitions }));
 }

@@ -9,6 +9,7 @@ import { to } from '../security/access-guard.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { coordinatorContext, managedShardOf } from './group-requests.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
+import { checkGroupGrowth } from './state-growth.ts';
 
 const readTopic = to('READ', 'TOPIC');
 const refusal = refusalFor(readTopic.resourceType);
@@ -24,6 +25,8 @@ export const alterShareGroupOffsetsHandler = defineHandler({
     const shard = shardOf(broker, request.groupId);
     if (typeof shard === 'number') return offsetsError({ errorCode: shard });
     const { allowed, hidden } = byRights(request, context);
+    const overLimit = checkGroupGrowth(broker, context, { kind: 'shareOffsets', request: allowed });
+    if (overLimit !== null) return offsetsError(overLimit);
     const answer = await new Promise<AlterShareGroupOffsetsResponseDraft>((resolve) => {
       shard.alterShareGroupOffsets(allowed, coordinatorContext(broker, context), resolve);
     });

@@ -1,7 +1,8 @@
 /**
  * gzip by Node's zlib, which stops inflating at a limit by itself.
  */
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { promisify } from 'node:util';
+import { gunzip, gunzipSync, gzipSync } from 'node:zlib';
 
 import { codecGzip, CorruptCompressedError, DecompressedTooLargeError } from '@jackdaw/protocol';
 
@@ -19,11 +20,29 @@ export function decompressGzip(bytes: Uint8Array, maxBytes: number): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: Math.max(maxBytes, 1), chunkSize });
   } catch (error) {
-    if (!isTooLarge(error)) throw inflateError(error, codecGzip, maxBytes);
-    // The last four bytes say the size, as far as 32 bits can.
-    const claimed = bytes.length < 4 ? 0 : new DataView(bytes.buffer, bytes.byteOffset + bytes.length - 4, 4).getUint32(0, true);
-    throw new DecompressedTooLargeError(codecGzip, maxBytes, claimed);
+    throw gzipError(error, bytes, maxBytes);
   }
+}
+
+/** As {@link decompressGzip}, on Node's thread pool. For large batches. */
+export async function decompressGzipAsync(bytes: Uint8Array, maxBytes: number): Promise<Buffer> {
+  // If the output fits one chunk, the event loop does not have to join chunks afterwards.
+  const chunkSize = Math.max(maxChunkBytes, Math.min(claimedSize(bytes), maxBytes) + 1);
+  try {
+    return await promisify(gunzip)(bytes, { maxOutputLength: Math.max(maxBytes, 1), chunkSize });
+  } catch (error) {
+    throw gzipError(error, bytes, maxBytes);
+  }
+}
+
+function gzipError(cause: unknown, bytes: Uint8Array, maxBytes: number): Error {
+  if (!isTooLarge(cause)) return inflateError(cause, codecGzip, maxBytes);
+  return new DecompressedTooLargeError(codecGzip, maxBytes, claimedSize(bytes));
+}
+
+/** The last four bytes state the decompressed size, modulo 2^32. */
+function claimedSize(bytes: Uint8Array): number {
+  return bytes.length < 4 ? 0 : new DataView(bytes.buffer, bytes.byteOffset + bytes.length - 4, 4).getUint32(0, true);
 }
 
 /** What an error of Node's zlib means: too large, or malformed. */

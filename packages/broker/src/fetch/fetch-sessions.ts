@@ -3,12 +3,12 @@
  * responses carry only what has changed.
  *
  * The number of sessions is bounded (`max.incremental.fetch.session.cache.slots`), and so are the partitions of all of them
- * together; when there is no room, the session that was idle for longest gives way if it is idle long enough, else the new
- * consumer goes without a session, which always works.
+ * together; when there is no room, the session that was idle for longest gives way if it is idle long enough, or one of a
+ * user who has more than a fair share. Otherwise the new consumer goes without a session, which always works.
  * Partitions that had data go to the end of the order, so that none starves the others.
  */
-import type { Clock, Randomness } from '@jackdaw/base';
-import { ErrorCode, type FetchRequest } from '@jackdaw/protocol';
+import { FairBudget, type Clock, type Lease, type Randomness } from '@jackdaw/base';
+import { ErrorCode, longNameBytes, type FetchRequest } from '@jackdaw/protocol';
 
 /** One partition of a session, with what the consumer was told last. */
 export interface FetchPartition {
@@ -31,6 +31,9 @@ interface Session {
   nextEpoch: number;
   partitions: Map<string, FetchPartition>;
   lastUsedMs: number;
+  readonly slot: Lease;
+  /** The {@link weightOf} its partitions. */
+  readonly size: Lease;
 }
 
 export interface FetchPlan {
@@ -57,15 +60,15 @@ export const maxSessionPartitions = 250_000;
 export class FetchSessions {
   readonly #clock: Clock;
   readonly #random: Randomness;
-  readonly #maxSessions: () => number;
+  readonly #slots: FairBudget;
+  readonly #partitions = new FairBudget(maxSessionPartitions);
   /** In the order of last use, the longest idle first. */
   readonly #sessions = new Map<number, Session>();
-  #partitionCount = 0;
 
   constructor({ clock, random, maxSessions }: { clock: Clock; random: Randomness; maxSessions: () => number }) {
     this.#clock = clock;
     this.#random = random;
-    this.#maxSessions = maxSessions;
+    this.#slots = new FairBudget(maxSessions());
   }
 
   get size(): number {
@@ -74,24 +77,28 @@ export class FetchSessions {
 
   /** Number of partitions in all sessions, for metrics. */
   get partitionCount(): number {
-    return this.#partitionCount;
+    return this.#partitions.used;
   }
 
-  plan(request: FetchRequest, usesTopicIds: boolean): FetchPlanResult {
+  partitionCountOf(sessionId: number): number {
+    return this.#sessions.get(sessionId)?.partitions.size ?? 0;
+  }
+
+  /** `owner` is the user whose fair share a new session uses. */
+  plan(request: FetchRequest, usesTopicIds: boolean, owner: string): FetchPlanResult {
     const { sessionId, sessionEpoch } = request;
     if (sessionEpoch === initialEpoch || sessionEpoch === finalEpoch) {
       this.#remove(this.#sessions.get(sessionId));
-      return this.#planFull(request, usesTopicIds);
+      return this.#planFull(request, usesTopicIds, owner);
     }
     const session = this.#sessions.get(sessionId);
     if (session === undefined) return { error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND };
     if (session.nextEpoch !== sessionEpoch) return { error: ErrorCode.INVALID_FETCH_SESSION_EPOCH };
     if (session.usesTopicIds !== usesTopicIds) return { error: ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR };
     this.#touch(session);
-    const before = session.partitions.size;
-    updatePartitions(session, request);
-    this.#partitionCount += session.partitions.size - before;
-    const isTooLarge = this.#partitionCount > maxSessionPartitions && session.partitions.size > before;
+    const growth = updatePartitions(session, request);
+    if (growth < 0) session.size.shrink(-growth);
+    const isTooLarge = growth > 0 && !session.size.tryGrow(growth);
     if (session.partitions.size === 0 || isTooLarge) this.#remove(session);
     // The client asks in full again, and goes on without a session.
     if (isTooLarge) return { error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND };
@@ -103,14 +110,15 @@ export class FetchSessions {
     };
   }
 
-  #planFull(request: FetchRequest, usesTopicIds: boolean): FetchPlan {
+  #planFull(request: FetchRequest, usesTopicIds: boolean, owner: string): FetchPlan {
     const partitions = new Map<string, FetchPartition>();
     for (const topic of request.topics) {
       for (const partition of topic.partitions) {
         partitions.set(partitionKey(topic, partition.partition), partitionOf(topic, partition));
       }
     }
-    const session = request.sessionEpoch === initialEpoch && partitions.size > 0 ? this.#create(partitions, usesTopicIds) : null;
+    const session =
+      request.sessionEpoch === initialEpoch && partitions.size > 0 ? this.#create(partitions, usesTopicIds, owner) : null;
     return {
       sessionId: session?.id ?? noSession,
       isIncremental: false,
@@ -121,22 +129,29 @@ export class FetchSessions {
     };
   }
 
-  #create(partitions: Map<string, FetchPartition>, usesTopicIds: boolean): Session | null {
-    if (partitions.size > maxSessionPartitions) return null;
-    while (this.#partitionCount + partitions.size > maxSessionPartitions) if (!this.#evictOne()) return null;
-    if (this.#sessions.size >= this.#maxSessions() && !this.#evictOne()) return null;
+  #create(partitions: Map<string, FetchPartition>, usesTopicIds: boolean, owner: string): Session | null {
+    let weight = 0;
+    for (const partition of partitions.values()) weight += weightOf(partition);
+    if (weight > maxSessionPartitions) return null;
+    const isFull = (): boolean =>
+      this.#partitions.used + weight > maxSessionPartitions || this.#slots.used >= this.#slots.capacity;
+    while (isFull()) if (!this.#evictOne()) break;
     const newId = (): number => 1 + Math.floor(this.#random.float() * (maxEpoch - 1));
     let id = newId();
     while (this.#sessions.has(id)) id = newId();
-    const session: Session = { id, usesTopicIds, nextEpoch: 1, partitions, lastUsedMs: this.#clock.monotonicMs() };
+    const evict = (): void => this.#remove(session);
+    const [slot, size] = [this.#slots.open(owner, evict), this.#partitions.open(owner, evict)];
+    const session: Session = { id, usesTopicIds, nextEpoch: 1, partitions, lastUsedMs: this.#clock.monotonicMs(), slot, size };
     this.#sessions.set(id, session);
-    this.#partitionCount += partitions.size;
-    return session;
+    if (slot.tryGrow(1) && size.tryGrow(weight)) return session;
+    this.#remove(session);
+    return null;
   }
 
   #remove(session: Session | undefined): void {
     if (session === undefined || !this.#sessions.delete(session.id)) return;
-    this.#partitionCount -= session.partitions.size;
+    session.slot.release();
+    session.size.release();
   }
 
   #evictOne(): boolean {
@@ -161,13 +176,22 @@ export function partitionKey(topic: { topic: string; topicId: string }, partitio
   return `${topic.topicId}/${topic.topic}/${partition}`;
 }
 
-function updatePartitions(session: Session, request: FetchRequest): void {
+/** A partition counts as one, or more if its topic's name is too long to be valid. */
+function weightOf({ topic }: { readonly topic: string }): number {
+  return 1 + Math.floor(topic.length / longNameBytes);
+}
+
+/** Returns the change of the session's weight. */
+function updatePartitions(session: Session, request: FetchRequest): number {
+  let growth = 0;
   for (const topic of request.topics) {
     for (const partition of topic.partitions) {
       const key = partitionKey(topic, partition.partition);
       const known = session.partitions.get(key);
-      if (known === undefined) session.partitions.set(key, partitionOf(topic, partition));
-      else {
+      if (known === undefined) {
+        session.partitions.set(key, partitionOf(topic, partition));
+        growth += weightOf(topic);
+      } else {
         known.currentLeaderEpoch = partition.currentLeaderEpoch;
         known.fetchOffset = partition.fetchOffset;
         known.lastFetchedEpoch = partition.lastFetchedEpoch;
@@ -176,8 +200,11 @@ function updatePartitions(session: Session, request: FetchRequest): void {
     }
   }
   for (const topic of request.forgottenTopicsData) {
-    for (const partition of topic.partitions) session.partitions.delete(partitionKey(topic, partition));
+    for (const partition of topic.partitions) {
+      if (session.partitions.delete(partitionKey(topic, partition))) growth -= weightOf(topic);
+    }
   }
+  return growth;
 }
 
 function partitionOf(

@@ -5,6 +5,7 @@ import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ResponseMemory } from '../net/response-memory.ts';
 import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
+import type { TopicConfigs } from '../replica/topic-configs.ts';
 import type { ReadAhead } from './read-ahead.ts';
 
 export interface ReadingBroker {
@@ -15,6 +16,7 @@ export interface ReadingBroker {
   readonly image: () => MetadataImage;
   readonly lifecycle: BrokerLifecycle;
   readonly replicas: ReplicaManager;
+  readonly topicConfigs: Pick<TopicConfigs, 'of'>;
   readonly readAhead: ReadAhead;
   readonly responseMemory: ResponseMemory;
 }

@@ -4,7 +4,14 @@
  */
 import { buggify, type Randomness } from '@jackdaw/base';
 import { defaultGroupConfig, GroupShard, partitionFor, type GroupConfig, type GroupEvent } from '@jackdaw/coordinator';
-import type { ConsumerGroupConfig, DeletedTopic, EndOfTransaction, Now, ShareGroupConfig } from '@jackdaw/coordinator';
+import type {
+  ConsumerGroupConfig,
+  DeletedTopic,
+  EndOfTransaction,
+  GroupGrowth,
+  Now,
+  ShareGroupConfig,
+} from '@jackdaw/coordinator';
 import type { PartitionLog } from '@jackdaw/log';
 import type { MetadataDelta, MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -77,6 +84,19 @@ export class GroupService implements Coordinator {
         resolve(error === ErrorCode.NOT_COORDINATOR ? ErrorCode.NOT_LEADER_OR_FOLLOWER : error);
       });
     });
+  }
+
+  /** Estimated bytes that a request would add; 0 if its group is coordinated elsewhere. */
+  growthOf(growth: GroupGrowth): number {
+    return this.#runtime.shardAt(this.partitionOf(growth.request.groupId) ?? -1)?.growthOf(growth) ?? 0;
+  }
+
+  sizeOf(groupId: string): number {
+    return this.#runtime.shardAt(this.partitionOf(groupId) ?? -1)?.sizeOf(groupId) ?? 0;
+  }
+
+  *sizes(): Iterable<readonly [groupId: string, bytes: number]> {
+    for (const shard of this.#runtime.shards()) yield* shard.sizes();
   }
 
   shards(): Iterable<GroupShard> {

@@ -3,12 +3,13 @@
  */
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ListenerConfig } from '../config/network-config.ts';
-import type { Platform } from '../platform/platform.ts';
+import { memoryLimitOf, type Platform } from '../platform/platform.ts';
 import { boundListener, type BoundListener } from '../config/bound-listener.ts';
 import { perAddressLimits } from '../config/per-address-limits.ts';
 import { limitedNetwork, type ConnectionQuotas, type LimitedNetwork, type ListenerQuotas } from './limited-network.ts';
 import { ListenerSettings } from '../security/listener-settings.ts';
 import type { ListenerGuard } from '../security/listener-guard.ts';
+import { BackpressurePool } from './backpressure-pool.ts';
 import { loginGate } from './login-gate.ts';
 import { Listener, type ListenerOptions } from './listener.ts';
 import { RequestTurns } from './request-turns.ts';
@@ -17,8 +18,10 @@ import type { SocketNetwork } from '../platform/socket-network.ts';
 
 /** Requests of one connection that may be open at once; Java producers have 5 in flight. */
 const maxOpenRequestsPerConnection = 64;
-/** Response bytes that may wait for one slow reader. */
-const maxQueuedResponseBytes = 64 * 1024 * 1024;
+/** A connection starts no request while this many response bytes wait for it. At least a socket's high-water mark. */
+const maxUnreadResponseBytes = 64 * 1024;
+/** Each connection that waits for request memory has already read up to 128 KiB. */
+const maxConnectionsWaitingForMemory = 1_000;
 
 export interface ClientListenersOptions {
   readonly view: BrokerConfig['view'];
@@ -47,11 +50,15 @@ export class ClientListeners {
   async start(configs: readonly ListenerConfig[], options: ClientListenersOptions): Promise<void> {
     const network = limitedSockets(options);
     const turns = new RequestTurns(options.platform);
+    const requestMemory = requestMemoryOf(options);
     for (const config of configs) {
       const guard = await options.guardOf(config);
       const isApart = configs.length > 1 && config.name === options.view.string('inter.broker.listener.name')?.toUpperCase();
       const own = network.withOwn({ ...ownQuotas(new ListenerSettings(options.view, config.name)), isApart });
-      const running = { listener: newListener(config, options, { guard, turns, network: own }), bound: boundListener(config, 0) };
+      const running = {
+        listener: newListener(config, options, { guard, turns, requestMemory, network: own }),
+        bound: boundListener(config, 0),
+      };
       this.#running.push(running);
       await running.listener.listen();
       running.bound = boundListener(config, running.listener.port);
@@ -65,6 +72,19 @@ export class ClientListeners {
   async close(): Promise<void> {
     await Promise.all(this.#running.map(({ listener }) => listener.close()));
   }
+}
+
+function requestMemoryOf({ view, platform }: ClientListenersOptions): BackpressurePool {
+  const configured = view.number('queued.max.request.bytes');
+  const wanted = configured > 0 ? configured : Math.floor(memoryLimitOf(platform) / 5);
+  const capacity = Math.max(wanted, view.number('socket.request.max.bytes'));
+  return new BackpressurePool({
+    capacity,
+    description: `the memory for requests (queued.max.request.bytes, ${capacity} bytes)`,
+    maxWaiting: maxConnectionsWaitingForMemory,
+    clock: platform.clock,
+    scheduler: platform.scheduler,
+  });
 }
 
 /** `listener.name.<listener>.max.connections` and `.max.connection.creation.rate`. */
@@ -91,13 +111,14 @@ function limitedSockets({ view, platform, connectionRateOf, onRefused }: ClientL
 interface ListenerParts {
   readonly guard: ListenerGuard | null;
   readonly turns: RequestTurns;
+  readonly requestMemory: BackpressurePool;
   readonly network: SocketNetwork;
 }
 
 function newListener(
   config: ListenerConfig,
   options: ClientListenersOptions,
-  { guard, turns, network }: ListenerParts,
+  { guard, turns, requestMemory, network }: ListenerParts,
 ): Listener {
   const { view, platform, memory, handler, onRefused } = options;
   return new Listener({
@@ -107,8 +128,10 @@ function newListener(
     limits: {
       maxFrameBytes: view.number('socket.request.max.bytes'),
       maxOpenRequests: maxOpenRequestsPerConnection,
-      maxQueuedResponseBytes,
-      ...{ memory, turns },
+      maxQueuedResponseBytes: maxUnreadResponseBytes,
+      memory,
+      turns,
+      requestMemory,
       buffers: memory.buffers,
     },
     maxConnections: () => view.number('max.connections'),

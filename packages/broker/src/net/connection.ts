@@ -4,19 +4,20 @@
  * Requests are started in the order in which they came, one after the other, so that each sees what those before it have
  * done, as in Kafka. Only writes overlap: they are started in order and may finish in any; each has a slot, and responses
  * leave from the head of the slots (F8). No request is started while too many are open or too many response bytes wait for
- * a slow reader (F3); what was received waits then, and nothing more is read from the socket. So nothing here grows
- * without bound.
+ * a slow reader (F3); what was received waits then, and nothing more is read from the socket. Reading also stops while
+ * the requests do not fit into the memory that all connections share.
  */
 import { sometimes } from '@jackdaw/base';
 import type { Buffer } from 'node:buffer';
 import type { Clock } from '@jackdaw/base';
 import type { ReadBuffers } from '@jackdaw/log';
+import type { BackpressurePool, Reservation } from './backpressure-pool.ts';
 import { FrameLengthError, FrameReader } from './frame-reader.ts';
 import type { RequestTurns } from './request-turns.ts';
 import type { ResponseMemory } from './response-memory.ts';
 import type { ClientSocket } from '../platform/socket-network.ts';
 import type { SaslLogin } from '../security/sasl-login.ts';
-import { anonymous, type Principal } from '../security/principal.ts';
+import { anonymous, principalText, type Principal } from '../security/principal.ts';
 
 export interface ConnectionLimits {
   /** `socket.request.max.bytes` */
@@ -29,6 +30,8 @@ export interface ConnectionLimits {
   readonly memory: ResponseMemory;
   /** The same; absent, all requests begin as soon as they are there. */
   readonly turns?: RequestTurns;
+  /** Shared by all connections of the listeners. Absent for the console's connections, whose HTTP requests are limited. */
+  readonly requestMemory?: BackpressurePool;
   /** Take back what the socket has taken. Absent where the other end gets the bytes themselves, and may keep them. */
   readonly buffers?: ReadBuffers;
 }
@@ -55,8 +58,16 @@ export interface ConnectionHandler {
 /** A connection as far as requests wait on behalf of its client: the waiting ends with it. */
 export type ClientPresence = Pick<Connection, 'addCloseListener' | 'removeCloseListener'>;
 
-/** Smaller answers are not counted in the shared memory: the count of connections and open requests bounds them. */
+/** Smaller responses are counted in the shared memory only once the socket has a backlog. */
 const countedAnswerBytes = 64 * 1024;
+/**
+ * A connection may hold this many bytes of requests, and of responses, outside the shared memory. So small requests never wait.
+ */
+const uncountedBytes = 16 * 1024;
+/** A request that has received nothing for this long loses its connection if others need its memory. */
+const stalledRequestMs = 5_000;
+/** A request of this size may take a whole turn of the event loop to decode. */
+const longRequestBytes = 128 * 1024;
 /** Requests beyond this many bytes stay in the socket until earlier ones are answered. */
 const maxWaitingBytes = 256 * 1024;
 /** How long a connection that ends may stand still before the answers that its peer has not read are dropped. */
@@ -113,6 +124,12 @@ export class Connection {
   /** Received and not started: `maxWaitingBytes`, one chunk of the socket's and one frame at most. */
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
+  /** Bytes of the requests that have started and are not answered. */
+  #openBytes = 0;
+  #reservation: Reservation | null = null;
+  #isWaitingForMemory = false;
+  #isWaitingForTurn = false;
+  #owner: { readonly principal: Principal; readonly name: string } | null = null;
   /** Bytes of this connection in the shared memory. */
   #countedBytes = 0;
   /** Answers that are ready and behind one that is not. */
@@ -158,6 +175,19 @@ export class Connection {
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /** The user whose fair share this connection uses: the principal, or the address of an anonymous client. */
+  get owner(): string {
+    const { principal } = this;
+    if (this.#owner?.principal !== principal) {
+      this.#owner = { principal, name: principal.name === anonymous.name ? this.remoteAddress : principalText(principal) };
+    }
+    return this.#owner.name;
+  }
+
+  isStalled(nowMs: number): boolean {
+    return this.#isReading && this.#frames.bufferedBytes > 0 && nowMs - this.#lastActivityMs >= stalledRequestMs;
   }
 
   /** Always true where nobody has to. */
@@ -209,11 +239,11 @@ export class Connection {
   }
 
   close(reason: string): void {
-    if (this.#isClosed) return;
+    // A connection that is ending may still hold unread responses, or requests that its client left behind.
     this.#socket.destroy();
     this.#slots.length = 0;
-    this.#waiting = [];
-    this.#onEnd(reason);
+    this.#dropWaiting();
+    if (!this.#isClosed) this.#onEnd(reason);
   }
 
   /**
@@ -234,6 +264,7 @@ export class Connection {
     const listeners = [...this.#closeListeners];
     this.#closeListeners.clear();
     for (const listener of listeners) listener();
+    this.#reserveMemory();
   }
 
   /** What has been answered still goes out, then the socket closes. */
@@ -243,7 +274,7 @@ export class Connection {
     // A peer that does not read what is left must not keep the socket, which no limit counts any more.
     this.#socket.setTimeout(closingGraceMs, () => this.#socket.destroy());
     this.#slots.length = 0;
-    this.#waiting = [];
+    this.#dropWaiting();
     this.#onEnd(reason);
   }
 
@@ -263,13 +294,26 @@ export class Connection {
       this.#waiting.push(frame);
       this.#waitingBytes += frame.length;
     }
-    if (this.#limits.turns?.mayBegin(this.#lastActivityMs, this.#startInTurn) !== false) this.#startWaiting();
+    this.#startWaiting();
   }
 
-  readonly #startInTurn = (): void => this.#startWaiting();
+  /** Pipelined requests share the event loop with other connections. When this returns false, a later turn continues. */
+  #hasTurn(frame: Buffer, mayOverlap: boolean): boolean {
+    if (this.#isWaitingForTurn) return false;
+    // Most of a write is records, which are not decoded.
+    const isLong = !mayOverlap && frame.length >= longRequestBytes;
+    this.#isWaitingForTurn = this.#limits.turns?.mayBegin(this.#clock.monotonicMs(), this.#startInTurn, isLong) === false;
+    return !this.#isWaitingForTurn;
+  }
+
+  readonly #startInTurn = (): void => {
+    this.#isWaitingForTurn = false;
+    if (this.#isClosed) this.#finishWaiting(true);
+    else this.#startWaiting(true);
+  };
 
   /** Starts what was received, as far as the limits allow. */
-  #startWaiting(): void {
+  #startWaiting(isOwnTurn = false): void {
     if (this.#isDispatching || this.#isClosed) return;
     this.#isDispatching = true;
     this.#socket.cork();
@@ -278,9 +322,10 @@ export class Connection {
       if (this.#isClosed) break;
       const mayOverlap = this.#isLoggedIn && this.#handler.mayOverlap(frame);
       if (!this.#mayStart(frame, mayOverlap)) break;
+      if (!(isOwnTurn && started === 0) && !this.#hasTurn(frame, mayOverlap)) break;
       started++;
       this.#waitingBytes -= frame.length;
-      this.#handler.onRequest(this, frame, this.#openSlot(mayOverlap));
+      this.#handler.onRequest(this, frame, this.#openSlot(frame, mayOverlap));
       this.#sendReady();
     }
     this.#waiting = started === this.#waiting.length ? [] : this.#waiting.slice(started);
@@ -290,19 +335,28 @@ export class Connection {
   }
 
   /** The same when nobody takes the answers any more: what asks for nothing but a large one is left out. */
-  #finishWaiting(): void {
+  #finishWaiting(isOwnTurn = false): void {
     if (this.#isDispatching) return;
     this.#isDispatching = true;
-    while (this.#waiting.length > 0) {
+    for (let started = 0; this.#waiting.length > 0; started++) {
       const [frame] = this.#waiting as [Buffer];
       const mayOverlap = this.#isLoggedIn && this.#handler.mayOverlap(frame);
       const last = this.#slots.at(-1);
-      const mayStart = last === undefined || (mayOverlap && last.mayOverlap && this.#slots.length < this.#limits.maxOpenRequests);
-      if (!mayStart) break;
+      const mayJoin = mayOverlap && this.#mutes === 0 && this.#slots.length < this.#limits.maxOpenRequests;
+      const mayStart = last === undefined || (mayJoin && last.mayOverlap);
+      if (!mayStart || (!(isOwnTurn && started === 0) && !this.#hasTurn(frame, mayOverlap))) break;
       this.#waiting.shift();
-      if (!this.#isLoggedIn || !this.#handler.isLarge(frame)) this.#handler.onRequest(this, frame, this.#openSlot(mayOverlap));
+      this.#waitingBytes -= frame.length;
+      if (this.#isLoggedIn && this.#handler.isLarge(frame)) continue;
+      this.#handler.onRequest(this, frame, this.#openSlot(frame, mayOverlap));
     }
     this.#isDispatching = false;
+    this.#reserveMemory();
+  }
+
+  #dropWaiting(): void {
+    this.#waiting = [];
+    this.#waitingBytes = 0;
   }
 
   /** Of large answers there is one at a time: every one more would cost the broker a batch, whatever is left to grant. */
@@ -317,12 +371,14 @@ export class Connection {
     );
   }
 
-  #openSlot(mayOverlap: boolean): ResponseSlot {
+  #openSlot({ length: frameBytes }: Buffer, mayOverlap: boolean): ResponseSlot {
+    this.#openBytes += frameBytes;
     const slot: Slot = { state: 'open', chunks: [], reason: '', mayOverlap, countedBytes: 0 };
     this.#slots.push(slot);
     const settle = (state: Slot['state'], chunks: readonly Uint8Array[], reason: string): void => {
       if (slot.state !== 'open') return;
       slot.state = state;
+      this.#openBytes -= frameBytes;
       if (this.#isClosed) {
         this.#onSettledForNobody(slot);
         return;
@@ -347,9 +403,8 @@ export class Connection {
   #onSettledForNobody(slot: Slot): void {
     const at = this.#slots.indexOf(slot);
     // Forgotten when the broker closed the connection.
-    if (at < 0) return;
-    this.#slots.splice(at, 1);
-    if (slot.state === 'aborted') this.#waiting = [];
+    if (at >= 0) this.#slots.splice(at, 1);
+    if (slot.state === 'aborted') this.#dropWaiting();
     this.#finishWaiting();
   }
 
@@ -370,11 +425,11 @@ export class Connection {
   #count(slot: Slot): void {
     let bytes = 0;
     for (const chunk of slot.chunks) bytes += chunk.length;
-    if (bytes < countedAnswerBytes) return;
+    if (bytes === 0 || (bytes < countedAnswerBytes && this.#socket.writableLength < uncountedBytes)) return;
     slot.countedBytes = bytes;
     this.#readyBytes += bytes;
     this.#countedBytes += bytes;
-    this.#limits.memory.add(bytes);
+    this.#limits.memory.add(bytes, this);
   }
 
   #onTaken({ chunks, countedBytes }: Slot): void {
@@ -388,7 +443,7 @@ export class Connection {
   #forget(bytes: number): void {
     const counted = Math.min(bytes, this.#countedBytes);
     this.#countedBytes -= counted;
-    this.#limits.memory.release(counted);
+    this.#limits.memory.release(counted, this);
   }
 
   #write(slot: Slot): void {
@@ -406,10 +461,30 @@ export class Connection {
   #updateReading(): void {
     if (this.#isClosed) return;
     // An end of the connection is seen only while it is read, so that a fetch that waits must not stop the reading.
-    const mayRead = this.#waitingBytes < maxWaitingBytes;
+    this.#reserveMemory();
+    const mayRead = this.#waitingBytes < maxWaitingBytes && !this.#isWaitingForMemory;
     if (mayRead === this.#isReading) return;
     this.#isReading = mayRead;
-    if (mayRead) this.#socket.resume();
-    else this.#socket.pause();
+    if (mayRead) {
+      this.#lastActivityMs = this.#clock.monotonicMs();
+      this.#socket.resume();
+    } else this.#socket.pause();
+  }
+
+  /** Reserves a frame's whole size once it has begun to arrive. Frames that got their memory bit by bit could deadlock. */
+  #reserveMemory(): void {
+    const { requestMemory } = this.#limits;
+    if (requestMemory === undefined) return;
+    const receivedBytes = this.#waitingBytes + this.#openBytes;
+    if (this.#isClosed) {
+      this.#frames.clear();
+      if (receivedBytes === 0) this.#reservation?.release();
+      return;
+    }
+    const { bufferedBytes } = this.#frames;
+    const bytes = receivedBytes + (bufferedBytes > uncountedBytes ? this.#frames.pendingFrameBytes : bufferedBytes);
+    if (bytes <= uncountedBytes && this.#reservation === null) return;
+    this.#reservation ??= requestMemory.open(this, () => this.#updateReading());
+    this.#isWaitingForMemory = !this.#reservation.resize(bytes <= uncountedBytes ? 0 : bytes, receivedBytes);
   }
 }

@@ -40,6 +40,17 @@ export class FrameReader {
     return this.#bufferedBytes;
   }
 
+  /** The announced size of the frame that has begun. Call it only when more than four bytes are buffered. */
+  get pendingFrameBytes(): number {
+    return this.#announcedBytes() ?? this.#bufferedBytes;
+  }
+
+  /** Drops the frame that has begun. */
+  clear(): void {
+    this.#chunks = [];
+    this.#bufferedBytes = 0;
+  }
+
   /** Takes a received chunk and returns the frames that it completes, in order. Throws {@link FrameLengthError}. */
   push(chunk: Buffer): Buffer[] {
     const frames: Buffer[] = [];

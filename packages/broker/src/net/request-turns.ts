@@ -13,6 +13,9 @@ const budgetMs = 8;
 export class RequestTurns {
   readonly #loop: EventLoop;
   #waiting: (() => void)[] = [];
+  /** Requests that may take a whole turn. One begins in each turn, so a small request never waits behind many of them. */
+  readonly #waitingLong: (() => void)[] = [];
+  #isPlanned = false;
   #beganMs = 0;
 
   constructor(loop: EventLoop) {
@@ -20,22 +23,31 @@ export class RequestTurns {
   }
 
   /** Whether requests may begin now. If not, `resume` is called when they may. */
-  mayBegin(nowMs: number, resume: () => void): boolean {
-    if (this.#waiting.length === 0 && nowMs - this.#beganMs < budgetMs) return true;
-    if (this.#waiting.push(resume) === 1) this.#loop.scheduler.defer(this.#onTurn);
+  mayBegin(nowMs: number, resume: () => void, isLong = false): boolean {
+    if (!isLong && this.#waiting.length === 0 && nowMs - this.#beganMs < budgetMs) return true;
+    (isLong ? this.#waitingLong : this.#waiting).push(resume);
+    this.#plan();
     return false;
   }
 
+  #plan(): void {
+    if (this.#isPlanned || this.#waiting.length + this.#waitingLong.length === 0) return;
+    this.#isPlanned = true;
+    this.#loop.scheduler.defer(this.#onTurn);
+  }
+
   readonly #onTurn = (): void => {
-    const { clock, scheduler } = this.#loop;
+    const { clock } = this.#loop;
     this.#beganMs = clock.monotonicMs();
     const waiting = this.#waiting;
     let resumed = 0;
     try {
       while (resumed < waiting.length && clock.monotonicMs() - this.#beganMs < budgetMs) waiting[resumed++]?.();
+      this.#waitingLong.shift()?.();
     } finally {
       this.#waiting = resumed === waiting.length ? [] : waiting.slice(resumed);
-      if (this.#waiting.length > 0) scheduler.defer(this.#onTurn);
+      this.#isPlanned = false;
+      this.#plan();
     }
   };
 }

@@ -1,26 +1,59 @@
 /**
- * The memory of one broker for answers that are being read from disk or wait for slow readers (F3).
+ * The memory of one broker for responses that are being read from disk or wait for slow readers (F3).
  *
- * Fetch takes a grant before it reads and gives it back when the answer is handed to its connection, which counts large
- * answers until the socket has taken them. What is left shrinks the next grants, down to the one batch that a fetch
- * always gets; so stalled consumers cost this budget and a batch each, however many and however large their requests.
+ * Fetch takes a grant before it reads and returns it when the response is handed to its connection, which counts the response
+ * until the socket has taken it. Grants shrink as the memory fills. When it is full, requests with large responses wait, and
+ * connections that do not read their responses are closed, beginning with the user who holds the most.
  */
+import type { Clock, Scheduler } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
+import type { PoolClient } from './backpressure-pool.ts';
 
 const maxResponseMemoryBytes = 256 * 1024 * 1024;
+/** While the memory is full, a connection that has taken no response for this long is closed. */
+const slowReaderMs = 5_000;
+/** Replaces `slowReaderMs` while a user who holds less is waiting. */
+const contendedSlowReaderMs = 500;
+/** Responses that were already being built can exceed the limit. Beyond this factor, connections are closed without a delay. */
+const overdraftFactor = 1.25;
+
+interface Backlog {
+  readonly owner: string;
+  bytes: number;
+  lastProgressMs: number;
+}
 
 export class ResponseMemory {
   /** What has been read from disk lies in these until its socket has taken it. */
   readonly buffers = new ReadBuffers();
+  readonly #loop: { readonly clock: Clock; readonly scheduler: Scheduler };
   readonly #maxBytes: number;
+  readonly #backlogs = new Map<PoolClient, Backlog>();
+  #waiting: { readonly owner: string; readonly resume: () => void }[] = [];
   #usedBytes = 0;
+  #isEvictionPlanned = false;
+  #isResumePlanned = false;
 
-  constructor(maxBytes = maxResponseMemoryBytes) {
+  constructor(loop: { readonly clock: Clock; readonly scheduler: Scheduler }, maxBytes = maxResponseMemoryBytes) {
+    this.#loop = loop;
     this.#maxBytes = maxBytes;
   }
 
   get usedBytes(): number {
     return this.#usedBytes;
+  }
+
+  get isFull(): boolean {
+    return this.#usedBytes >= this.#maxBytes;
+  }
+
+  /** Resolves when the memory is not full. Users who hold the least go first. */
+  whenAvailable(owner: string): Promise<void> {
+    return new Promise((resume) => {
+      this.#waiting.push({ owner, resume });
+      this.#planResume();
+      this.#planEviction();
+    });
   }
 
   /** Bytes that may be read now, at most `wantedBytes`; a part of what is free, so that many get something. */
@@ -31,11 +64,75 @@ export class ResponseMemory {
     return granted;
   }
 
-  add(bytes: number): void {
+  /** Counts bytes that a read may take beyond its grant. */
+  overdraw(bytes: number): void {
     this.#usedBytes += bytes;
   }
 
-  release(bytes: number): void {
+  /** Counts a response until `client` has read it. */
+  add(bytes: number, client: PoolClient): void {
+    this.#usedBytes += bytes;
+    const backlog = this.#backlogs.get(client);
+    if (backlog !== undefined) backlog.bytes += bytes;
+    else this.#backlogs.set(client, { owner: client.owner, bytes, lastProgressMs: this.#loop.clock.monotonicMs() });
+    this.#planEviction();
+  }
+
+  /** Returns a grant, or a response of `client`. */
+  release(bytes: number, client?: PoolClient): void {
     this.#usedBytes -= bytes;
+    this.#planResume();
+    const backlog = client && this.#backlogs.get(client);
+    if (client === undefined || backlog === undefined) return;
+    backlog.bytes -= bytes;
+    if (backlog.bytes === 0) this.#backlogs.delete(client);
+    else backlog.lastProgressMs = this.#loop.clock.monotonicMs();
+  }
+
+  #bytesByOwner(): Map<string, number> {
+    const byOwner = new Map<string, number>();
+    for (const { owner, bytes } of this.#backlogs.values()) byOwner.set(owner, (byOwner.get(owner) ?? 0) + bytes);
+    return byOwner;
+  }
+
+  /** Resumes one request in each turn, so that it has taken its grant before the next one is considered. */
+  #planResume(): void {
+    if (this.#waiting.length === 0 || this.isFull || this.#isResumePlanned) return;
+    this.#isResumePlanned = true;
+    this.#loop.scheduler.defer(() => {
+      this.#isResumePlanned = false;
+      if (this.isFull) return this.#planEviction();
+      const held = this.#bytesByOwner();
+      const next = this.#waiting.reduce((a, b) => ((held.get(b.owner) ?? 0) < (held.get(a.owner) ?? 0) ? b : a));
+      this.#waiting = this.#waiting.filter((waiting) => waiting !== next);
+      next.resume();
+      return this.#planResume();
+    });
+  }
+
+  #planEviction(): void {
+    if (!this.isFull || this.#isEvictionPlanned) return;
+    this.#isEvictionPlanned = true;
+    this.#loop.scheduler.setTimer(contendedSlowReaderMs / 5, () => this.#closeSlowReaders());
+  }
+
+  #closeSlowReaders(): void {
+    this.#isEvictionPlanned = false;
+    const nowMs = this.#loop.clock.monotonicMs();
+    const held = this.#bytesByOwner();
+    const heldBy = (owner: string): number => held.get(owner) ?? 0;
+    const leastOfWaiting = this.#waiting.reduce((least, { owner }) => Math.min(least, heldBy(owner)), Infinity);
+    const fairShare = this.#maxBytes / new Set([...held.keys(), ...this.#waiting.map(({ owner }) => owner)]).size;
+    const backlogBytes = [...held.values()].reduce((sum, bytes) => sum + bytes, 0);
+    let freedBytes = 0;
+    for (const [client, backlog] of [...this.#backlogs].sort(([, a], [, b]) => heldBy(b.owner) - heldBy(a.owner))) {
+      if (this.#usedBytes - freedBytes < this.#maxBytes) break;
+      const isContended = heldBy(backlog.owner) > fairShare && leastOfWaiting < fairShare;
+      const isSlow = nowMs - backlog.lastProgressMs >= (isContended ? contendedSlowReaderMs : slowReaderMs);
+      if (!isSlow && backlogBytes - freedBytes < this.#maxBytes * overdraftFactor) continue;
+      freedBytes += backlog.bytes;
+      client.close(`the memory for responses (${this.#maxBytes} bytes) is full, and this connection does not read its responses`);
+    }
+    this.#planEviction();
   }
 }

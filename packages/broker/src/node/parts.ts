@@ -22,10 +22,9 @@ import type { DeadLetterOffice } from '../share/dead-letter-writer.ts';
 import { ShareService } from '../share/share-service.ts';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { ConsoleCore } from '../console/console-core.ts';
-import { FetchSessions } from '../fetch/fetch-sessions.ts';
 import { ReadAhead } from '../fetch/read-ahead.ts';
 import { MirrorService } from '../mirror/mirror-service.ts';
-import { ResponseMemory } from '../net/response-memory.ts';
+import { clientLimits, enforceProducerLimit } from './client-limits.ts';
 import { BrokerMetrics } from '../observability/metrics.ts';
 import { requestObserver } from '../observability/request-observer.ts';
 import { PeerClient } from '../peers/peer-client.ts';
@@ -212,6 +211,15 @@ export class NodeParts {
     const { core, logManager, controller, peers, replica, membership } = this;
     const { config, platform, incarnationId, timers, traffic, loggers, security } = this.environment;
     const services = (): BrokerServices => this.services;
+    const shares = new ShareService({
+      ...{ clock: platform.clock, timers, replicas: replica.replicas, persister: replica.coordinators.shareStateClient },
+      image: () => core.metadata.image,
+      configOf: (groupId) => shareGroupConfigOf(groupId, core.metadata.image, config.view),
+      maxSessions: () => maxShareSessions(config.view),
+      deadLetters: this.#newDeadLetterOffice(),
+      owingLetters: () => replica.coordinators.shareStates.owingLetters(),
+    });
+    const { groups, transactions } = replica.coordinators;
     return {
       ...{ nodeId: config.nodeId, incarnationId, config, controller, logManager, peers, timers, traffic, loggers },
       ...{ clock: platform.clock, scheduler: platform.scheduler },
@@ -230,23 +238,12 @@ export class NodeParts {
       transactions: replica.coordinators.transactions,
       shareStates: replica.coordinators.shareStates,
       shareStateClient: replica.coordinators.shareStateClient,
-      shares: new ShareService({
-        ...{ clock: platform.clock, timers, replicas: replica.replicas, persister: replica.coordinators.shareStateClient },
-        image: () => core.metadata.image,
-        configOf: (groupId) => shareGroupConfigOf(groupId, core.metadata.image, config.view),
-        maxSessions: () => maxShareSessions(config.view),
-        deadLetters: this.#newDeadLetterOffice(),
-        owingLetters: () => replica.coordinators.shareStates.owingLetters(),
-      }),
+      shares,
       registry: this.#newRegistry(services),
       mirrors: this.#newMirrors(),
       schedules: this.#newSchedules(),
       firstBatches: new FirstBatches(),
-      fetchSessions: new FetchSessions({
-        ...platform,
-        maxSessions: () => config.view.number('max.incremental.fetch.session.cache.slots'),
-      }),
-      responseMemory: new ResponseMemory(),
+      ...clientLimits(this.environment, { image: () => core.metadata.image, shares, groups, transactions }),
       readAhead: new ReadAhead(timers),
       recentlyFenced: new RecentlyFencedBrokers(platform.clock, () => config.view.number('jackdaw.fenced.broker.listing.ms')),
       producerIds: new ProducerIds(services),
@@ -378,6 +375,7 @@ export class NodeParts {
       broker: this.services,
       isrUpdater: this.replica.isrUpdater,
       cleanerEvents: log,
+      limitProducers: () => enforceProducerLimit(this.environment, this.logManager),
       onError: (what, error) => log.error(error, `${what} failed`),
     });
   }

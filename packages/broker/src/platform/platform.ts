@@ -30,6 +30,15 @@ export interface Platform {
   readonly rpc: RpcNetwork;
   /** Files and sockets that the process may have open; infinite where there is no limit. */
   readonly maxDescriptors: number;
+  /** The memory that the process may use; see {@link memoryLimitOf}. */
+  readonly memoryLimitBytes?: number;
+  /** Decompresses gzip without blocking the event loop. Absent where time is virtual. */
+  readonly decompressGzip?: (bytes: Uint8Array, maxBytes: number) => Promise<Uint8Array>;
   /** Between clients and brokers. */
   readonly sockets: SocketNetwork;
+}
+
+/** 1 GiB, the limit in the Helm chart, for a platform that does not know its own. */
+export function memoryLimitOf(platform: Pick<Platform, 'memoryLimitBytes'>): number {
+  return platform.memoryLimitBytes ?? 2 ** 30;
 }

@@ -9,6 +9,8 @@ import { openLevelDatabase } from '../database/level-database.ts';
 import { createGrpcNetwork } from '../rpc/grpc-network.ts';
 import { descriptorLimit } from './descriptors.ts';
 import { LoopWatch } from './loop-watch.ts';
+import { fitGarbageCollectorTo, memoryLimitBytes } from './memory-limit.ts';
+import { decompressGzipAsync } from '../codecs/gzip.ts';
 import type { Platform } from './platform.ts';
 import { systemClock } from '../time/system-clock.ts';
 import { timedFs } from './timed-fs.ts';
@@ -37,6 +39,8 @@ const systemRandom: Randomness = {
 };
 
 const maxDescriptors = descriptorLimit();
+const memoryBytes = memoryLimitBytes();
+fitGarbageCollectorTo(memoryBytes);
 const loop = new LoopWatch();
 
 /** Calls `look` every 20 ms while the process has work, and now and then while it has none. Wakes nobody for it. */
@@ -54,5 +58,7 @@ export const systemPlatform: Platform = {
   openDatabase: openLevelDatabase,
   rpc: createGrpcNetwork(),
   maxDescriptors,
+  memoryLimitBytes: memoryBytes,
+  decompressGzip: decompressGzipAsync,
   sockets: createTcpNetwork(maxDescriptors),
 };

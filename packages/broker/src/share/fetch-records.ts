@@ -4,17 +4,17 @@
  * Records are locked last, in one step with the answer: who has gone meanwhile, or has used up a quota, gets none. Reads bring
  * whole batches of the log; those without a record for the member are left out of the answer.
  */
-import type { Clock, Timers } from '@jackdaw/base';
+import { Slices, type EventLoop, type Timers } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { logBatches, type AcquiredRecords, type LogBatch } from '@jackdaw/share';
 import { readPartition } from '../fetch/read-partition.ts';
 import type { ReadingBroker } from '../fetch/reading-broker.ts';
+import { withinMemory } from '../fetch/within-memory.ts';
 import type { LedSharePartition } from './led-share-partition.ts';
 import type { SharePartitions, TopicPartitionId } from './share-partitions.ts';
 import type { SessionConnection, ShareSession } from './share-sessions.ts';
 
-export interface FetchingBroker extends ReadingBroker {
-  readonly clock: Clock;
+export interface FetchingBroker extends ReadingBroker, EventLoop {
   readonly timers: Timers;
 }
 
@@ -104,14 +104,12 @@ function hasMoved(reads: readonly Read[]): boolean {
   });
 }
 
-async function readWithinMemory(broker: FetchingBroker, partitions: SharePartitions, wish: ShareWish): Promise<Read[]> {
+function readWithinMemory(broker: FetchingBroker, partitions: SharePartitions, wish: ShareWish): Promise<Read[]> {
+  const { session, connection } = wish;
   const mostBytes = Math.min(wish.maxBytes, broker.config.view.number('fetch.max.bytes'));
-  const granted = broker.responseMemory.grant(Math.min(mostBytes, maxReadBytes * wish.session.partitions.size));
-  try {
-    return await readAll(broker, partitions, { wish, maxBytes: granted });
-  } finally {
-    broker.responseMemory.release(granted);
-  }
+  const wantedBytes = Math.min(mostBytes, maxReadBytes * session.partitions.size);
+  const planned = { owner: connection.owner, wantedBytes, partitions: session.partitions.values() };
+  return withinMemory(broker, planned, (maxBytes) => readAll(broker, partitions, { wish, maxBytes }));
 }
 
 async function readAll(
@@ -124,13 +122,15 @@ async function readAll(
   let leftBytes = maxBytes;
   let leftRecords = wish.maxRecords;
   const reads: Read[] = [];
+  const slices = session.partitions.size < 100 ? null : new Slices('ShareFetch', broker);
   for (const place of session.partitions.values()) {
-    if (leftRecords <= 0) break;
+    if (slices?.isOver === true) await new Promise<void>(slices.next);
+    if (leftRecords <= 0 || !session.isOpen) break;
     const source = mayRead(place.topicId) ? partitions.open(session.groupId, place) : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     if (typeof source === 'number') {
       reads.push({ place, errorCode: source, source: null, changes: 0, fromOffset: -1, batches: [], sizeBytes: 0 });
     } else {
-      const options = { leftBytes, leftRecords, isCommittedOnly, isFirst: reads.every(({ sizeBytes }) => sizeBytes === 0) };
+      const options = { leftBytes, leftRecords, isCommittedOnly, isFirst: leftBytes === maxBytes };
       const read = await readOne(broker, { place, source }, options);
       leftBytes -= read.sizeBytes;
       leftRecords -= countOf(read.batches);

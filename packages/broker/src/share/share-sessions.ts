@@ -2,14 +2,18 @@
  * Share sessions (KIP-932): which partitions a member of a share group fetches, so that its requests carry only what has changed.
  *
  * A member without a session has no records: when it closes the session, or its connection breaks, others get what it had. Their
- * number is bounded (`group.share.max.share.sessions`), and nobody gives way to a new one. Rules of Kafka's `ShareSessionCache`.
+ * number is bounded (`group.share.max.share.sessions`), and so are their partitions in total. The rules are those of Kafka's
+ * `ShareSessionCache`, except that a user above a fair share loses sessions when another user needs one.
  */
+import { FairBudget, type Lease } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { TopicPartitionId } from './share-partitions.ts';
 
 /** The member's connection: the session ends with it. */
 export interface SessionConnection {
   readonly isClosed: boolean;
+  /** The user whose fair share the session uses. */
+  readonly owner: string;
   addCloseListener(listener: () => void): void;
   removeCloseListener(listener: () => void): void;
 }
@@ -26,7 +30,9 @@ export interface ShareSession {
 interface KeptSession extends ShareSession {
   nextEpoch: number;
   readonly connection: SessionConnection;
-  readonly onDisconnect: () => void;
+  readonly evict: () => void;
+  readonly slot: Lease;
+  readonly size: Lease;
 }
 
 export interface SessionRequest {
@@ -49,26 +55,32 @@ export interface ShareSessionsOptions {
 const firstEpoch = 0;
 export const finalEpoch = -1;
 const maxEpoch = 0x7fff_ffff;
+/** Partitions in all share sessions together. */
+export const maxShareSessionPartitions = 100_000;
 
 export class ShareSessions {
   readonly #options: ShareSessionsOptions;
   readonly #groups = new Map<string, Map<string, KeptSession>>();
-  #size = 0;
-  /** Sessions that ended with their connections. */
+  readonly #slots: FairBudget;
+  readonly #partitions = new FairBudget(maxShareSessionPartitions);
+  /** Sessions that ended with their connections, or made room for another user. */
   evictions = 0;
 
   constructor(options: ShareSessionsOptions) {
     this.#options = options;
+    this.#slots = new FairBudget(options.maxSessions());
   }
 
   get size(): number {
-    return this.#size;
+    return this.#slots.used;
   }
 
   get partitionCount(): number {
-    let count = 0;
-    for (const group of this.#groups.values()) for (const { partitions } of group.values()) count += partitions.size;
-    return count;
+    return this.#partitions.used;
+  }
+
+  partitionCountOf({ groupId, memberId }: { readonly groupId: string | null; readonly memberId: string | null }): number {
+    return this.#groups.get(groupId ?? '')?.get(memberId ?? '')?.partitions.size ?? 0;
   }
 
   hasMembers(groupId: string): boolean {
@@ -78,18 +90,26 @@ export class ShareSessions {
   /** The session of a ShareFetch, begun or gone on with; or an error code. */
   forFetch(request: SessionRequest, change: SessionChange, connection: SessionConnection): ShareSession | number {
     if (request.epoch === firstEpoch) return this.#begin(request, change, connection);
-    const session = this.forAcknowledge(request);
+    const session = this.#advance(request);
     if (typeof session === 'number' || request.epoch === finalEpoch) return session;
     for (const place of change.added) {
       const key = keyOf(place);
       if (!session.partitions.has(key)) session.partitions.set(key, place);
     }
     for (const place of change.forgotten) session.partitions.delete(keyOf(place));
-    return session;
+    const growth = session.partitions.size - session.size.amount;
+    if (growth < 0) session.size.shrink(-growth);
+    if (growth <= 0 || session.size.tryGrow(growth)) return session;
+    this.close(session);
+    return ErrorCode.SHARE_SESSION_LIMIT_REACHED;
   }
 
   /** The session of a request that cannot begin one; or an error code. */
-  forAcknowledge({ groupId, memberId, epoch }: SessionRequest): ShareSession | number {
+  forAcknowledge(request: SessionRequest): ShareSession | number {
+    return this.#advance(request);
+  }
+
+  #advance({ groupId, memberId, epoch }: SessionRequest): KeptSession | number {
     if (epoch === firstEpoch) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
     const session = this.#groups.get(groupId)?.get(memberId);
     if (session === undefined) return ErrorCode.SHARE_SESSION_NOT_FOUND;
@@ -103,21 +123,29 @@ export class ShareSessions {
     // The member goes on with its records: it has only lost count.
     const former = this.#groups.get(groupId)?.get(memberId);
     if (former !== undefined) this.#remove(former);
-    if (this.#size >= this.#options.maxSessions()) return ErrorCode.SHARE_SESSION_LIMIT_REACHED;
+    const evict = (): void => {
+      this.evictions++;
+      this.close(session);
+    };
     const session: KeptSession = {
-      ...{ groupId, memberId, connection },
+      groupId,
+      memberId,
+      connection,
       partitions: new Map(added.map((place) => [keyOf(place), place])),
       isOpen: true,
       nextEpoch: 1,
-      onDisconnect: () => {
-        this.evictions++;
-        this.close(session);
-      },
+      evict,
+      slot: this.#slots.open(connection.owner, evict),
+      size: this.#partitions.open(connection.owner, evict),
     };
+    if (!session.slot.tryGrow(1) || !session.size.tryGrow(session.partitions.size)) {
+      session.slot.release();
+      if (former !== undefined) this.#options.onClosed(former);
+      return ErrorCode.SHARE_SESSION_LIMIT_REACHED;
+    }
     const group = this.#groups.get(groupId) ?? new Map<string, KeptSession>();
     this.#groups.set(groupId, group.set(memberId, session));
-    this.#size++;
-    connection.addCloseListener(session.onDisconnect);
+    connection.addCloseListener(evict);
     return session;
   }
 
@@ -130,13 +158,14 @@ export class ShareSessions {
   }
 
   #remove(session: KeptSession): void {
-    const { groupId, memberId, connection, onDisconnect } = session;
+    const { groupId, memberId, connection, evict } = session;
     const group = this.#groups.get(groupId);
     group?.delete(memberId);
     if (group?.size === 0) this.#groups.delete(groupId);
-    this.#size--;
+    session.slot.release();
+    session.size.release();
     session.isOpen = false;
-    connection.removeCloseListener(onDisconnect);
+    connection.removeCloseListener(evict);
   }
 }
 

@@ -14,6 +14,7 @@ export interface MaintenanceOptions {
   readonly broker: MaintainedBroker;
   readonly isrUpdater: IsrUpdater;
   readonly cleanerEvents: CleanerEvents;
+  readonly limitProducers: () => void;
   readonly onError: (what: string, error: unknown) => void;
 }
 
@@ -68,6 +69,7 @@ export class Maintenance {
           return releaseCutOff(broker);
         },
       },
+      { name: 'producer limit', intervalMs: () => 1_000, run: this.#options.limitProducers },
       {
         name: 'retention',
         intervalMs: () => view.number('log.retention.check.interval.ms'),

@@ -1,42 +1,23 @@
 /**
- * The patterns of transactional ids in ListTransactions: regular expressions of RE2, as Kafka takes them.
- *
- * They come from clients, so they run on V8's linear engine: a pattern that would make the usual one search for years is as quick
- * as any, and what only that one knows (look-ahead, back references) is no pattern of RE2 either.
+ * The patterns of transactional ids in ListTransactions: RE2 regular expressions, as in Kafka, with the size limit of
+ * subscriptions.
  */
-import { setFlagsFromString } from 'node:v8';
+import { compilePattern } from '@jackdaw/coordinator';
+import { MessageLimitError } from '@jackdaw/protocol';
 
-/** A test for whole ids, which an empty pattern lets pass, or null when the text is no pattern. */
-export function idPattern(pattern: string): ((transactionalId: string) => boolean) | null {
-  if (pattern === '') return () => true;
-  const flags = /^\(\?([imsU]+)\)/.exec(pattern)?.[1] ?? '';
-  // RE2 writes flags and names of groups in its own way.
-  const source = pattern
-    .replaceAll(/\(\?[imsU-]+\)/g, '')
-    .replaceAll(/\(\?[imsU-]+:/g, '(?:')
-    .replaceAll('(?P<', '(?<');
-  const cased = flags.includes('i') ? inBothCases(source) : source;
-  // Only expressions with the flag `l` are different for it.
-  setFlagsFromString('--enable-experimental-regexp-engine');
-  try {
-    const expression = new RegExp(`^(?:${cased})$`, `l${flags.replaceAll(/[iU]/g, '')}`);
-    return (transactionalId) => expression.test(transactionalId);
-  } catch {
-    return null;
-  }
-}
+/** The pattern's size times the id's length, which is what one match can cost. The largest pattern fits ids of 250 characters. */
+const maxMatchSteps = 2_500_000;
 
-/** The linear engine does not know the flag `i`: each letter becomes a class of both, and a class gets the other case as well. */
-function inBothCases(source: string): string {
-  return source.replaceAll(/\\.|\[(\^?)((?:\\.|[^\]\\])*)\]|\(\?<\w+>|[a-zA-Z]/g, (part, not?: string, content?: string) => {
-    if (content !== undefined) return `[${not}${content}${swapped(content)}]`;
-    return part.length === 1 ? `[${part.toLowerCase()}${part.toUpperCase()}]` : part;
-  });
-}
-
-function swapped(content: string): string {
-  return content.replaceAll(/\\.|[a-zA-Z]/g, (part) => {
-    if (part.length > 1) return part;
-    return part === part.toLowerCase() ? part.toUpperCase() : part.toLowerCase();
-  });
+/**
+ * A test for whole ids, which an empty pattern lets pass, or null when the text is no pattern. The test throws MessageLimitError
+ * instead of blocking the event loop.
+ */
+export function idPattern(text: string): ((transactionalId: string) => boolean) | null {
+  if (text === '') return () => true;
+  const pattern = compilePattern(text);
+  if ('error' in pattern) return null;
+  return (id) => {
+    if (pattern.size * id.length <= maxMatchSteps) return pattern.matches(id);
+    throw new MessageLimitError(`a pattern of size ${pattern.size} is too large for an id of ${id.length} characters`);
+  };
 }

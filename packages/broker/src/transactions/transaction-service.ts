@@ -54,6 +54,14 @@ export class TransactionService implements Coordinator {
     return topic === null ? null : partitionFor(transactionalId, topic.partitions.size);
   }
 
+  sizeOf(transactionalId: string): number {
+    return this.#runtime.shardAt(this.partitionOf(transactionalId) ?? -1)?.sizeOf(transactionalId) ?? 0;
+  }
+
+  *sizes(): Iterable<readonly [transactionalId: string, bytes: number]> {
+    for (const shard of this.#runtime.shards()) yield* shard.sizes();
+  }
+
   shards(): Iterable<TransactionShard> {
     return this.#runtime.shards();
   }

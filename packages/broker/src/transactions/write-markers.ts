@@ -24,7 +24,7 @@ export async function writeMarkers(
       marker.topics.map(async ({ name, partitionIndexes }) => ({
         name,
         partitions: await Promise.all(
-          partitionIndexes.map(async (partitionIndex) => {
+          [...new Set(partitionIndexes)].map(async (partitionIndex) => {
             return { partitionIndex, errorCode: await writeMarker(broker, marker, { topic: name, partition: partitionIndex }) };
           }),
         ),

@@ -24,13 +24,15 @@ function brokerWith(settings: ReadonlyMap<string, string> = new Map(), level = 1
       { mayRead = () => true }: { mayRead?: (topic: string) => boolean },
       reply: (answer: unknown) => void,
     ) => reply({ errorCode: 0, memberId: ['orders', 'salaries'].filter(mayRead).join() }),
+    continueMatching: () => false,
     describeConsumerGroups: (groupIds: readonly string[]) =>
       groupIds.map((groupId) => ({ errorCode: 0, groupId, members: [{ assignment, targetAssignment: assignment }] })),
   };
   return {
     image: () => ({ features: new Map([[groupVersionFeature, level]]) }),
     config: { view: new ConfigView(settings) },
-    groups: { shardOf: () => shard, now: () => ({}) },
+    groups: { shardOf: () => shard, now: () => ({}), growthOf: () => 0 },
+    stateBudget: { tryGrow: () => null },
   } as unknown as BrokerServices;
 }
 

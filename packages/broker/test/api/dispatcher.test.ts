@@ -41,6 +41,7 @@ async function dispatch(options: { handle: () => Answer | Promise<Answer>; refus
       clock: { monotonicMs: () => 0, wallMs: () => 0 },
       access: { guardFor: () => openGuard },
       budgets: { of: () => null },
+      admission: { maxElements: 200_000, costOf: () => null },
     } as unknown as BrokerServices,
     [handler],
     {
@@ -79,7 +80,7 @@ test('F3: answers that may be large are those that carry records or all offsets 
     onRejected: () => undefined,
     onClosed: () => undefined,
   };
-  const dispatcher = new Dispatcher({} as unknown as BrokerServices, [], observer);
+  const dispatcher = new Dispatcher({ admission: { maxElements: 200_000 } } as unknown as BrokerServices, [], observer);
   const large = Object.values(ApiKey).filter((apiKey) => {
     const frame = Buffer.alloc(8);
     frame.writeInt16BE(apiKey);
@@ -124,6 +125,7 @@ test('a long answer is written in slices of the event loop, and what cannot be e
       scheduler: { defer: (callback: () => void) => (turns++, setImmediate(callback)) },
       access: { guardFor: () => openGuard },
       budgets: { of: () => null },
+      admission: { maxElements: 200_000, costOf: () => null },
     };
     const observer = { onResponse: () => undefined, onError: () => errors++, onRejected: notExpected, onClosed: notExpected };
     const dispatcher = new Dispatcher(broker as unknown as BrokerServices, [handler], observer);
@@ -158,6 +160,7 @@ test('a producer above its quota is paused before it is answered: what it has se
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     access: { guardFor: () => openGuard },
     budgets: { of: () => budget },
+    admission: { maxElements: 200_000, costOf: () => null },
     timers: { setTimer: (delayMs: number, callback: () => void) => (told.push(`for ${delayMs} ms`), callback()) },
   };
   const notExpected = (): void => assert.fail('it has an answer, or an error');

@@ -54,47 +54,47 @@ function planned(result: FetchPlanResult): FetchPlan {
 
 test('F11: the partitions of all sessions together are bounded, and a consumer beyond them goes without a session', () => {
   const { sessions } = newSessions();
-  const first = planned(sessions.plan(requestOf({ count: maxSessionPartitions - 1 }), false));
+  const first = planned(sessions.plan(requestOf({ count: maxSessionPartitions - 1 }), false, 'alice'));
   assert.ok(first.sessionId > 0);
-  const second = planned(sessions.plan(requestOf({ count: 2 }), false));
+  const second = planned(sessions.plan(requestOf({ count: 2 }), false, 'alice'));
   assert.deepEqual([second.sessionId, second.partitions.length], [0, 2]);
-  const third = planned(sessions.plan(requestOf({ count: 1 }), false));
+  const third = planned(sessions.plan(requestOf({ count: 1 }), false, 'alice'));
   assert.ok(third.sessionId > 0);
   assert.equal(sessions.partitionCount, maxSessionPartitions);
 });
 
 test('F11: sessions that nobody uses any more give way to one with many partitions', () => {
   const { sessions, clock } = newSessions();
-  planned(sessions.plan(requestOf({ count: maxSessionPartitions }), false));
+  planned(sessions.plan(requestOf({ count: maxSessionPartitions }), false, 'alice'));
   clock.advance(60_000);
-  assert.equal(planned(sessions.plan(requestOf({ count: 1 }), false)).sessionId, 0);
+  assert.equal(planned(sessions.plan(requestOf({ count: 1 }), false, 'alice')).sessionId, 0);
   clock.advance(60_000);
-  assert.ok(planned(sessions.plan(requestOf({ count: 1 }), false)).sessionId > 0);
+  assert.ok(planned(sessions.plan(requestOf({ count: 1 }), false, 'alice')).sessionId > 0);
   assert.deepEqual([sessions.size, sessions.partitionCount], [1, 1]);
 });
 
 test('F11: a session that grows past the bound is dropped, and its client asks anew', () => {
   const { sessions } = newSessions();
-  const { sessionId } = planned(sessions.plan(requestOf({ count: 3 }), false));
-  planned(sessions.plan(requestOf({ sessionId, sessionEpoch: 1, count: maxSessionPartitions }), false));
+  const { sessionId } = planned(sessions.plan(requestOf({ count: 3 }), false, 'alice'));
+  planned(sessions.plan(requestOf({ sessionId, sessionEpoch: 1, count: maxSessionPartitions }), false, 'alice'));
   assert.equal(sessions.partitionCount, maxSessionPartitions);
-  const beyond = sessions.plan(requestOf({ sessionId, sessionEpoch: 2, count: 1, from: maxSessionPartitions }), false);
+  const beyond = sessions.plan(requestOf({ sessionId, sessionEpoch: 2, count: 1, from: maxSessionPartitions }), false, 'alice');
   assert.deepEqual(beyond, { error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND });
   assert.deepEqual([sessions.size, sessions.partitionCount], [0, 0]);
 });
 
 test('the count of remembered partitions follows sessions that forget, end, are replaced and are evicted', () => {
   const { sessions, clock } = newSessions(2);
-  const a = planned(sessions.plan(requestOf({ count: 5 }), false)).sessionId;
-  planned(sessions.plan(requestOf({ sessionId: a, sessionEpoch: 1, forget: [0, 1] }), false));
+  const a = planned(sessions.plan(requestOf({ count: 5 }), false, 'alice')).sessionId;
+  planned(sessions.plan(requestOf({ sessionId: a, sessionEpoch: 1, forget: [0, 1] }), false, 'alice'));
   assert.equal(sessions.partitionCount, 3);
-  const b = planned(sessions.plan(requestOf({ sessionId: a, sessionEpoch: 0, count: 4 }), false)).sessionId;
+  const b = planned(sessions.plan(requestOf({ sessionId: a, sessionEpoch: 0, count: 4 }), false, 'alice')).sessionId;
   assert.deepEqual([sessions.size, sessions.partitionCount], [1, 4]);
-  planned(sessions.plan(requestOf({ count: 2 }), false));
+  planned(sessions.plan(requestOf({ count: 2 }), false, 'alice'));
   clock.advance(200_000);
-  planned(sessions.plan(requestOf({ count: 1 }), false));
+  planned(sessions.plan(requestOf({ count: 1 }), false, 'alice'));
   assert.deepEqual([sessions.size, sessions.partitionCount], [2, 3]);
-  assert.deepEqual(sessions.plan(requestOf({ sessionId: b, sessionEpoch: 1 }), false), {
+  assert.deepEqual(sessions.plan(requestOf({ sessionId: b, sessionEpoch: 1 }), false, 'alice'), {
     error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
   });
 });

@@ -10,6 +10,7 @@ import type { FetchPartition } from '../../src/fetch/fetch-sessions.ts';
 import { ReadAhead } from '../../src/fetch/read-ahead.ts';
 import { readPartition } from '../../src/fetch/read-partition.ts';
 import { ResponseMemory } from '../../src/net/response-memory.ts';
+import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { Partition, type DesiredPartition, type Role } from '../../src/replica/partition.ts';
 
 const wanted = {
@@ -37,7 +38,7 @@ function slowBroker() {
   hosted.changeRole(leading(leader));
   const image = { topicByName: () => ({ id: 'an id', partitions: new Map([[0, {}]]) }) };
   const lifecycle = { isOutOfTouch: false };
-  const responseMemory = new ResponseMemory();
+  const responseMemory = new ResponseMemory(systemPlatform);
   const readAhead = new ReadAhead({ setTimer: () => ({ cancel: () => undefined }) });
   const broker: unknown = { image: () => image, replicas: { getById: () => hosted }, lifecycle, responseMemory, readAhead };
   const read = { kind: 'records', chunks: [new Uint8Array(70)], sizeBytes: 70, nextOffset: 10 };

@@ -7,6 +7,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { Connection, type ResponseSlot } from '../../src/net/connection.ts';
 import { ResponseMemory } from '../../src/net/response-memory.ts';
+import { systemPlatform } from '../../src/platform/system-platform.ts';
 
 const write = 0;
 const large = 1;
@@ -14,7 +15,7 @@ const other = 2;
 
 /** A connection whose requests are answered by the test; the key of a frame says of which kind it is. */
 async function connected(context: TestContext, limits: { maxOpenRequests?: number; maxQueuedResponseBytes?: number } = {}) {
-  const memory = new ResponseMemory(64 * 1024 * 1024);
+  const memory = new ResponseMemory(systemPlatform, 64 * 1024 * 1024);
   const slots: ResponseSlot[] = [];
   const keys: number[] = [];
   const server = createServer();
@@ -182,10 +183,12 @@ test('who waits for a connection is told its end once, also when it has ended al
 });
 
 test('grants shrink with what is used and never become negative', () => {
-  const memory = new ResponseMemory(1_000);
-  assert.deepEqual([memory.grant(100), memory.grant(1_000), memory.grant(1_000)], [100, 225, 168]);
-  memory.add(5_000);
+  const memory = new ResponseMemory(systemPlatform, 100_000_000);
+  const client = { owner: 'alice', close: () => undefined };
+  assert.deepEqual([memory.grant(10e6), memory.grant(100e6), memory.grant(100e6)], [10e6, 22_500_000, 16_875_000]);
+  memory.add(500e6, client);
   assert.equal(memory.grant(10), 0);
-  memory.release(5_000 + 100 + 225 + 168);
+  memory.release(500e6, client);
+  memory.release(10e6 + 22_500_000 + 16_875_000);
   assert.equal(memory.usedBytes, 0);
 });

@@ -23,7 +23,7 @@ function listenerWith(changes: Partial<ListenerOptions> = {}): { listener: Liste
       maxFrameBytes: 1_000,
       maxOpenRequests: 64,
       maxQueuedResponseBytes: 1_000_000,
-      memory: new ResponseMemory(1_000_000),
+      memory: new ResponseMemory(systemPlatform, 1_000_000),
     },
     maxConnections: () => 1,
     maxConnectionsPerIp: () => 1,

@@ -14,6 +14,7 @@ import { shareFetchHandler } from '../../src/api/78-share-fetch.ts';
 import { shareAcknowledgeHandler } from '../../src/api/79-share-acknowledge.ts';
 import { ReadAhead } from '../../src/fetch/read-ahead.ts';
 import { ResponseMemory } from '../../src/net/response-memory.ts';
+import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { Partition } from '../../src/replica/partition.ts';
 import type { ReplicaManager } from '../../src/replica/replica-manager.ts';
 import type { ClientBudget } from '../../src/security/client-budgets.ts';
@@ -47,6 +48,7 @@ class ManualTimers implements Timers {
 
 export class TestConnection {
   readonly listenerName = 'PLAINTEXT';
+  readonly owner = 'alice';
   isClosed = false;
   readonly #listeners = new Set<() => void>();
 
@@ -73,14 +75,13 @@ export class ShareBroker {
     ...{ autoOffsetReset: 'earliest', isolationLevel: 'read_uncommitted', deadLetterTopic: null, copiesDeadLetters: true },
   } as { -readonly [K in keyof ShareGroupConfig]: ShareGroupConfig[K] };
   readonly office = new MemoryOffice();
-  maxSessions = 10;
   readonly image: ReturnType<typeof imageOfTopics>;
   readonly services: BrokerServices;
   readonly #batches: { readonly baseOffset: number; readonly endOffset: number; readonly bytes: Uint8Array }[] = [];
   readonly #log = { logStartOffset: 0, logEndOffset: 0, lastStableOffset: (end: number) => end, read: this.#read.bind(this) };
   readonly #hosted: Partition;
 
-  constructor() {
+  constructor(maxSessions = 10) {
     const { timers, persister } = this;
     const { clock } = timers;
     const host = { clock, onCorrupt: () => undefined, onStorageFailure: () => undefined };
@@ -99,13 +100,14 @@ export class ShareBroker {
     const common = { clock, timers, image: () => image, replicas };
     const shares = new ShareService({
       ...{ ...common, persister, configOf: () => this.config, deadLetters: this.office.office },
-      maxSessions: () => this.maxSessions,
+      maxSessions: () => maxSessions,
       owingLetters: () => persister.owingLetters(),
     });
     this.office.onReminder = (request) => goOnWithLetters(shares.partitions, request);
     const services: unknown = {
-      ...{ ...common, nodeId: 1, shares, lifecycle: { isOutOfTouch: false }, responseMemory: new ResponseMemory() },
+      ...{ ...common, nodeId: 1, shares, lifecycle: { isOutOfTouch: false }, responseMemory: new ResponseMemory(systemPlatform) },
       config: { view: { number: () => 55 << 20 } },
+      topicConfigs: { of: () => ({ maxMessageBytes: 1 << 20 }) },
       readAhead: new ReadAhead(timers),
       traffic: { of: () => ({ fetchRequests: 0, bytesOut: 0 }) },
     };

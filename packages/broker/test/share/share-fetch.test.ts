@@ -8,8 +8,8 @@ import { ShareBroker, TestConnection, type TestMember } from './share-broker.ts'
 const accept = [1];
 
 /** A broker with ten records, and two members that have opened their sessions. */
-async function twoMembers(): Promise<{ broker: ShareBroker; one: TestMember; other: TestMember }> {
-  const broker = new ShareBroker();
+async function twoMembers(maxSessions?: number): Promise<{ broker: ShareBroker; one: TestMember; other: TestMember }> {
+  const broker = new ShareBroker(maxSessions);
   const [one, other] = [broker.member('one'), broker.member('other')];
   await one.ask();
   await other.ask();
@@ -190,8 +190,7 @@ describe('a share session', () => {
   });
 
   it('is one of few', async () => {
-    const { broker, one } = await twoMembers();
-    broker.maxSessions = 2;
+    const { broker, one } = await twoMembers(2);
     assert.equal((await broker.member('third').ask()).errorCode, ErrorCode.SHARE_SESSION_LIMIT_REACHED);
     await one.ask({ shareSessionEpoch: -1 });
     assert.equal((await broker.member('third').ask()).errorCode, ErrorCode.NONE);

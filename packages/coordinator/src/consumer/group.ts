@@ -16,7 +16,7 @@ import { recordOf } from './fact-records.ts';
 import { type Fact, firstEpoch, firstTarget, type MatchedTopics } from './fact.ts';
 import { blankProfile, ConsumerMember, type MemberProfile, type MemberProgress, newProgress, noPartitions } from './member.ts';
 import { Ownership } from './ownership.ts';
-import type { PatternMatcher } from './patterns.ts';
+import type { PatternMatcher } from './pattern-matcher.ts';
 
 export class ConsumerGroup implements FactualGroup<Fact> {
   readonly type = 'consumer';

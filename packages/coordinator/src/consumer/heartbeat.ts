@@ -133,7 +133,8 @@ function answerOf(state: ShardState, group: ConsumerGroup, answering: Answering)
   const { member, before, request } = answering;
   const { memberEpoch, assigned, state: memberState } = member.progress;
   const { heartbeatIntervalMs } = state.consumerConfigOf(group.groupId);
-  const isWaiting = memberState === 'unreleased' || group.epoch > group.targetEpoch;
+  const isMatching = group.matchers.size > 0 && [...group.matchers.values()].some(({ isIdle }) => !isIdle);
+  const isWaiting = memberState === 'unreleased' || group.epoch > group.targetEpoch || isMatching;
   // Whoever tells all is told all.
   const isWhole =
     request.memberEpoch === joinEpoch ||

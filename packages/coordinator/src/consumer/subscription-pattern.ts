@@ -10,18 +10,21 @@ import { RE2JS, RE2JSSyntaxException } from 're2js';
 export const maxPatternSize = 10_000;
 
 export interface SubscriptionPattern {
+  /** Matching takes up to this many steps for each character of a name. */
+  readonly size: number;
   readonly matches: (topic: string) => boolean;
 }
 
 /** The expression, or why it is none: a part of a sentence, without a full stop. */
 export function compilePattern(text: string): SubscriptionPattern | { readonly error: string } {
   if (text.length > maxPatternSize) return { error: `it has ${text.length} characters, and ${maxPatternSize} are allowed` };
-  if (expandedSize(text) > maxPatternSize) {
+  const size = expandedSize(text);
+  if (size > maxPatternSize) {
     return { error: `with its repetitions written out it has more than ${maxPatternSize} steps: repeat less, or use * and +` };
   }
   try {
     const pattern = RE2JS.compile(text);
-    return { matches: (topic) => pattern.matches(topic) };
+    return { size, matches: (topic) => pattern.matches(topic) };
   } catch (error) {
     if (!(error instanceof RE2JSSyntaxException)) throw error;
     const place = error.getPattern();

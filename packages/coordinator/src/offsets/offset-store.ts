@@ -47,7 +47,13 @@ export type PartitionOffsets = ReadonlyMap<number, OffsetEntry>;
 interface GroupOffsets {
   readonly topics: Map<string, Map<number, OffsetEntry>>;
   entries: number;
+  /** Characters in the metadata of its committed offsets. */
+  metadataLength: number;
 }
+
+/** Estimated memory of one offset without its metadata, and of a topic's table in a group. */
+export const offsetBytes = 250;
+const topicBytes = 300;
 
 export class OffsetStore {
   readonly #groups = new Map<string, GroupOffsets>();
@@ -79,6 +85,12 @@ export class OffsetStore {
     return this.#groups.get(groupId)?.entries ?? 0;
   }
 
+  /** Estimated bytes of the group's offsets. */
+  sizeOf(groupId: string): number {
+    const group = this.#groups.get(groupId);
+    return group === undefined ? 0 : topicBytes * group.topics.size + offsetBytes * group.entries + group.metadataLength;
+  }
+
   topicsOf(groupId: string): ReadonlyMap<string, PartitionOffsets> | null {
     return this.#groups.get(groupId)?.topics ?? null;
   }
@@ -107,7 +119,7 @@ export class OffsetStore {
   endWrite({ key, value, order }: OffsetWrite, { isCommitted }: { readonly isCommitted: boolean }): void {
     const entry = this.#entryFor(key);
     entry.pendingWrites--;
-    if (isCommitted && order > entry.committedOrder) this.#setCommitted(entry, value, order);
+    if (isCommitted && order > entry.committedOrder) this.#setCommitted(entry, { key, value, order });
     if (entry.pendingWrites > 0) sometimes('groups: several commits of one offset are open');
     if (entry.pendingWrites === 0) {
       entry.latest = entry.committed;
@@ -119,13 +131,15 @@ export class OffsetStore {
   /** For loading. An offset of a transaction has the place that it was written at. */
   load(key: OffsetKey, value: CommittedOffset | null, order: number = this.nextOrder()): void {
     const entry = this.#entryFor(key);
-    if (order > entry.committedOrder) this.#setCommitted(entry, value, order);
+    if (order > entry.committedOrder) this.#setCommitted(entry, { key, value, order });
     entry.latest = entry.committed;
     entry.latestOrder = entry.committedOrder;
     this.#removeIfBlank(key, entry);
   }
 
-  #setCommitted(entry: OffsetEntry, value: CommittedOffset | null, order: number): void {
+  #setCommitted(entry: OffsetEntry, { key, value, order }: OffsetWrite): void {
+    const group = this.#groups.get(key.groupId) as GroupOffsets;
+    group.metadataLength += (value?.metadata.length ?? 0) - (entry.committed?.metadata.length ?? 0);
     this.#committed += (value === null ? 0 : 1) - (entry.committed === null ? 0 : 1);
     entry.committed = value;
     entry.committedOrder = order;
@@ -134,7 +148,7 @@ export class OffsetStore {
   #entryFor({ groupId, topic, partition }: OffsetKey): OffsetEntry {
     let group = this.#groups.get(groupId);
     if (group === undefined) {
-      group = { topics: new Map(), entries: 0 };
+      group = { topics: new Map(), entries: 0, metadataLength: 0 };
       this.#groups.set(groupId, group);
     }
     let partitions = group.topics.get(topic);

@@ -5,7 +5,7 @@
  * will say once everything is through is then known at any time, so that it can be written anew (`openTransactions`).
  */
 import type { ProducerIdentity } from '../transactions/types.ts';
-import type { CommittedOffset, OffsetKey, OffsetWrite } from './offset-store.ts';
+import { offsetBytes, type CommittedOffset, type OffsetKey, type OffsetWrite } from './offset-store.ts';
 
 export interface TransactionalOffset extends OffsetWrite {
   readonly value: CommittedOffset;
@@ -25,6 +25,18 @@ export class TransactionalOffsets {
   /** Their markers are on the way. */
   readonly #ending = new Set<OpenTransaction>();
 
+  /** Estimated bytes by group. */
+  readonly #sizes = new Map<string, number>();
+
+  sizeOf(groupId: string): number {
+    return this.#sizes.get(groupId) ?? 0;
+  }
+
+  /** The groups that have offsets in open transactions. */
+  groupIds(): Iterable<string> {
+    return this.#sizes.keys();
+  }
+
   get size(): number {
     return this.#open.size + this.#ending.size;
   }
@@ -33,7 +45,24 @@ export class TransactionalOffsets {
     let transaction = this.#open.get(producerId);
     if (transaction === undefined) this.#open.set(producerId, (transaction = { producerId, producerEpoch, offsets: new Map() }));
     transaction.producerEpoch = Math.max(transaction.producerEpoch, producerEpoch);
-    transaction.offsets.set(nameOf(offset.key), offset);
+    this.#put(transaction, nameOf(offset.key), offset);
+  }
+
+  /** Replaces or deletes one offset of a transaction. */
+  #put({ offsets }: OpenTransaction, name: string, offset: TransactionalOffset | null): void {
+    const replaced = offsets.get(name);
+    if (replaced !== undefined) this.#count(replaced, -1);
+    if (offset === null) offsets.delete(name);
+    else {
+      offsets.set(name, offset);
+      this.#count(offset, 1);
+    }
+  }
+
+  #count({ key, value }: TransactionalOffset, sign: 1 | -1): void {
+    const bytes = this.sizeOf(key.groupId) + sign * (2 * offsetBytes + key.groupId.length + value.metadata.length);
+    if (bytes === 0) this.#sizes.delete(key.groupId);
+    else this.#sizes.set(key.groupId, bytes);
   }
 
   /** The log has refused it. */
@@ -41,7 +70,7 @@ export class TransactionalOffsets {
     const transaction = this.#open.get(producerId);
     const name = nameOf(offset.key);
     if (transaction?.offsets.get(name) !== offset) return;
-    transaction.offsets.delete(name);
+    this.#put(transaction, name, null);
     if (transaction.offsets.size === 0) this.#open.delete(producerId);
   }
 
@@ -57,9 +86,15 @@ export class TransactionalOffsets {
   /** The marker is in the log, or was refused: then the transaction is open as before. */
   finishEnd(transaction: OpenTransaction, { isInLog }: { readonly isInLog: boolean }): void {
     this.#ending.delete(transaction);
-    if (isInLog) return;
+    if (isInLog) {
+      for (const offset of transaction.offsets.values()) this.#count(offset, -1);
+      return;
+    }
     const next = this.#open.get(transaction.producerId);
-    for (const [name, offset] of next?.offsets ?? []) transaction.offsets.set(name, offset);
+    for (const [name, offset] of next?.offsets ?? []) {
+      this.#count(offset, -1);
+      this.#put(transaction, name, offset);
+    }
     this.#open.set(transaction.producerId, transaction);
   }
 
@@ -68,7 +103,7 @@ export class TransactionalOffsets {
     const name = nameOf(key);
     for (const transaction of this.#all()) {
       const offset = transaction.offsets.get(name);
-      if (offset !== undefined && offset.order < order) transaction.offsets.delete(name);
+      if (offset !== undefined && offset.order < order) this.#put(transaction, name, null);
     }
   }
 
@@ -81,8 +116,7 @@ export class TransactionalOffsets {
   }
 
   hasGroup(groupId: string): boolean {
-    for (const key of this.keys()) if (key.groupId === groupId) return true;
-    return false;
+    return this.#sizes.has(groupId);
   }
 
   keysOf(groupId: string): OffsetKey[] {

@@ -30,6 +30,12 @@ import type { TransactionCounts, TransactionShardOptions, TransactionStatus } fr
 
 type Phase = 'loading' | 'active' | 'resigned';
 
+const idBytes = 1_000;
+const topicBytes = 300;
+const partitionBytes = 40;
+/** A transaction up to this size is never rejected for lack of memory, so that running applications keep working. */
+const smallTransactionBytes = 8_192;
+
 export class TransactionShard {
   readonly #state: TransactionsState;
   readonly #expiry: Deadline;
@@ -65,6 +71,28 @@ export class TransactionShard {
     const errorCode = this.#enter(now);
     if (errorCode === ErrorCode.NONE) endTransaction(this.#state, { request, reply, untilMs: this.#untilMs() });
     else reply({ errorCode, producerId: -1, producerEpoch: -1 });
+  }
+
+  /** Estimated bytes of memory of a transactional id; 0 if it is unknown. */
+  sizeOf(transactionalId: string): number {
+    const entry = this.#state.entries.get(transactionalId);
+    if (entry === undefined) return 0;
+    let bytes = idBytes + 2 * transactionalId.length;
+    for (const { size } of entry.value?.partitions.values() ?? []) bytes += topicBytes + partitionBytes * size;
+    return bytes;
+  }
+
+  *sizes(): Generator<readonly [transactionalId: string, bytes: number]> {
+    for (const id of this.#state.entries.keys()) yield [id, this.sizeOf(id)];
+  }
+
+  /** Estimated bytes that a request adds if it creates the id, or adds so many partitions to its transaction. */
+  growthOf(transactionalId: string, partitions: number): number {
+    if (this.#phase !== 'active') return 0;
+    const entry = this.#state.entries.get(transactionalId);
+    if (entry === undefined) return idBytes + 2 * transactionalId.length;
+    const isSmall = this.sizeOf(transactionalId) + partitions * partitionBytes <= smallTransactionBytes;
+    return isSmall ? 0 : partitions * partitionBytes;
   }
 
   describe(transactionalId: string, now: Now): DescribedTransaction {

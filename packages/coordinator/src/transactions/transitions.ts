@@ -70,9 +70,12 @@ export function initialized(
 
 export function withPartitions(value: TransactionValue, added: readonly TopicPartition[], nowMs: number): TransactionValue {
   const partitions = new Map(value.partitions);
+  const copies = new Map<string, Set<number>>();
   for (const { topic, partition } of added) {
-    const known = partitions.get(topic);
-    if (known?.has(partition) !== true) partitions.set(topic, new Set([...(known ?? []), partition]));
+    if (partitions.get(topic)?.has(partition) === true) continue;
+    const copy = copies.get(topic) ?? new Set(partitions.get(topic));
+    copies.set(topic, copy.add(partition));
+    partitions.set(topic, copy);
   }
   const startMs = value.status === 'Ongoing' ? value.startMs : nowMs;
   return { ...value, status: 'Ongoing', partitions, startMs, lastUpdateMs: nowMs };

@@ -266,6 +266,15 @@ export class PartitionLog implements Flushable {
 
   // Producers ---------------------------------------------------------------------------------------------------
 
+  get producerCount(): number {
+    return this.current.producers.producerCount;
+  }
+
+  /** Forgets the longest-silent producers until `keep` are left, but none with an open transaction. */
+  evictSilentProducers(keep: number): void {
+    this.current.producers.evictSilent(keep);
+  }
+
   activeProducers(): ActiveProducer[] {
     return this.current.producers.activeProducers();
   }

@@ -136,7 +136,7 @@ export class ProducerState {
     if (completed.length > 1) completed = completed.toSorted((a, b) => a.lastOffset - b.lastOffset);
     for (const transaction of started) this.#openTransactions.set(transaction.firstOffset, transaction);
     this.endOffset = endOffset;
-    if (this.#producers.size > (this.#options.maxProducers ?? maxProducersPerLog)) this.#evictSilent();
+    if (this.#producers.size > (this.#options.maxProducers ?? maxProducersPerLog)) this.evictSilent();
     return completed;
   }
 
@@ -337,10 +337,12 @@ export class ProducerState {
     this.#unreplicated.clear();
   }
 
-  #evictSilent(): void {
+  /** Forgets the longest-silent producers without an open transaction: until `keep` are left, or a fixed share of them. */
+  evictSilent(keep?: number): void {
     const idle = [...this.#producers.values()].filter((entry) => entry.currentTxnFirstOffset < 0);
     idle.sort((a, b) => a.lastTimestamp - b.lastTimestamp);
-    for (const entry of idle.slice(0, Math.ceil(idle.length * evictedShare))) this.#producers.delete(entry.producerId);
+    const count = keep === undefined ? Math.ceil(idle.length * evictedShare) : Math.max(0, this.#producers.size - keep);
+    for (const entry of idle.slice(0, count)) this.#producers.delete(entry.producerId);
   }
 }
 

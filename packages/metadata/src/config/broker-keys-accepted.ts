@@ -177,8 +177,6 @@ replication.quota.window.size.seconds int 1 >=1 ro low
   Taken and ignored: the rate of throttled replicas is even here, not that of a window, and measured over 11 seconds.
 queued.max.requests int 500 >=1 ro high
   Taken and ignored: there is no queue of requests; a connection with 64 requests in progress is not read from.
-queued.max.request.bytes long -1 - ro medium
-  Taken and ignored: there is no queue of requests; socket.request.max.bytes and max.connections bound their memory.
 replica.fetch.min.bytes int 1 >=0 ro high
   Taken and ignored: leaders push to their followers as soon as there is anything; nobody polls.
 replica.fetch.wait.max.ms int 500 >=1 ro high

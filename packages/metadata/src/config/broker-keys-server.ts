@@ -120,6 +120,9 @@ request.timeout.ms int 30000 >=1 ro high
   Longest wait of a broker for the controller's answer to a client's request that brings no timeout of its own.
 socket.listen.backlog.size int 50 >=1 ro medium
   Connections that the operating system holds until they are accepted.
+queued.max.request.bytes long -1 - ro medium
+  Memory for the requests of all connections, from their first byte to their response; connections wait when it is full.
+  -1 is a fifth of the broker's memory. A value below socket.request.max.bytes counts as that.
 socket.request.max.bytes int 104857600 >=1 ro high
   Largest request; a connection that announces a larger one is closed.
 `;
@@ -212,6 +215,11 @@ admin.host string 127.0.0.1 - ro medium
 admin.port int 9644 -1..65535 ro medium
   Port of the console, /metrics and /health/*; 0 takes a free port, -1 serves nothing. Unset, a broker steps aside while another
   one has the port, to the next that is free, and says so in its log.
+jackdaw.coordinator.max.bytes long -1 >=-1 ro medium
+  Estimated memory for the groups, members, committed offsets and transactional ids that this broker coordinates. Requests that
+  would add more are rejected. -1 is an eighth of the broker's memory.
+jackdaw.max.request.elements int 200000 1000..4000000 ro medium
+  Most array elements (topics, partitions, names) and tagged fields in one request. Each 64 bytes of a string count as one more.
 jackdaw.console string on {on,read-only,off} ro medium
   Whether the admin port serves the web console: on, read-only (it changes nothing), or off. Unset, it is read-only where the port
   can be reached from other machines and the cluster has no users.

@@ -20,6 +20,12 @@ export interface RecordError {
 /** Most record errors that one refusal lists; the message still counts all of them. */
 export const maxRecordErrors = 1_000;
 
+/**
+ * Most records and headers in one batch. Readers such as timestamp lookups make an object of each, and 100 KB of compressed data
+ * can hold 50 million. An uncompressed batch of the default maximum size always has fewer.
+ */
+export const maxRecordsAndHeaders = 1_000_000;
+
 export interface RecordRules {
   timestampType: TimestampType;
   beforeMaxMs: number;
@@ -49,8 +55,11 @@ export function checkRecords(records: Uint8Array, header: BatchHeader, rules: Re
   const batchTimestamp = header.timestampType === 'LogAppendTime' ? header.maxTimestamp : null;
   let maxTimestamp = noTimestamp;
   let offsetOfMaxTimestamp = 0;
+  let headersCount = 0;
   for (let index = 0; index < recordsCount; index++) {
     cursor.advance();
+    headersCount += cursor.headersCount;
+    if (index + headersCount >= maxRecordsAndHeaders) return tooManyRecords();
     if (cursor.offsetDelta !== index) invalidRecord(`record ${index} of the batch has the offset delta ${cursor.offsetDelta}`);
     const timestamp = batchTimestamp ?? baseTimestamp + cursor.timestampDelta;
     if (rules.isCompacted && cursor.keyLength < 0) {
@@ -65,6 +74,11 @@ export function checkRecords(records: Uint8Array, header: BatchHeader, rules: Re
   }
   if (!cursor.isAtEnd()) invalidRecord(`the batch has bytes behind its ${recordsCount} records`);
   return faults.refusal() ?? { maxTimestamp, offsetOfMaxTimestamp };
+}
+
+function tooManyRecords(): RefusedRecords {
+  const message = `the batch has more than ${maxRecordsAndHeaders} records and headers; send smaller batches`;
+  return { error: ErrorCode.MESSAGE_TOO_LARGE, message, recordErrors: [] };
 }
 
 /** LogValidator.validateTimestamp: a range for CreateTime topics, and no LogAppendTime flag from producers otherwise. */

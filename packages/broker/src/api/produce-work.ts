@@ -1,0 +1,190 @@
+/**
+ * Bounds the work of a Produce request in each turn of the event loop, and in total.
+ *
+ * A usual request is appended in the turn in which it arrives. One with more bytes, more partitions or batches that decompress to
+ * more continues in later turns, and later requests of its connection wait behind it.
+ */
+import { Slices, type EventLoop } from '@jackdaw/base';
+import {
+  batchHeaderBytes,
+  codecGzip,
+  DecompressedTooLargeError,
+  uncompressedRecords,
+  type CodecId,
+  type Codecs,
+} from '@jackdaw/protocol';
+import type { Platform } from '../platform/platform.ts';
+
+/** Bytes that one request may check or decompress in one turn. A batch that decompresses to more is a large batch. */
+const maxBytesPerTurn = 4 * 1024 * 1024;
+/** A partition takes about as long as checking this many bytes. */
+const partitionBytes = 2048;
+/** Compressing takes about this many times as long as decompressing. */
+const compressionFactor = 8;
+/** A request may decompress to this many bytes, plus `maxCompressionRatio` times its own size. */
+const maxDecompressedRequestBytes = 256 * 1024 * 1024;
+const maxCompressionRatio = 32;
+
+/** Interrupts the validation of a large batch, which {@link ProduceWork.withDecompressed} then decompresses. */
+export class LargeBatchError extends Error {
+  override readonly name = 'LargeBatchError';
+  readonly input: CompressedBatch;
+
+  constructor(input: CompressedBatch) {
+    super('the batch is too large to decompress in this turn');
+    this.input = input;
+  }
+}
+
+interface CompressedBatch {
+  readonly codec: CodecId;
+  readonly bytes: Uint8Array;
+  readonly maxBytes: number;
+}
+
+/** Runs tasks one after the other. */
+class TaskQueue {
+  #last: Promise<unknown> | null = null;
+
+  get isIdle(): boolean {
+    return this.#last === null;
+  }
+
+  run<T>(task: () => Promise<T>): Promise<T> {
+    const result = this.#last === null ? task() : this.#last.then(task);
+    const onDone = (): void => void (this.#last === last && (this.#last = null));
+    const last: Promise<unknown> = result.then(onDone, onDone);
+    this.#last = last;
+    return result;
+  }
+}
+
+/** What the Produce requests of one broker share. */
+export class ProduceQueues {
+  readonly platform: EventLoop & Pick<Platform, 'decompressGzip'>;
+  /** Only one large batch is in memory at a time. */
+  readonly largeBatches = new TaskQueue();
+  readonly #byConnection = new WeakMap<object, TaskQueue>();
+
+  constructor(platform: ProduceQueues['platform']) {
+    this.platform = platform;
+  }
+
+  /** Whether an earlier request of the connection is still appending. */
+  isBusy(connection: object): boolean {
+    return this.#byConnection.get(connection)?.isIdle === false;
+  }
+
+  inOrder<T>(connection: object, task: () => Promise<T>): Promise<T> {
+    const queue = this.#byConnection.get(connection) ?? new TaskQueue();
+    this.#byConnection.set(connection, queue);
+    return queue.run(task);
+  }
+}
+
+/** The codecs for one request. They count its work, and throw {@link LargeBatchError} instead of blocking the event loop. */
+export class ProduceWork implements Codecs {
+  readonly #codecs: Codecs;
+  readonly #queues: ProduceQueues;
+  #slices: Slices | null = null;
+  #turnBytes = 0;
+  #decompressedBytes = 0;
+  #maxDecompressedBytes = maxDecompressedRequestBytes;
+  /** Returns the current batch's records, or throws the error of decompressing them. */
+  #current: { readonly bytes: Uint8Array; readonly result: () => Uint8Array } | null = null;
+
+  constructor(codecs: Codecs, queues: ProduceQueues) {
+    this.#codecs = codecs;
+    this.#queues = queues;
+  }
+
+  get isTurnOver(): boolean {
+    return this.#turnBytes >= maxBytesPerTurn;
+  }
+
+  /** Why the rest of the request is rejected; null while it is within its limit. */
+  get limitMessage(): string | null {
+    if (this.#decompressedBytes < this.#maxDecompressedBytes) return null;
+    const limit = `the limit for a request of this size is ${this.#maxDecompressedBytes}`;
+    return `earlier batches of the request decompress to ${this.#decompressedBytes} bytes and ${limit}; send this batch again`;
+  }
+
+  addPartition(records: Uint8Array): void {
+    this.#turnBytes += partitionBytes + records.length;
+    this.#maxDecompressedBytes += maxCompressionRatio * records.length;
+  }
+
+  async nextTurn(): Promise<void> {
+    this.#slices ??= new Slices('Produce', this.#queues.platform);
+    await new Promise<void>(this.#slices.next);
+    this.#turnBytes = 0;
+  }
+
+  /** Decompresses the first batch of `records` once, whatever its size, for all that `use` does with it. */
+  async withDecompressed(records: Uint8Array, maxDecompressedBytes: number, use: () => Promise<void>): Promise<void> {
+    try {
+      if (records.length >= batchHeaderBytes) uncompressedRecords(records, this, { maxDecompressedBytes });
+    } catch (error) {
+      // Validation finds every other error again, and reports it to the producer.
+      if (error instanceof LargeBatchError) return this.#queues.largeBatches.run(() => this.#useLargeBatch(error.input, use));
+    }
+    return use();
+  }
+
+  async #useLargeBatch({ codec, bytes, maxBytes }: CompressedBatch, use: () => Promise<void>): Promise<void> {
+    await this.nextTurn();
+    const { decompressGzip } = this.#queues.platform;
+    try {
+      const isAsync = codec === codecGzip && decompressGzip !== undefined;
+      const records = isAsync ? await decompressGzip(bytes, maxBytes) : this.#codecs.decompress(codec, bytes, maxBytes);
+      this.#decompressedBytes += records.length;
+      this.#current = { bytes, result: () => records };
+    } catch (error) {
+      this.#decompressedBytes += maxBytes;
+      const result = (): never => {
+        throw error;
+      };
+      this.#current = { bytes, result };
+    }
+    await this.nextTurn();
+    try {
+      await use();
+    } finally {
+      this.#current = null;
+      this.#turnBytes = maxBytesPerTurn;
+    }
+  }
+
+  decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array {
+    const current = this.#current;
+    if (current?.bytes.buffer === bytes.buffer && current.bytes.byteOffset === bytes.byteOffset) return current.result();
+    // A batch that fails may have used its whole allowance before it did.
+    let spentBytes = Math.min(maxBytes, maxBytesPerTurn);
+    try {
+      const records = this.#codecs.decompress(codec, bytes, spentBytes);
+      spentBytes = records.length;
+      this.#current = { bytes, result: () => records };
+      return records;
+    } catch (error) {
+      const isLarge = error instanceof DecompressedTooLargeError && maxBytes > maxBytesPerTurn;
+      throw isLarge ? new LargeBatchError({ codec, bytes, maxBytes }) : error;
+    } finally {
+      this.#turnBytes += spentBytes;
+      this.#decompressedBytes += spentBytes;
+    }
+  }
+
+  /** Forgets the decompressed records, so that a request that waits does not hold them. */
+  endBatch(): void {
+    this.#current = null;
+  }
+
+  compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array {
+    this.#turnBytes += compressionFactor * bytes.length;
+    return this.#codecs.compress(codec, bytes, level);
+  }
+
+  isReadableByAll(codec: CodecId, bytes: Uint8Array): boolean {
+    return this.#codecs.isReadableByAll?.(codec, bytes) ?? true;
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * Limits what decoded requests and their responses take in memory, for every API.
+ *
+ * The unit is the element: one entry of an array, such as a partition. A request may have `jackdaw.max.request.elements` of them.
+ * It then reserves its elements, or an estimate of its response's, from a pool that all connections share, until it is answered.
+ */
+import type { Clock, Scheduler } from '@jackdaw/base';
+import type { MetadataImage } from '@jackdaw/metadata';
+import { ApiKey, type RequestHeader } from '@jackdaw/protocol';
+import type {
+  DescribeConfigsRequest,
+  FetchRequest,
+  MetadataRequest,
+  OffsetFetchRequest,
+  ShareFetchRequest,
+} from '@jackdaw/protocol';
+import type { FetchSessions } from '../fetch/fetch-sessions.ts';
+import { BackpressurePool } from '../net/backpressure-pool.ts';
+import type { Connection } from '../net/connection.ts';
+import type { ResponseMemory } from '../net/response-memory.ts';
+import type { ShareSessions } from '../share/share-sessions.ts';
+
+export interface RequestAdmissionOptions {
+  readonly maxElements: number;
+  readonly memoryLimitBytes: number;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly image: () => MetadataImage;
+  readonly fetchSessions: FetchSessions;
+  readonly shareSessions: ShareSessions;
+  readonly responseMemory: ResponseMemory;
+}
+
+export interface RequestCost {
+  readonly elements: number;
+  /** Listings have a pool of their own, so that administrative tools cannot delay producers and consumers. */
+  readonly isListing: boolean;
+}
+
+export interface Admission {
+  /** Null if the request may start at once. Otherwise resolves to true when it may, or to false if the client has gone. */
+  readonly whenAdmitted: Promise<boolean> | null;
+  release(): void;
+}
+
+/** Smaller requests reserve nothing and never wait. The number of connections bounds them. */
+const unreservedElements = 100;
+/** A request of this size may have a large response, so it also waits while the memory for responses is full. */
+const largeResponseElements = 2_000;
+/** The pool has one element for each so many bytes of the broker's memory. */
+const memoryBytesPerElement = 4_096;
+const maxConcurrentListings = 8;
+const configsPerResource = 40;
+
+/** The response size of these APIs depends on the broker's state, not on the request. */
+const listingApis: ReadonlySet<number> = new Set([
+  ApiKey.ConsumerGroupDescribe,
+  ApiKey.DescribeAcls,
+  ApiKey.DescribeClientQuotas,
+  ApiKey.DescribeDelegationToken,
+  ApiKey.DescribeGroups,
+  ApiKey.DescribeLogDirs,
+  ApiKey.DescribeProducers,
+  ApiKey.DescribeShareGroupOffsets,
+  ApiKey.DescribeTopicPartitions,
+  ApiKey.DescribeTransactions,
+  ApiKey.DescribeUserScramCredentials,
+  ApiKey.ListConfigResources,
+  ApiKey.ListGroups,
+  ApiKey.ListTransactions,
+  ApiKey.ShareGroupDescribe,
+]);
+
+export class RequestAdmission {
+  readonly maxElements: number;
+  readonly #options: RequestAdmissionOptions;
+  readonly #requests: BackpressurePool;
+  readonly #listings: BackpressurePool;
+  #clusterSize = { appliedIndex: -1, elements: 0 };
+
+  constructor(options: RequestAdmissionOptions) {
+    const { maxElements, memoryLimitBytes, clock, scheduler } = options;
+    this.maxElements = maxElements;
+    this.#options = options;
+    const capacity = Math.max(2 * maxElements, Math.floor(memoryLimitBytes / memoryBytesPerElement));
+    this.#requests = new BackpressurePool({ capacity, description: 'the memory for decoded requests', clock, scheduler });
+    this.#listings = new BackpressurePool({ capacity: maxElements, description: 'the memory for listings', clock, scheduler });
+  }
+
+  /** Null for a request that is too small to count. */
+  costOf(header: RequestHeader, body: unknown, decodedElements: number): RequestCost | null {
+    const { apiKey } = header;
+    const isListing = listingApis.has(apiKey) || (apiKey === ApiKey.OffsetFetch && wantsAllOffsets(body as OffsetFetchRequest));
+    const implied = isListing ? Math.floor(this.maxElements / maxConcurrentListings) : this.#impliedElements(header, body);
+    const elements = Math.min(this.maxElements, Math.max(decodedElements, implied));
+    return elements > unreservedElements ? { elements, isListing } : null;
+  }
+
+  admit(connection: Connection, { elements, isListing }: RequestCost): Admission {
+    const { responseMemory } = this.#options;
+    let onGranted: (() => void) | null = null;
+    const reservation = (isListing ? this.#listings : this.#requests).open(connection, () => onGranted?.());
+    const isReserved = reservation.resize(elements);
+    const isResponseBlocked = (): boolean => elements >= largeResponseElements && responseMemory.isFull;
+    if (isReserved && !isResponseBlocked()) return { whenAdmitted: null, release: () => reservation.release() };
+    const whenAdmitted = new Promise<boolean>((resolve) => {
+      const onClosed = (): void => resolve(false);
+      const start = (): void => {
+        connection.removeCloseListener(onClosed);
+        resolve(true);
+      };
+      onGranted = () => (isResponseBlocked() ? void responseMemory.whenAvailable(connection.owner).then(start) : start());
+      connection.addCloseListener(onClosed);
+      if (isReserved) onGranted();
+    });
+    return { whenAdmitted, release: () => reservation.release() };
+  }
+
+  /** Elements that a request refers to without listing them. */
+  #impliedElements({ apiKey, apiVersion }: RequestHeader, body: unknown): number {
+    switch (apiKey) {
+      case ApiKey.Fetch:
+        return this.#options.fetchSessions.partitionCountOf((body as FetchRequest).sessionId);
+      case ApiKey.ShareFetch:
+        return this.#options.shareSessions.partitionCountOf(body as ShareFetchRequest);
+      case ApiKey.Metadata:
+        return this.#metadataElements(body as MetadataRequest, apiVersion);
+      case ApiKey.DescribeConfigs:
+        return (body as DescribeConfigsRequest).resources.length * configsPerResource;
+      default:
+        return 0;
+    }
+  }
+
+  #metadataElements({ topics }: MetadataRequest, version: number): number {
+    const image = this.#options.image();
+    let elements = 0;
+    // In version 0, an empty list means all topics.
+    if (topics !== null && (version > 0 || topics.length > 0)) {
+      for (const { name, topicId } of topics) {
+        elements += 1 + ((image.topicsById.get(topicId) ?? image.topicByName(name ?? ''))?.partitions.size ?? 0);
+      }
+      return elements;
+    }
+    if (this.#clusterSize.appliedIndex !== image.appliedIndex) {
+      for (const { partitions } of image.topicsById.values()) elements += 1 + partitions.size;
+      this.#clusterSize = { appliedIndex: image.appliedIndex, elements };
+    }
+    return this.#clusterSize.elements;
+  }
+}
+
+function wantsAllOffsets({ topics, groups }: OffsetFetchRequest): boolean {
+  return groups.length === 0 ? topics === null : groups.some((group) => group.topics === null);
+}

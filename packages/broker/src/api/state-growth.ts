@@ -1,0 +1,25 @@
+/**
+ * Checks requests that add to a group against the broker's budget for coordinator state (`coordinators/state-budget.ts`).
+ */
+import type { GroupGrowth } from '@jackdaw/coordinator';
+import { ErrorCode } from '@jackdaw/protocol';
+import type { BrokerServices } from './broker-services.ts';
+import type { Refusal, RequestContext } from './handler.ts';
+
+/** Null if the request may proceed. */
+export function checkGroupGrowth(broker: BrokerServices, { connection }: RequestContext, growth: GroupGrowth): Refusal | null {
+  const { groupId } = growth.request;
+  const bytes = broker.groups.growthOf(growth);
+  const errorMessage = broker.stateBudget.tryGrow(connection.owner, { kind: 'group', id: groupId, bytes });
+  if (errorMessage === null) return null;
+  return { errorCode: errorCodes[growth.kind], errorMessage };
+}
+
+const errorCodes: Readonly<Record<GroupGrowth['kind'], number>> = {
+  join: ErrorCode.GROUP_MAX_SIZE_REACHED,
+  heartbeat: ErrorCode.GROUP_MAX_SIZE_REACHED,
+  sync: ErrorCode.POLICY_VIOLATION,
+  shareOffsets: ErrorCode.POLICY_VIOLATION,
+  commit: ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
+  transactionalCommit: ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
+};

@@ -1,0 +1,43 @@
+/**
+ * Runs the reads of one fetch within the broker's memory for responses.
+ */
+import { topicNameOf } from '../replica/topic-lookup.ts';
+import type { ReadingBroker } from './reading-broker.ts';
+
+export interface PlannedRead {
+  /** The user whose fair share the response uses. */
+  readonly owner: string;
+  readonly wantedBytes: number;
+  readonly partitions: Iterable<{ readonly topic?: string; readonly topicId: string }>;
+}
+
+/** `read` gets the most bytes that it may read. Once it has finished, the connection counts the response instead. */
+export async function withinMemory<T>(
+  broker: ReadingBroker,
+  { owner, wantedBytes, partitions }: PlannedRead,
+  read: (maxBytes: number) => Promise<T>,
+): Promise<T> {
+  const { responseMemory } = broker;
+  if (responseMemory.isFull) await responseMemory.whenAvailable(owner);
+  const granted = responseMemory.grant(wantedBytes);
+  // The first batch is read whole, whatever was granted (KIP-74).
+  const overdraft = Math.max(0, largestBatchBytes(broker, partitions) - granted);
+  responseMemory.overdraw(overdraft);
+  try {
+    return await read(granted);
+  } finally {
+    responseMemory.release(granted + overdraft);
+  }
+}
+
+function largestBatchBytes(broker: ReadingBroker, partitions: PlannedRead['partitions']): number {
+  let largest = 0;
+  let previous: string | null = null;
+  for (const { topic = '', topicId } of partitions) {
+    const name = topicNameOf({ name: topic, topicId }, broker);
+    if (name === null || name === previous || broker.image().topicByName(name) === null) continue;
+    previous = name;
+    largest = Math.max(largest, broker.topicConfigs.of(name).maxMessageBytes);
+  }
+  return largest;
+}

@@ -1,0 +1,172 @@
+/**
+ * Memory that the requests of all connections share. A connection that does not fit waits, as with Kafka's
+ * `queued.max.request.bytes`.
+ *
+ * Freed memory goes first to the user who holds the least. A user within a fair share who has waited for half a second reclaims
+ * memory from users above theirs, whose connections are closed. So are stalled connections, while any other connection waits.
+ */
+import { FairBudget, type Clock, type Lease, type Scheduler, type Timer } from '@jackdaw/base';
+
+/** A connection, as the pool sees it. */
+export interface PoolClient {
+  /** The principal, or the address of an anonymous client. */
+  readonly owner: string;
+  /** Whether the client holds memory for a request that it has stopped sending. */
+  isStalled?(nowMs: number): boolean;
+  close(reason: string): void;
+}
+
+export interface Reservation {
+  /** Sets the reserved amount. If that is not available, keeps at most `inUse`, waits, and returns false. */
+  resize(amount: number, inUse?: number): boolean;
+  /** Ends the reservation and any wait. Idempotent. */
+  release(): void;
+}
+
+export interface BackpressurePoolOptions {
+  readonly capacity: number;
+  /** Names the limit in the reason for closing a connection. */
+  readonly description: string;
+  /** Beyond this, the newest waiting connection of the user with the most waiting connections is closed. */
+  readonly maxWaiting?: number;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+}
+
+interface Entry {
+  readonly client: PoolClient;
+  readonly onGranted: () => void;
+  owner: string;
+  lease: Lease;
+  wanted: number;
+  waitingSinceMs: number;
+}
+
+/** Ordinary bursts end sooner than this, so they close no connection. */
+const reclaimAfterMs = 500;
+
+export class BackpressurePool {
+  readonly #options: BackpressurePoolOptions;
+  readonly #budget: FairBudget;
+  readonly #entries = new Set<Entry>();
+  /** Oldest first. */
+  readonly #waiting = new Set<Entry>();
+  #timer: Timer | null = null;
+  #isGrantPlanned = false;
+
+  constructor(options: BackpressurePoolOptions) {
+    this.#options = options;
+    this.#budget = new FairBudget(options.capacity);
+  }
+
+  get used(): number {
+    return this.#budget.used;
+  }
+
+  /** `onGranted` is called, in a later turn, when a `resize` that returned false has got its amount. */
+  open(client: PoolClient, onGranted: () => void): Reservation {
+    const entry: Entry = { client, onGranted, owner: client.owner, lease: this.#lease(client), wanted: 0, waitingSinceMs: 0 };
+    this.#entries.add(entry);
+    return {
+      resize: (amount, inUse = 0) => this.#resize(entry, Math.min(amount, this.#budget.capacity), inUse),
+      release: () => this.#release(entry),
+    };
+  }
+
+  #lease(client: PoolClient): Lease {
+    const reason = `${this.#options.description} is full, and this user holds more than a fair share`;
+    return this.#budget.open(client.owner, () => client.close(reason));
+  }
+
+  #resize(entry: Entry, amount: number, inUse: number): boolean {
+    if (entry.owner !== entry.client.owner) {
+      // The connection has authenticated since the last call.
+      entry.lease.release();
+      entry.owner = entry.client.owner;
+      entry.lease = this.#lease(entry.client);
+    }
+    entry.wanted = amount;
+    if (amount <= entry.lease.amount || this.#tryGrow(entry, false)) {
+      this.#stopWaiting(entry);
+      this.#shrinkTo(entry, amount);
+      return true;
+    }
+    // Two connections that each kept more than they use could wait for each other forever.
+    this.#shrinkTo(entry, inUse);
+    if (!this.#waiting.has(entry)) this.#startWaiting(entry);
+    return false;
+  }
+
+  #tryGrow({ lease, wanted }: Entry, mayReclaim: boolean): boolean {
+    const missing = wanted - lease.amount;
+    return (mayReclaim || this.#budget.used + missing <= this.#budget.capacity) && lease.tryGrow(missing);
+  }
+
+  #shrinkTo({ lease }: Entry, amount: number): void {
+    if (amount >= lease.amount) return;
+    lease.shrink(lease.amount - amount);
+    this.#planGrant();
+  }
+
+  #release(entry: Entry): void {
+    this.#entries.delete(entry);
+    this.#stopWaiting(entry);
+    entry.lease.release();
+    this.#planGrant();
+  }
+
+  #startWaiting(entry: Entry): void {
+    const { clock, scheduler, maxWaiting = Infinity, description } = this.#options;
+    entry.waitingSinceMs = clock.monotonicMs();
+    this.#waiting.add(entry);
+    this.#timer ??= scheduler.setTimer(reclaimAfterMs, this.#onTimer);
+    if (this.#waiting.size <= maxWaiting) return;
+    const counts = new Map<string, number>();
+    let victim = entry;
+    let most = 0;
+    for (const waiting of this.#waiting) {
+      const count = (counts.get(waiting.owner) ?? 0) + 1;
+      counts.set(waiting.owner, count);
+      if (count >= most) [victim, most] = [waiting, count];
+    }
+    this.#stopWaiting(victim);
+    victim.client.close(`${description} is full, and ${maxWaiting} connections already wait for it`);
+  }
+
+  #stopWaiting(entry: Entry): void {
+    if (this.#waiting.size === 0 || !this.#waiting.delete(entry) || this.#waiting.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  #planGrant(): void {
+    if (this.#waiting.size === 0 || this.#isGrantPlanned) return;
+    this.#isGrantPlanned = true;
+    this.#options.scheduler.defer(this.#grantNext);
+  }
+
+  /** Grants one reservation in each turn, because its request may take a whole turn to decode. */
+  readonly #grantNext = (): void => {
+    this.#isGrantPlanned = false;
+    const nowMs = this.#options.clock.monotonicMs();
+    const budget = this.#budget;
+    const granted = [...this.#waiting]
+      .sort((a, b) => budget.usedBy(a.owner) - budget.usedBy(b.owner))
+      .find((entry) => this.#tryGrow(entry, nowMs - entry.waitingSinceMs >= reclaimAfterMs));
+    if (granted === undefined) return;
+    this.#stopWaiting(granted);
+    this.#planGrant();
+    granted.onGranted();
+  };
+
+  readonly #onTimer = (): void => {
+    const { clock, scheduler, description } = this.#options;
+    this.#timer = scheduler.setTimer(reclaimAfterMs, this.#onTimer);
+    const nowMs = clock.monotonicMs();
+    for (const entry of this.#entries) {
+      if (entry.lease.amount === 0 || entry.client.isStalled?.(nowMs) !== true) continue;
+      entry.client.close(`${description} is full, and this connection has stopped in the middle of a request`);
+    }
+    this.#planGrant();
+  };
+}

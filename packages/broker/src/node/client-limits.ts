@@ -1,0 +1,58 @@
+/**
+ * Creates the parts that bound what clients can make a broker hold, sized from its configuration and its memory.
+ */
+import type { LogManager } from '@jackdaw/log';
+import type { BrokerServices } from '../api/broker-services.ts';
+import { ProduceQueues } from '../api/produce-work.ts';
+import { RequestAdmission } from '../api/request-admission.ts';
+import { StateBudget } from '../coordinators/state-budget.ts';
+import { FetchSessions } from '../fetch/fetch-sessions.ts';
+import { ResponseMemory } from '../net/response-memory.ts';
+import { memoryLimitOf } from '../platform/platform.ts';
+import { limitProducers, memoryBytesPerProducer } from '../storage/producer-limit.ts';
+import type { NodeEnvironment } from './environment.ts';
+
+export function clientLimits(
+  { config: { view }, platform, log }: NodeEnvironment,
+  { image, shares, groups, transactions }: Pick<BrokerServices, 'image' | 'shares' | 'groups' | 'transactions'>,
+): Pick<BrokerServices, 'fetchSessions' | 'responseMemory' | 'admission' | 'produceQueues' | 'stateBudget'> {
+  const { clock, scheduler, random } = platform;
+  const memoryLimitBytes = memoryLimitOf(platform);
+  const maxSessions = (): number => view.number('max.incremental.fetch.session.cache.slots');
+  const fetchSessions = new FetchSessions({ clock, random, maxSessions });
+  const responseMemory = new ResponseMemory(platform);
+  const stateBytes = view.number('jackdaw.coordinator.max.bytes');
+  return {
+    fetchSessions,
+    responseMemory,
+    admission: new RequestAdmission({
+      maxElements: view.number('jackdaw.max.request.elements'),
+      memoryLimitBytes,
+      clock,
+      scheduler,
+      image,
+      fetchSessions,
+      shareSessions: shares.sessions,
+      responseMemory,
+    }),
+    produceQueues: new ProduceQueues(platform),
+    stateBudget: new StateBudget({
+      maxBytes: stateBytes < 0 ? Math.floor(memoryLimitBytes / 8) : stateBytes,
+      clock,
+      states: { group: groups, transaction: transactions },
+      onRejected: (owner, message) =>
+        log.warnSometimes({ owner, reason: message }, 'a request was rejected: jackdaw.coordinator.max.bytes is reached'),
+    }),
+  };
+}
+
+export function enforceProducerLimit({ platform, log }: NodeEnvironment, logManager: LogManager): void {
+  const maxProducers = Math.floor(memoryLimitOf(platform) / memoryBytesPerProducer);
+  const evicted = limitProducers([...logManager.logs()], maxProducers);
+  if (evicted === 0) return;
+  const remedy = 'reuse producers instead of creating new ones, or give the broker more memory';
+  log.warnSometimes(
+    { evicted, maxProducers },
+    `too many idempotent producers, so the longest-silent ones were forgotten: ${remedy}`,
+  );
+}

@@ -1,0 +1,80 @@
+/** Who waits for shared memory, who gets it next, and whose connection is closed for it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ManualClock } from '@jackdaw/base';
+import { BackpressurePool } from '../../src/net/backpressure-pool.ts';
+
+function newPool(maxWaiting = 10) {
+  const clock = new ManualClock();
+  const events: string[] = [];
+  const deferred: (() => void)[] = [];
+  const timers = new Set<() => void>();
+  const scheduler = {
+    defer: (callback: () => void) => void deferred.push(callback),
+    setTimer: (_delayMs: number, callback: () => void) => (timers.add(callback), { cancel: () => void timers.delete(callback) }),
+  };
+  const pool = new BackpressurePool({ capacity: 100, description: 'the pool', maxWaiting, clock, scheduler });
+  const open = (owner: string, name: string, isStalled = false) => {
+    const close = (): void => (events.push(`${name} closed`), reservation.release());
+    const reservation = pool.open({ owner, close, isStalled: () => isStalled }, () => void events.push(`${name} granted`));
+    return reservation;
+  };
+  const runTurns = (): void => {
+    while (deferred.length > 0) deferred.shift()?.();
+  };
+  const passHalfSecond = (): void => {
+    clock.advance(500);
+    for (const timer of [...timers]) if (timers.delete(timer)) timer();
+    runTurns();
+  };
+  return { pool, events, open, runTurns, passHalfSecond };
+}
+
+test('freed memory goes to the waiting user who holds the least', () => {
+  const { events, open, runTurns } = newPool();
+  const first = open('flood', 'first');
+  assert.ok(first.resize(40) && open('flood', 'second').resize(60));
+  assert.ok(!open('flood', 'third').resize(40) && !open('alice', 'alice').resize(40));
+  first.release();
+  runTurns();
+  assert.deepEqual(events, ['alice granted']);
+});
+
+test('a user within a fair share reclaims memory after a wait, and one above it does not', () => {
+  const { events, open, runTurns, passHalfSecond } = newPool();
+  assert.ok(open('flood', 'first').resize(50) && open('flood', 'second').resize(50));
+  assert.ok(!open('flood', 'third').resize(50) && !open('alice', 'alice').resize(30));
+  runTurns();
+  assert.deepEqual(events, []);
+  passHalfSecond();
+  assert.deepEqual(events, ['second closed', 'alice granted']);
+});
+
+test('a stalled connection is closed only while another one waits', () => {
+  const { events, open, passHalfSecond } = newPool();
+  assert.ok(open('alice', 'stalled', true).resize(100));
+  passHalfSecond();
+  assert.deepEqual(events, []);
+  assert.ok(!open('alice', 'next').resize(10));
+  passHalfSecond();
+  assert.deepEqual(events, ['stalled closed', 'next granted']);
+});
+
+test('a waiting connection keeps only what it uses, so two of them cannot deadlock', () => {
+  const { pool, events, open, runTurns } = newPool();
+  const [one, other] = [open('alice', 'one'), open('alice', 'other')];
+  assert.ok(one.resize(50) && other.resize(50));
+  assert.ok(!one.resize(80, 0));
+  assert.ok(other.resize(80, 0));
+  other.release();
+  runTurns();
+  assert.deepEqual([events, pool.used], [['one granted'], 80]);
+});
+
+test('too many waiting connections cost the user with the most of them one', () => {
+  const { events, open } = newPool(2);
+  open('flood', 'holder').resize(100);
+  for (const name of ['first', 'second']) open('flood', name).resize(10);
+  open('alice', 'alice').resize(10);
+  assert.deepEqual(events, ['second closed']);
+});

@@ -1,0 +1,23 @@
+/** The limit on the idempotent producers of all logs together. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { limitProducers } from '../../src/storage/producer-limit.ts';
+
+function countsAfter(counts: readonly number[], maxProducers: number): number[] {
+  const logs = counts.map((producerCount) => ({
+    producerCount,
+    evictSilentProducers(keep: number): void {
+      this.producerCount = keep;
+    },
+  }));
+  limitProducers(logs, maxProducers);
+  return logs.map(({ producerCount }) => producerCount);
+}
+
+test('one log may use the whole limit', () => {
+  assert.deepEqual(countsAfter([990, 10], 1_000), [990, 10]);
+});
+
+test('beyond the limit, only the logs with the most producers forget some', () => {
+  assert.deepEqual(countsAfter([5_000, 20, 800, 80], 1_000), [400, 20, 400, 80]);
+});

@@ -1,0 +1,183 @@
+/**
+ * Estimates the memory that a group takes, and what a request would add to it. The broker bounds the sum over all groups.
+ *
+ * A request that leaves its group as large as it is, such as a member that joins again or a commit of known partitions, adds
+ * nothing.
+ */
+import { ClassicGroup } from './classic/group.ts';
+import { ConsumerGroup } from './consumer/group.ts';
+import type * as messages from './messages.ts';
+import { offsetBytes } from './offsets/offset-store.ts';
+import { ShareGroup } from './share/group.ts';
+import type { ShardState } from './shard-state.ts';
+
+type Heartbeat = Pick<
+  messages.ShareGroupHeartbeatRequest,
+  'groupId' | 'memberId' | 'memberEpoch' | 'rackId' | 'subscribedTopicNames'
+> &
+  Partial<Pick<messages.ConsumerGroupHeartbeatRequest, 'instanceId' | 'subscribedTopicRegex'>>;
+
+export type GroupGrowth =
+  | { readonly kind: 'join'; readonly request: messages.JoinGroupRequest; readonly clientId: string }
+  | { readonly kind: 'sync'; readonly request: messages.SyncGroupRequest }
+  | { readonly kind: 'heartbeat'; readonly request: Heartbeat; readonly clientId: string }
+  | { readonly kind: 'commit'; readonly request: messages.OffsetCommitRequest }
+  | { readonly kind: 'transactionalCommit'; readonly request: messages.TxnOffsetCommitRequest }
+  | { readonly kind: 'shareOffsets'; readonly request: messages.AlterShareGroupOffsetsRequest };
+
+const groupBytes = 3_000;
+const memberBytes = 1_500;
+const pendingMemberBytes = 400;
+const protocolBytes = 300;
+/** An entry of a set or a map, with a short key. */
+const entryBytes = 80;
+/** A topic in a member's current and target assignments. */
+const assignedTopicBytes = 800;
+/** A partition in a member's assignments, or the stored state of a share partition. */
+const partitionBytes = 200;
+/** A classic group keeps metadata and assignments in its members and in its last record. */
+const classicCopies = 2;
+
+export function sizeOfGroup(state: ShardState, groupId: string): number {
+  const group = state.groups.get(groupId);
+  const offsets = state.offsets.sizeOf(groupId) + state.transactions.sizeOf(groupId);
+  if (group === undefined) return offsets;
+  let bytes = offsets + groupBytes + 3 * groupId.length;
+  if (group instanceof ClassicGroup) {
+    for (const memberId of group.pendingMembers.keys()) bytes += pendingMemberBytes + memberId.length;
+    for (const member of group.members.values()) {
+      const names = textBytes(member.memberId, member.clientId, member.groupInstanceId, member.protocolType);
+      bytes += memberBytes + names + sizeOfProtocols(member.protocols) + classicCopies * member.assignment.length;
+    }
+    return bytes + entryBytes * (group.subscribedTopics?.size ?? 0);
+  }
+  if (group instanceof ConsumerGroup) {
+    for (const { memberId, profile, target } of group.members.values()) {
+      bytes += memberBytes + textBytes(memberId, profile.clientId, profile.instanceId, profile.rackId, profile.topicPattern);
+      bytes += sizeOfTopics(profile.topicNames) + sizeOfProtocols(profile.classic?.protocols ?? []) + sizeOfTarget(target);
+    }
+    for (const matcher of group.matchers.values()) bytes += matcher.sizeBytes;
+    for (const { topics } of group.patterns.values()) bytes += entryBytes * topics.size;
+  } else if (group instanceof ShareGroup) {
+    for (const { memberId, profile, target } of group.members.values()) {
+      bytes += memberBytes + textBytes(memberId, profile.clientId, profile.rackId);
+      bytes += sizeOfTopics(profile.topicNames) + sizeOfTarget(target);
+    }
+    for (const topics of [group.kept.initializing, group.kept.initialized]) {
+      for (const { partitions } of topics.values()) bytes += assignedTopicBytes + 3 * partitionBytes * partitions.size;
+    }
+  }
+  return bytes;
+}
+
+export function growthOf(state: ShardState, growth: GroupGrowth): number {
+  const { groupId } = growth.request;
+  const newGroup = state.groups.has(groupId) ? 0 : groupBytes + 3 * groupId.length;
+  switch (growth.kind) {
+    case 'join':
+      return newGroup + growthOfJoin(state, growth);
+    case 'sync':
+      return growthOfSync(state, growth.request);
+    case 'heartbeat':
+      return growth.request.memberEpoch < 0 ? 0 : newGroup + growthOfHeartbeat(state, growth);
+    case 'shareOffsets':
+      return newGroup + growthOfShareOffsets(state, growth.request);
+    default:
+      return newGroup + growthOfCommit(state, growth);
+  }
+}
+
+type GrowthOf<Kind extends GroupGrowth['kind']> = Extract<GroupGrowth, { kind: Kind }>;
+
+function growthOfJoin(state: ShardState, { request, clientId }: GrowthOf<'join'>): number {
+  const { groupInstanceId, memberId, protocols } = request;
+  const group = state.groups.get(request.groupId);
+  let known: Parameters<typeof sizeOfProtocols>[0] | undefined;
+  if (group instanceof ClassicGroup) {
+    known = group.members.get((groupInstanceId === null ? null : group.staticMemberId(groupInstanceId)) ?? memberId)?.protocols;
+  } else if (group instanceof ConsumerGroup) known = group.members.get(memberId)?.profile.classic?.protocols;
+  if (known === undefined)
+    return memberBytes + textBytes(clientId, groupInstanceId, request.protocolType) + sizeOfProtocols(protocols);
+  return beyondRebalance(sizeOfProtocols(protocols), sizeOfProtocols(known));
+}
+
+function growthOfSync(state: ShardState, { groupId, assignments }: messages.SyncGroupRequest): number {
+  const members = assignments.length === 0 ? 0 : (state.groups.get(groupId)?.members.size ?? 0);
+  const bytes = assignments.reduce((sum, { assignment }) => sum + classicCopies * assignment.length, 0);
+  return members === 0 ? 0 : beyondRebalance(bytes / members, 0) * members;
+}
+
+/** Metadata and assignments vary a little between generations. That must not stop a group from rebalancing. */
+function beyondRebalance(bytes: number, knownBytes: number): number {
+  return bytes <= Math.max(knownBytes, 8_192) ? 0 : Math.ceil(bytes - knownBytes);
+}
+
+function growthOfHeartbeat(state: ShardState, { request, clientId }: GrowthOf<'heartbeat'>): number {
+  const { memberId, instanceId = null, rackId, subscribedTopicNames: topics, subscribedTopicRegex: pattern = null } = request;
+  const group = state.groups.get(request.groupId);
+  const replaced = group instanceof ConsumerGroup && instanceId !== null ? group.staticMember(instanceId) : undefined;
+  const isKnownKind = group instanceof ConsumerGroup || group instanceof ShareGroup;
+  const profile = (replaced ?? (isKnownKind ? group.members.get(memberId) : undefined))?.profile;
+  const isNewPattern = pattern !== null && pattern !== '' && !(group instanceof ConsumerGroup && group.patternCount(pattern) > 0);
+  const bytes = isNewPattern ? memberBytes + entryBytes * pattern.length : 0;
+  if (profile === undefined)
+    return bytes + memberBytes + textBytes(memberId, clientId, instanceId, rackId) + sizeOfTopics(topics ?? []);
+  const names = textBytes(clientId, rackId) - textBytes(profile.clientId, rackId === null ? null : profile.rackId);
+  return bytes + names + (topics === null ? 0 : sizeOfTopics(topics) - sizeOfTopics(profile.topicNames));
+}
+
+function growthOfCommit(state: ShardState, { kind, request }: GrowthOf<'commit' | 'transactionalCommit'>): number {
+  const stored = state.offsets.topicsOf(request.groupId);
+  // A group's open transactions may hold about as much again as it has committed.
+  const isDoubled =
+    kind === 'transactionalCommit' && state.transactions.sizeOf(request.groupId) > state.offsets.sizeOf(request.groupId);
+  let bytes = 0;
+  for (const { name, topicId, partitions } of request.topics) {
+    const topic = name === '' ? (state.topics.topicNameOf(topicId) ?? '') : name;
+    const ofTopic = isDoubled ? undefined : stored?.get(topic);
+    for (const { partitionIndex, committedMetadata } of partitions) {
+      const known = ofTopic?.get(partitionIndex)?.latest?.metadata;
+      const { length } = committedMetadata ?? '';
+      if (known !== undefined) bytes += Math.max(0, length - Math.max(known.length, entryBytes));
+      else if (state.topics.hasPartition(topic, partitionIndex)) bytes += offsetBytes + length;
+    }
+  }
+  return bytes;
+}
+
+function growthOfShareOffsets(state: ShardState, { groupId, topics }: messages.AlterShareGroupOffsetsRequest): number {
+  const group = state.groups.get(groupId);
+  let bytes = 0;
+  for (const { topicName, partitions } of topics) {
+    const topicId = state.topics.topicIdOf(topicName);
+    const known = group instanceof ShareGroup ? group.kept.initialized.get(topicId ?? '')?.partitions.size : 0;
+    if (topicId !== null) bytes += 3 * partitionBytes * Math.max(0, partitions.length - (known ?? 0));
+  }
+  return bytes;
+}
+
+function textBytes(...texts: readonly (string | null)[]): number {
+  return texts.reduce((sum, text) => sum + 2 * (text?.length ?? 0), 0);
+}
+
+function sizeOfProtocols(protocols: readonly { readonly name: string; readonly metadata: Uint8Array }[]): number {
+  return protocols.reduce((sum, { name, metadata }) => sum + protocolBytes + name.length + classicCopies * metadata.length, 0);
+}
+
+/** A member's set of topics never changes, and walking the sets of all members each time would be slow. */
+const topicSetSizes = new WeakMap<Iterable<string>, number>();
+
+function sizeOfTopics(topics: ReadonlySet<string> | readonly string[]): number {
+  let bytes = topicSetSizes.get(topics);
+  if (bytes !== undefined) return bytes;
+  bytes = 0;
+  for (const { length } of topics) bytes += entryBytes + length;
+  topicSetSizes.set(topics, bytes);
+  return bytes;
+}
+
+function sizeOfTarget(target: ReadonlyMap<string, ReadonlySet<number>>): number {
+  let bytes = 0;
+  for (const { size } of target.values()) bytes += assignedTopicBytes + partitionBytes * size;
+  return bytes;
+}

@@ -1,0 +1,54 @@
+/**
+ * Errors for messages that are well formed but too large to handle, and the response that reports one.
+ */
+import { defaultOf } from './plan.ts';
+import type { MessageSchema } from './schema.ts';
+
+/** A request has more elements than the reader's limit, or a response has more bytes than the writer's. */
+export class MessageLimitError extends Error {
+  override readonly name = 'MessageLimitError';
+}
+
+/** A string counts as one more element for each so many bytes. */
+export const stringBytesPerElement = 64;
+/** Every valid topic name is shorter than this. */
+export const longNameBytes = 256;
+
+/**
+ * The extra elements that long names add to a decoded request. Handlers repeat a group id or a topic name in the key, record or
+ * error message of every partition under it, so each of those elements counts once more for each 256 characters of the name.
+ */
+export function repeatedNameElements(value: unknown, inherited = 0): number {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return 0;
+  let total = 0;
+  if (Array.isArray(value)) {
+    for (const element of value) total += inherited + repeatedNameElements(element, inherited);
+    return total;
+  }
+  const fields = Object.values(value);
+  let weight = inherited;
+  for (const field of fields) if (typeof field === 'string') weight += weightOfName(field);
+  for (const field of fields) total += repeatedNameElements(field, weight);
+  return total;
+}
+
+function weightOfName({ length }: string): number {
+  const weight = Math.floor(length / longNameBytes);
+  // V8 hashes strings of 16,384 characters and more by their length alone, so keys made from such a name collide in a Map.
+  return length > 16_000 ? 16 * weight : weight;
+}
+
+/** A response with only an error, for a request that was not decoded. Null if this version has no top-level error code. */
+export function errorOnlyResponse(
+  { shape }: MessageSchema,
+  version: number,
+  error: { readonly errorCode: number; readonly errorMessage: string },
+): unknown {
+  const versions = shape.fields.find(([name]) => name === 'errorCode')?.[1].versions;
+  if (versions === undefined || version < versions[0] || version > versions[1]) return null;
+  const defaults = shape.fields.map(([name, field]) => {
+    const isNullable = field.nullableVersions !== null && version >= field.nullableVersions[0];
+    return [name, defaultOf(isNullable ? field : { shape: field.shape, defaultValue: field.defaultValue ?? undefined })];
+  });
+  return { ...Object.fromEntries(defaults), ...error };
+}

@@ -1,0 +1,117 @@
+/**
+ * Compressed batches that are small on the wire and large in the broker, against a broker with 1 GiB.
+ */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { nodeCodecs } from '@jackdaw/broker';
+import { apis, codecNames, encodeBatch, encodeRequestFrame, ErrorCode, type CodecId } from '@jackdaw/protocol';
+import { batchOf, produce } from '../hardening/broker-probe.ts';
+import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
+
+function zeros(codec: CodecId, bytes: number): Uint8Array {
+  return encodeBatch({ records: [{ key: null, value: new Uint8Array(bytes), timestamp: Date.now() }], codec }, nodeCodecs);
+}
+
+function bodyOf(records: Uint8Array, count: number) {
+  const partitionData = Array.from({ length: count }, () => ({ index: 0, records }));
+  return { acks: 1, timeoutMs: 60_000, topicData: [{ name: 'large', partitionData }] };
+}
+
+const options = { skip: skipUnlessLinux };
+let broker: CappedBroker;
+before(async () => {
+  if (options.skip) return;
+  broker = await CappedBroker.start();
+  await broker.createTopic('large', { configs: { 'max.message.bytes': String(8 * mebibyte) } });
+});
+after(() => (options.skip ? undefined : broker.stop()));
+
+async function errorsOf(records: Uint8Array, count: number): Promise<number[]> {
+  const request = { ...apis.produce, version: 9, body: bodyOf(records, count), timeoutMs: 300_000 };
+  const response = await (await broker.open()).request(request);
+  return response.responses[0]?.partitionResponses.map(({ errorCode }) => errorCode) ?? [];
+}
+
+for (const codec of [1, 2, 3, 4] as const) {
+  test(
+    `six connections send ${codecNames[codec]} batches of 90 MiB, and a second client waits for one at most`,
+    options,
+    async (t) => {
+      const records = zeros(codec, 90 * mebibyte);
+      broker.resetPeakRss();
+      const stallMs = await broker.longestStallMs(async () => {
+        assert.deepEqual((await Promise.all(Array.from({ length: 6 }, () => errorsOf(records, 1)))).flat(), [0, 0, 0, 0, 0, 0]);
+      });
+      t.diagnostic(`peak ${Math.round(broker.peakRssBytes / mebibyte)} MiB, longest stall ${Math.round(stallMs)} ms`);
+      assert.ok(stallMs < 1_500, `${stallMs} ms of CPU time`);
+    },
+  );
+}
+
+test('batches beyond the work limit of a request get a retriable error', options, async () => {
+  const errors = await errorsOf(zeros(1, 90 * mebibyte), 100);
+  assert.deepEqual(errors.slice(0, 3), [0, 0, 0]);
+  assert.deepEqual(new Set(errors.slice(3)), new Set([ErrorCode.REQUEST_TIMED_OUT]));
+});
+
+test('ten times the batches take about ten times the CPU time, in short turns', options, async (t) => {
+  const records = zeros(1, mebibyte);
+  const cpuMs: number[] = [];
+  for (const count of [20, 200]) {
+    const beforeMs = broker.eventLoopCpuMs;
+    const stallMs = await broker.longestStallMs(async () =>
+      assert.deepEqual(new Set(await errorsOf(records, count)), new Set([0])),
+    );
+    cpuMs.push(broker.eventLoopCpuMs - beforeMs);
+    assert.ok(stallMs < 250, `${stallMs} ms of CPU time`);
+  }
+  const ratio = (cpuMs[1] ?? 0) / (cpuMs[0] ?? 0);
+  t.diagnostic(`CPU ratio ${ratio.toFixed(1)}`);
+  assert.ok(ratio < 30);
+});
+
+test('a small request does not overtake a large one on its connection', options, async () => {
+  const connection = await broker.open();
+  const batches = [zeros(1, 20 * mebibyte), batchOf('second'), zeros(3, 20 * mebibyte), batchOf('fourth')];
+  for (const [correlationId, records] of batches.entries()) {
+    const header = { apiKey: apis.produce.key, apiVersion: 9, correlationId, clientId: null };
+    connection.send(Buffer.concat(encodeRequestFrame({ schema: apis.produce.request, header, body: bodyOf(records, 1) })));
+  }
+  const offsets: number[] = [];
+  for (const correlationId of batches.keys()) {
+    const frame = (await connection.nextFrame()) ?? Buffer.alloc(0);
+    const { responses } = connection.decode(frame, { response: apis.produce.response, version: 9, correlationId });
+    offsets.push(responses[0]?.partitionResponses[0]?.baseOffset ?? -1);
+  }
+  assert.deepEqual(
+    offsets.map((offset) => offset - (offsets[0] ?? 0)),
+    [0, 1, 2, 3],
+  );
+});
+
+test('a batch with millions of empty headers is rejected', options, async () => {
+  const header = { key: '', value: null };
+  const record = { key: null, value: null, timestamp: Date.now(), headers: Array.from({ length: 2_000_000 }, () => header) };
+  const records = encodeBatch({ records: [record], codec: 1 }, nodeCodecs);
+  const { errorCode, errorMessage } = await produce(await broker.open(), { topic: 'large', records });
+  assert.equal(errorCode, ErrorCode.MESSAGE_TOO_LARGE);
+  assert.match(errorMessage ?? '', /more than 1000000 records and headers/);
+});
+
+test('a timestamp lookup in 30 partitions with batches of 50 MiB', options, async (t) => {
+  await broker.createTopic('searched', { partitions: 30 });
+  const connection = await broker.open();
+  const records = zeros(1, 50 * mebibyte);
+  const partitions = Array.from({ length: 30 }, (_, partitionIndex) => ({ partitionIndex, timestamp: 1 }));
+  for (const { partitionIndex: partition } of partitions) await produce(connection, { topic: 'searched', partition, records });
+  const stallMs = await broker.longestStallMs(async () => {
+    const body = { replicaId: -1, isolationLevel: 0, topics: [{ name: 'searched', partitions }] };
+    const response = await connection.request({ ...apis.listOffsets, version: 7, body, timeoutMs: 300_000 });
+    assert.deepEqual(
+      response.topics[0]?.partitions.map(({ offset }) => offset),
+      partitions.map(() => 0),
+    );
+  });
+  t.diagnostic(`longest stall ${Math.round(stallMs)} ms`);
+  assert.ok(stallMs < 1_500, `${stallMs} ms of CPU time`);
+});

@@ -1,0 +1,198 @@
+/**
+ * Groups, members, offsets, transactional ids and regular expressions against a broker with 1 GiB. One user adds state until the
+ * broker rejects it; what exists keeps working, and another user can still start.
+ */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { apis, ErrorCode, isRetriable } from '@jackdaw/protocol';
+import type { RawConnection } from '../hardening/raw-connection.ts';
+import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
+
+/** Adds one thing, and returns the error code. */
+type Add = (connection: RawConnection, id: string) => Promise<number>;
+
+const options = { skip: skipUnlessLinux };
+const longNames = Array.from({ length: 3_000 }, (_, i) => `${i}`.padStart(240, 't'));
+const padding = 'x'.repeat(30_000);
+
+async function start(t: TestContext, settings: string[] = []): Promise<CappedBroker> {
+  const timeouts = ['group.consumer', 'group.share'].flatMap((kind) =>
+    ['max.', ''].map((max) => `${kind}.${max}session.timeout.ms=600000`),
+  );
+  const broker = await CappedBroker.start({
+    users: ['flood', 'alice'],
+    settings: ['group.initial.rebalance.delay.ms=0', ...timeouts, ...settings],
+  });
+  t.after(() => broker.stop());
+  await broker.createTopic('wide', { partitions: 100 });
+  const connection = await broker.open();
+  for (const keyType of [0, 1]) {
+    const body = { keyType, coordinatorKeys: ['any'] };
+    while ((await connection.request({ ...apis.findCoordinator, version: 4, body })).coordinators[0]?.errorCode !== 0)
+      await sleep(50);
+  }
+  return broker;
+}
+
+/** Retries while the coordinator loads. */
+async function settled(attempt: () => Promise<number>): Promise<number> {
+  for (let tries = 0; ; tries++) {
+    const errorCode = await attempt();
+    if (!isRetriable(errorCode) || tries === 600) return errorCode;
+    await sleep(50);
+  }
+}
+
+async function commit(connection: RawConnection, groupId: string, committedMetadata: string): Promise<number> {
+  const partitions = Array.from({ length: 100 }, (_, partitionIndex) => ({
+    partitionIndex,
+    committedOffset: 1,
+    committedMetadata,
+  }));
+  const body = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: 'wide', partitions }] };
+  return (await connection.request({ ...apis.offsetCommit, version: 8, body })).topics[0]?.partitions[0]?.errorCode ?? -1;
+}
+
+function heartbeat(connection: RawConnection, groupId: string, fields: object) {
+  const body = { groupId, memberId: 'member', memberEpoch: 0, rebalanceTimeoutMs: 60_000, topicPartitions: [], ...fields };
+  return connection.request({ ...apis.consumerGroupHeartbeat, version: 1, body });
+}
+
+async function join(connection: RawConnection, groupId: string, metadata: Uint8Array): Promise<number> {
+  const timeouts = { sessionTimeoutMs: 600_000, rebalanceTimeoutMs: 600_000 };
+  const body = { groupId, ...timeouts, memberId: '', protocolType: 'test', protocols: [{ name: 'any', metadata }] };
+  return (await connection.request({ ...apis.joinGroup, version: 3, body })).errorCode;
+}
+
+/** Filling the default limit with small things takes minutes. */
+const smallLimit = [`jackdaw.coordinator.max.bytes=${8 * mebibyte}`];
+
+const floods: readonly (readonly [what: string, errorCode: number, add: Add, settings?: string[]])[] = [
+  ['offsets with long metadata', ErrorCode.INVALID_COMMIT_OFFSET_SIZE, (to, id) => commit(to, id, 'm'.repeat(4_000))],
+  ['offsets without metadata', ErrorCode.INVALID_COMMIT_OFFSET_SIZE, (to, id) => commit(to, id, ''), smallLimit],
+  ['classic members with large metadata', ErrorCode.GROUP_MAX_SIZE_REACHED, (to, id) => join(to, id, new Uint8Array(900_000))],
+  ['groups of one classic member', ErrorCode.GROUP_MAX_SIZE_REACHED, (to, id) => join(to, id, new Uint8Array(10)), smallLimit],
+  [
+    'consumers with long subscriptions',
+    ErrorCode.GROUP_MAX_SIZE_REACHED,
+    async (to, id) => (await heartbeat(to, id, { subscribedTopicNames: longNames })).errorCode,
+  ],
+  [
+    'groups of one consumer with 100 partitions',
+    ErrorCode.GROUP_MAX_SIZE_REACHED,
+    async (to, id) => (await heartbeat(to, id, { subscribedTopicNames: ['wide'] })).errorCode,
+    smallLimit,
+  ],
+  [
+    'share consumers with long subscriptions',
+    ErrorCode.GROUP_MAX_SIZE_REACHED,
+    async (to, groupId) => {
+      const body = { groupId, memberId: 'member', memberEpoch: 0, subscribedTopicNames: longNames };
+      return (await to.request({ ...apis.shareGroupHeartbeat, version: 1, body })).errorCode;
+    },
+  ],
+  [
+    'long transactional ids',
+    ErrorCode.POLICY_VIOLATION,
+    async (to, id) => {
+      const body = { transactionalId: id + padding, transactionTimeoutMs: 60_000 };
+      return (await to.request({ ...apis.initProducerId, version: 4, body })).errorCode;
+    },
+  ],
+];
+
+for (const [what, expected, add, settings] of floods) {
+  test(`${what} are rejected before they fill the memory`, options, async (t) => {
+    const broker = await start(t, settings);
+    const existing = await broker.open('flood');
+    assert.equal(await settled(() => commit(existing, 'existing', '')), ErrorCode.NONE);
+    let added = 0;
+    const fill = async (): Promise<void> => {
+      const connection = await broker.open('flood');
+      let errorCode: number = ErrorCode.NONE;
+      while (errorCode === ErrorCode.NONE) errorCode = await settled(() => add(connection, `flood-${added++}`));
+      assert.equal(errorCode, expected);
+    };
+    const stallMs = await broker.longestStallMs(() => Promise.all(Array.from({ length: 16 }, fill)));
+    assert.equal(await commit(existing, 'existing', ''), ErrorCode.NONE);
+    const alice = await broker.open('alice');
+    assert.equal(await settled(() => add(alice, 'alice')), ErrorCode.NONE);
+    assert.match(broker.process.output, /raise jackdaw\.coordinator\.max\.bytes/);
+    t.diagnostic(
+      `${added} added, peak ${Math.round(broker.peakRssBytes / mebibyte)} MiB, longest stall ${Math.round(stallMs)} ms`,
+    );
+  });
+}
+
+test('a group keeps nothing of a request but its metadata', options, async (t) => {
+  const broker = await start(t);
+  const connection = await broker.open('flood');
+  const assignments = [{ memberId: 'nobody', assignment: new Uint8Array(40 * mebibyte) }];
+  for (let i = 0; i < 30; i++) {
+    const groupId = `group-${i}`;
+    const timeouts = { sessionTimeoutMs: 600_000, rebalanceTimeoutMs: 600_000 };
+    const body = {
+      groupId,
+      ...timeouts,
+      memberId: '',
+      protocolType: 'test',
+      protocols: [{ name: 'any', metadata: new Uint8Array(1) }],
+    };
+    let member = { memberId: '', generationId: 0, errorCode: 0 };
+    await settled(async () => (member = await connection.request({ ...apis.joinGroup, version: 3, body })).errorCode);
+    const own = { memberId: member.memberId, assignment: new Uint8Array(1) };
+    const sync = { groupId, memberId: member.memberId, generationId: member.generationId, assignments: [own, ...assignments] };
+    await connection.request({ ...apis.syncGroup, version: 3, body: sync });
+  }
+  assert.ok(broker.peakRssBytes < 700 * mebibyte, `${broker.peakRssBytes} bytes`);
+});
+
+test('an OffsetFetch that repeats a partition or a group does not multiply its response', options, async (t) => {
+  const broker = await start(t);
+  const connection = await broker.open('flood');
+  assert.equal(await settled(() => commit(connection, 'group', 'm'.repeat(4_000))), ErrorCode.NONE);
+  const fetchOffsets = (groups: { groupId: string; topics: { name: string; partitionIndexes: number[] }[] | null }[]) =>
+    connection.request({ ...apis.offsetFetch, version: 8, body: { groups, requireStable: false }, timeoutMs: 120_000 });
+  const all = await fetchOffsets(Array.from({ length: 100_000 }, () => ({ groupId: 'group', topics: null })));
+  assert.equal(all.groups.length, 1);
+  const partitionIndexes = Array.from({ length: 190_000 }, () => 0);
+  const repeated = await fetchOffsets([{ groupId: 'group', topics: [{ name: 'wide', partitionIndexes }] }]);
+  assert.equal(repeated.groups[0]?.errorCode, ErrorCode.INVALID_REQUEST);
+});
+
+test('1,000 consumers join one group', options, async (t) => {
+  const broker = await start(t);
+  const connection = await broker.open('alice');
+  for (let i = 0; i < 1_000; i++) {
+    const fields = { memberId: `member-${i}`, subscribedTopicNames: ['wide'] };
+    assert.equal(await settled(async () => (await heartbeat(connection, 'large', fields)).errorCode), ErrorCode.NONE);
+  }
+});
+
+test('an expensive subscription pattern is matched between other requests, and takes effect', options, async (t) => {
+  const broker = await start(t);
+  const connection = await broker.open('flood');
+  const topics = Array.from({ length: 150 }, (_, i) => ({
+    name: `${i}`.padStart(240, 'a'),
+    numPartitions: 1,
+    replicationFactor: 1,
+    assignments: [],
+    configs: [],
+  }));
+  await connection.request({ ...apis.createTopics, version: 7, body: { topics, timeoutMs: 60_000, validateOnly: false } });
+  const beforeMs = broker.eventLoopCpuMs;
+  const stallMs = await broker.longestStallMs(async () => {
+    let response = await heartbeat(connection, 'group', { subscribedTopicRegex: '(.*a?){1000}[0-9]' });
+    while ((response.assignment?.topicPartitions.length ?? 0) === 0) {
+      assert.ok(response.errorCode === ErrorCode.NONE || isRetriable(response.errorCode), response.errorMessage ?? '');
+      response = await heartbeat(connection, 'group', {
+        subscribedTopicRegex: '(.*a?){1000}[0-9]',
+        memberEpoch: response.memberEpoch,
+      });
+    }
+    assert.equal(response.assignment?.topicPartitions.length, topics.length);
+  });
+  t.diagnostic(`${Math.round(broker.eventLoopCpuMs - beforeMs)} ms of CPU time, longest stall ${Math.round(stallMs)} ms`);
+  assert.ok(stallMs < 1_000, `${stallMs} ms of CPU time`);
+});

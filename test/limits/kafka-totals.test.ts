@@ -1,0 +1,147 @@
+/**
+ * Many requests, each within its own limits, that together would need more than the broker's 1 GiB. One user floods the broker,
+ * and another user is still served.
+ */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { apis, encodeBatch, encodeRequestFrame, ErrorCode, type MessageSchema } from '@jackdaw/protocol';
+import { nodeCodecs } from '@jackdaw/broker';
+import { fetch, produce } from '../hardening/broker-probe.ts';
+import type { RawConnection } from '../hardening/raw-connection.ts';
+import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
+
+function limitTest(name: string, body: (broker: CappedBroker, t: TestContext) => Promise<void>, settings: string[] = []): void {
+  test(name, { skip: skipUnlessLinux }, async (t) => {
+    const broker = await CappedBroker.start({ users: ['flood', 'alice'], settings });
+    t.after(() => broker.stop());
+    const stallMs = await broker.longestStallMs(() => body(broker, t));
+    await broker.expectServing('alice');
+    t.diagnostic(`peak ${Math.round(broker.peakRssBytes / mebibyte)} MiB, longest stall ${Math.round(stallMs)} ms`);
+    assert.ok(stallMs < 2_500, `a second client waited for ${stallMs} ms of CPU time`);
+  });
+}
+
+function frameOf<B, D>({ request }: { request: MessageSchema<B, D> }, apiVersion: number, body: D): Buffer {
+  const header = { apiKey: request.key ?? -1, apiVersion, correlationId: 1, clientId: 'flood' };
+  return Buffer.concat(encodeRequestFrame({ schema: request, header, body }));
+}
+
+/** Sends the bytes on many connections that never read, and waits until the broker has done what it will with them. */
+async function flood(broker: CappedBroker, count: number, bytes: Uint8Array): Promise<RawConnection[]> {
+  const connections: RawConnection[] = [];
+  for (let i = 0; i < count; i++) connections.push(await broker.open('flood'));
+  for (const connection of connections) {
+    connection.stall();
+    connection.send(bytes);
+  }
+  // The second client's polling takes a little CPU time, so the broker is never quite idle.
+  for (let beforeMs = -Infinity, round = 0; broker.eventLoopCpuMs - beforeMs > 150 && round < 30; round++) {
+    beforeMs = broker.eventLoopCpuMs;
+    await sleep(1_000);
+  }
+  return connections;
+}
+
+function batchOf(valueBytes: number): Uint8Array {
+  return encodeBatch({ records: [{ key: null, value: randomBytes(valueBytes), timestamp: Date.now() }], codec: 0 }, nodeCodecs);
+}
+
+function wideFetch(topic: string, count: number) {
+  const partitions = Array.from({ length: count }, (_, partition) => ({
+    partition,
+    fetchOffset: 0,
+    partitionMaxBytes: mebibyte,
+  }));
+  const body = { maxWaitMs: 600_000, minBytes: 1, maxBytes: mebibyte, sessionEpoch: -1, forgottenTopicsData: [] };
+  return { ...body, topics: [{ topic, partitions }] };
+}
+
+limitTest('unfinished requests of 20 MiB on 100 connections', async (broker) => {
+  const unfinished = Buffer.alloc(20 * mebibyte);
+  unfinished.writeInt32BE(unfinished.length);
+  await flood(broker, 100, unfinished);
+  const records = batchOf(1_000_000);
+  const topicData = [{ name: 'steady', partitionData: Array.from({ length: 30 }, () => ({ index: 0, records })) }];
+  const alice = await broker.open('alice');
+  const response = await alice.request({ ...apis.produce, version: 9, body: { acks: 1, timeoutMs: 10_000, topicData } });
+  assert.deepEqual(new Set(response.responses[0]?.partitionResponses.map(({ errorCode }) => errorCode)), new Set([0]));
+});
+
+limitTest('five produce requests of 99 MiB at once are all appended, in order', async (broker) => {
+  const records = batchOf(1_040_000);
+  const topicData = [{ name: 'steady', partitionData: Array.from({ length: 99 }, () => ({ index: 0, records })) }];
+  const send = async (): Promise<void> => {
+    const body = { acks: 1, timeoutMs: 60_000, topicData };
+    const response = await (await broker.open('flood')).request({ ...apis.produce, version: 9, body, timeoutMs: 300_000 });
+    const offsets = response.responses[0]?.partitionResponses.map(({ baseOffset }) => baseOffset) ?? [];
+    assert.equal(offsets.length, 99);
+    assert.ok(offsets.every((offset, i) => offset > (offsets[i - 1] ?? -1)));
+  };
+  await Promise.all(Array.from({ length: 5 }, send));
+});
+
+limitTest('long polls with 150,000 elements on 100 connections', async (broker) => {
+  await broker.createTopic('empty');
+  const body = {
+    ...wideFetch('empty', 1),
+    forgottenTopicsData: Array.from({ length: 150_000 }, () => ({ topic: 'a', partitions: [] })),
+  };
+  await flood(broker, 100, frameOf(apis.fetch, 12, body));
+  const alice = await broker.open('alice');
+  const response = await alice.request({ ...apis.fetch, version: 12, body: wideFetch('steady', 120_000), timeoutMs: 120_000 });
+  assert.equal(response.responses[0]?.partitions.length, 120_000);
+});
+
+limitTest('300 consumers that do not read batches of 8 MiB', async (broker) => {
+  await broker.createTopic('large', { configs: { 'max.message.bytes': String(9 * mebibyte) } });
+  const alice = await broker.open('alice');
+  for (let i = 0; i < 10; i++)
+    assert.equal((await produce(alice, { topic: 'large', records: batchOf(8 * mebibyte) })).errorCode, 0);
+  await flood(broker, 300, frameOf(apis.fetch, 12, wideFetch('large', 1)));
+  assert.ok(((await fetch(alice, { topic: 'large', offset: 0 })).records?.length ?? 0) > 8 * mebibyte);
+});
+
+limitTest('100 connections that pipeline requests with small responses and never read', async (broker) => {
+  const resources = [{ resourceType: 2, resourceName: 'steady', configurationKeys: null }];
+  const frame = frameOf(apis.describeConfigs, 4, { resources, includeSynonyms: true, includeDocumentation: true });
+  await flood(broker, 100, Buffer.concat(Array.from({ length: 5_000 }, () => frame)));
+});
+
+limitTest('200 connections that ask for the configs of 1,000 groups and never read', async (broker) => {
+  const resources = Array.from({ length: 1_000 }, (_, i) => ({
+    resourceType: 32,
+    resourceName: `g${i}`,
+    configurationKeys: null,
+  }));
+  const body = { resources, includeSynonyms: true, includeDocumentation: true };
+  await flood(broker, 200, frameOf(apis.describeConfigs, 4, body));
+  const response = await (await broker.open('alice')).request({ ...apis.describeConfigs, version: 4, body, timeoutMs: 120_000 });
+  assert.equal(response.results.length, 1_000);
+});
+
+limitTest(
+  'a user who has taken all fetch and share sessions gives some up',
+  async (broker) => {
+    const open = async (connection: RawConnection, memberId: string) => {
+      const body = { ...wideFetch('steady', 1), maxWaitMs: 0, sessionEpoch: 0 };
+      const { sessionId } = await connection.request({ ...apis.fetch, version: 12, body });
+      const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: 1, maxRecords: 1, batchSize: 1 };
+      const share = { groupId: 'queue', memberId, shareSessionEpoch: 0, ...limits, topics: [], forgottenTopicsData: [] };
+      const { errorCode } = await connection.request({ ...apis.shareFetch, version: 1, body: share });
+      assert.equal(errorCode, sessionId === 0 ? ErrorCode.SHARE_SESSION_LIMIT_REACHED : ErrorCode.NONE);
+      return sessionId !== 0;
+    };
+    for (const [user, expected] of [
+      ['flood', 10],
+      ['alice', 5],
+    ] as const) {
+      const connection = await broker.open(user);
+      let opened = 0;
+      for (let i = 0; i < 12; i++) if (await open(connection, `${user}-${i}`)) opened++;
+      assert.equal(opened, expected);
+    }
+  },
+  ['max.incremental.fetch.session.cache.slots=10', 'group.share.max.share.sessions=10'],
+);
