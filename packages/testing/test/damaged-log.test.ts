@@ -76,16 +76,15 @@ test('B3: a corrupt batch that recovery finds after a crash is cut off and fetch
   assert.deepEqual(segment(damaged, 'recovered'), segment(damaged === 1 ? 2 : 1, 'recovered'));
 });
 
-test('B3: the only copy of a partition goes on leading, and gives the records before its corrupt batch', async () => {
+test('B3: the only copy of a partition goes on leading, and loses only its corrupt batch', async () => {
   await produceBatches('single', 1);
   const damaged = await cluster.waitForLeader('single', 0);
   await cluster.broker(damaged).stop();
   damage(damaged, 'single');
   await cluster.broker(damaged).start();
   const sound = damagedBatch * recordsPerBatch;
-  const read = await cluster.messages('single', { count: sound });
-  assert.deepEqual(texts(read), expectedValues.slice(0, sound));
-  await assert.rejects(cluster.messages('single', { count: sound + 1, timeoutMs: 1_500 }), /20 of 21 records/);
+  const read = await cluster.messages('single', { count: expectedValues.length - recordsPerBatch });
+  assert.deepEqual(texts(read), expectedValues.toSpliced(sound, recordsPerBatch));
   assert.equal(await cluster.waitForLeader('single', 0), damaged);
   await cluster.produce('single', [{ partition: 0, value: 'still written' }]);
 });

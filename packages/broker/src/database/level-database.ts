@@ -6,11 +6,12 @@
  */
 import type { Buffer } from 'node:buffer';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { StorageError } from '@jackdaw/log';
+import { StorageError, type DamagedFile } from '@jackdaw/log';
 import { Level } from 'level';
 import { systemClock } from '../time/system-clock.ts';
 import type { Database, DatabaseOperation } from './database.ts';
 import { DiskReserve } from './disk-reserve.ts';
+import { checkLevelLogs } from './level-logs.ts';
 import { expectSoundTables } from './level-tables.ts';
 import { makeDirectoryPrivate } from './private-directory.ts';
 
@@ -18,8 +19,9 @@ const lockWaitMs = 3_000;
 const lockRetryMs = 50;
 
 /** Opens or creates the database in a directory that exists. Rejects with StorageError when it is locked or damaged. */
-export async function openLevelDatabase(directory: string): Promise<Database> {
+export async function openLevelDatabase(directory: string, onDamagedFile?: (damage: DamagedFile) => void): Promise<Database> {
   makeDirectoryPrivate(directory);
+  checkLevelLogs(directory, onDamagedFile);
   // Not compressed: the metadata of a cluster is small, and its tables can be checked without an unpacker.
   const db = new Level<string, Buffer>(directory, { valueEncoding: 'buffer', compression: false });
   await openUnlocked(db, directory);

@@ -13,12 +13,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StorageError } from '@jackdaw/log';
 import { crc32c } from '@jackdaw/protocol';
+import { unmaskCrc } from './level-logs.ts';
 
 const footerBytes = 48;
 const magic = 0xdb4775248b80fb57n;
 /** Compression and checksum behind each block. */
 const trailerBytes = 5;
-const crcMaskDelta = 0xa282ead8;
 
 interface Place {
   readonly offset: number;
@@ -73,9 +73,7 @@ function hasSoundBlock(view: DataView, { offset, size }: Place): boolean {
   const end = offset + size;
   if (end + trailerBytes > view.byteLength) return false;
   const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
-  const crc = crc32c(bytes, offset, end + 1);
-  const masked = (((crc >>> 15) | (crc << 17)) + crcMaskDelta) >>> 0;
-  return view.getUint32(end + 1, true) === masked;
+  return unmaskCrc(view.getUint32(end + 1, true)) === crc32c(bytes, offset, end + 1);
 }
 
 /** Of an index that is not compressed; undefined when it cannot be read. */

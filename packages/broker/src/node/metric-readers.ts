@@ -142,6 +142,7 @@ function* replicaStats({ services, replica }: MetricParts): Counting<ReplicaStat
     leaderThrottledBytesPerSecond: replica.throttles.leader.byteRate,
     followerThrottledBytesPerSecond: replica.throttles.follower.byteRate,
     maxLagRecords,
+    damagedFiles: services.logManager.damagedFiles,
     corruptBatches: services.replicas.corruptBatches + services.logManager.damagedLogs,
     offlineLogDirCount: services.logManager.failed.length,
   };

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { Prng, type NodeId } from '@jackdaw/base';
-import { makeDirectoryDurable, StorageError } from '@jackdaw/log';
+import { makeDirectoryDurable, StorageError, type DamagedFile } from '@jackdaw/log';
 import { jackdawLevel, jackdawLevels, kraftVersionFeature } from '@jackdaw/metadata';
 import type { SoftState } from '@jackdaw/raft';
 import type { BrokerConfig } from '../config/broker-config.ts';
@@ -53,6 +53,7 @@ export interface NodeCoreOptions {
   /** A voter says that another process has this node's id, at that address. Told again and again. */
   readonly onIdTaken: (address: string) => void;
   /** Nothing listens at a majority of the voters: there is no controller until some of them start. Told again and again. */
+  readonly onDamagedFile?: (damage: DamagedFile) => void;
   readonly onQuorumGone: () => void;
   readonly onFatal: (error: Error) => void;
 }
@@ -317,7 +318,7 @@ export class NodeCore {
     const { fs, openDatabase, random } = options.platform;
     const directory = join(options.config.metadataLogDir, 'raft');
     makeDirectoryDurable(fs, directory);
-    const database = await openDatabase(directory);
+    const database = await openDatabase(directory, options.onDamagedFile);
     const opening = RaftStore.open(database, random).catch((error: unknown) => {
       // The store does not know where the database is.
       if (!(error instanceof StorageError) || error.kind !== 'corrupt') throw error;

@@ -65,6 +65,7 @@ function openCore(
     onCommitted: (durationMs) => void events.emit('committed', durationMs),
     onPartitionFailover: (durationMs) => void events.emit('partitionFailover', durationMs),
     onControllerFailover: (durationMs) => void events.emit('controllerFailover', durationMs),
+    onDamagedFile: (damage) => logs.reportDamagedFile(damage),
     onQuorumGone: () => void events.emit('quorumGone'),
     onIdTaken: (address) => void events.emit('idTaken', address),
     onFatal: (error) => void events.emit('fatal', error),

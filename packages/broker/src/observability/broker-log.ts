@@ -5,6 +5,7 @@
  * very many partitions at once (a restart with a thousand of them) is told at `debug`, with a count at `info`.
  */
 import { setRepeating, type Clock, type NodeId, type Timer, type Timers } from '@jackdaw/base';
+import type { RepairResult } from '@jackdaw/log';
 import type { GroupEvent, ShareStateEvent, TransactionEvent } from '@jackdaw/coordinator';
 import type { ControllerEvent } from '@jackdaw/metadata';
 import { apiDefinitions, errorName, type RequestHeader } from '@jackdaw/protocol';
@@ -186,6 +187,15 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
         { ...idsOf(partition), offset: partition.damagedFrom },
         `no other replica can lead instead of this damaged one: ${what}`,
       );
+  }
+
+  onSalvaged(partition: Partition, { lost }: RepairResult): void {
+    const ranges = lost.map(({ firstOffset, lastOffset }) => `${firstOffset}-${lastOffset}`).join(', ');
+    const outcome =
+      lost.length === 0
+        ? 'every intact batch was recovered'
+        : `the records at offsets ${ranges} are lost, and consumers skip them`;
+    this.#loggers.of('replicas').error({ ...idsOf(partition), lost }, `the only copy of a log was damaged on disk: ${outcome}`);
   }
 
   onEpochsMended(partition: Partition, offset: number): void {

@@ -50,6 +50,7 @@ export interface ReplicaStats {
   readonly offlineLogDirCount: number;
   /** Places where a log was found damaged, by a read or when it was opened. */
   readonly corruptBatches: number;
+  readonly damagedFiles: number;
 }
 
 export interface PartitionStats {

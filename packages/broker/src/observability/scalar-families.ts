@@ -68,6 +68,11 @@ function replicaFamilies(sources: CountedSources): Family[] {
       help: 'Damaged batches found on disk, by a read or when a log was opened',
       samples: () => [{ labels: {}, value: sources.replicas().corruptBatches }],
     }),
+    ...meter({
+      stem: 'jackdaw_log_damagedfiles',
+      help: 'Checkpoints, indexes, journals and other files beside the segments that were found damaged',
+      samples: () => [{ labels: {}, value: sources.replicas().damagedFiles }],
+    }),
     ...replicaGauges.map(([name, field, help]) => gauge(name, help, () => sources.replicas()[field])),
     {
       name: 'kafka_log_logmanager_logdirectoryoffline',

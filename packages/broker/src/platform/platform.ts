@@ -6,7 +6,7 @@
  * decides nothing: Node's timers, node:fs, sockets, grpc-js, LevelDB.
  */
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
-import type { Fs, Processes } from '@jackdaw/log';
+import type { DamagedFile, Fs, Processes } from '@jackdaw/log';
 import type { SocketNetwork } from './socket-network.ts';
 import type { Database } from '../database/database.ts';
 import type { RpcNetwork } from '../rpc/rpc-network.ts';
@@ -25,7 +25,7 @@ export interface Platform {
    * Opens or creates the quorum's database in a directory that exists. Rejects with StorageError when it is locked or
    * damaged.
    */
-  readonly openDatabase: (directory: string) => Promise<Database>;
+  readonly openDatabase: (directory: string, onDamagedFile?: (damage: DamagedFile) => void) => Promise<Database>;
   /** Between brokers. */
   readonly rpc: RpcNetwork;
   /** Files and sockets that the process may have open; infinite where there is no limit. */

@@ -9,10 +9,11 @@ import { assert, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Clock, EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
 import { appendReplicated, canWait, StorageError, TopicIdMismatchError } from '@jackdaw/log';
-import type { LogConfig, LogDirectory, LogManager, PartitionLog } from '@jackdaw/log';
+import type { LogConfig, LogDirectory, LogManager, PartitionLog, RepairResult } from '@jackdaw/log';
 import { PartitionFollower, PartitionLeader, type PartitionState, type BrokerFacts, type Truncation } from '@jackdaw/replication';
 import { Arrivals } from './arrivals.ts';
 import { DueOffsets } from './due-offsets.ts';
+import { repairOnlyCopy, settleSalvage } from './only-copy.ts';
 import { cutDamagedLog, failureOfDisk } from './replica-directories.ts';
 import { Partition, type DesiredPartition, type PartitionHost } from './partition.ts';
 
@@ -36,6 +37,8 @@ export interface ReplicaEvents {
   onLastCopy(partition: Partition): void;
   /** The epochs of batches were damaged, and nobody else can lead: from here on they have the leader's own. */
   onEpochsMended(partition: Partition, offset: Offset): void;
+  /** The only copy of a log was damaged, and now consists of its intact batches. */
+  onSalvaged(partition: Partition, result: RepairResult): void;
   /** A damaged log was cut and is fetched again from here on. */
   onRefetching(partition: Partition, offset: Offset): void;
   onRemoved(partition: PartitionName): void;
@@ -95,6 +98,7 @@ export class ReplicaManager implements PartitionHost {
   #waitingForMetadata: (() => void)[] = [];
   /** Those whose log found no room on the disk, and when to try again. */
   readonly #unopened = new Map<Partition, number>();
+  readonly #haveLed = new WeakSet<Partition>();
   readonly #arrivals: Arrivals;
   readonly #dueOffsets: DueOffsets;
   #isClosed = false;
@@ -250,7 +254,8 @@ export class ReplicaManager implements PartitionHost {
 
   /**
    * The controller has nobody else to lead. When nobody who is away could either, a log in which only epochs of batches have
-   * damaged is repaired, and leads. Any other damage stays where it is; it is told once, when it is news.
+   * damaged is repaired, and leads. A partition with a single replica gives up its damaged batches. Any other damage stays
+   * where it is; it is told once, when it is news.
    */
   onLastCopy(hosted: Partition, isNew: boolean): void {
     const { log, desired } = hosted;
@@ -259,6 +264,7 @@ export class ReplicaManager implements PartitionHost {
     const mayMend = state.leader === this.#options.nodeId && isOnlyCandidate && this.#isRotten(hosted, log);
     if (!mayMend) {
       if (isNew) this.#options.events.onLastCopy(hosted);
+      void repairOnlyCopy(hosted, this.#options.events);
       return;
     }
     try {
@@ -272,7 +278,7 @@ export class ReplicaManager implements PartitionHost {
 
   #leadMended(hosted: Partition, log: PartitionLog): void {
     const { state } = hosted.desired;
-    const { endOffset } = log.endOffsetForEpoch(state.leaderEpoch);
+    const endOffset = startOfDamagedEpoch(log, state.leaderEpoch);
     log.repairEpochs(state.leaderEpoch, endOffset);
     hosted.forgetDamage(endOffset);
     this.#options.events.onEpochsMended(hosted, endOffset);
@@ -324,6 +330,10 @@ export class ReplicaManager implements PartitionHost {
       if (hosted.isRemoved || this.#isClosed) return;
       const log = await this.#getOrCreate(hosted, key);
       if (log === null) return;
+      if (log.upkeep.hasSalvage) {
+        await this.#untilCurrent(hosted);
+        if (!hosted.isRemoved && !this.#isClosed) await settleSalvage(hosted, log, this.#options.events);
+      }
       hosted.open(log, this.#options.logManager.highWatermarkCheckpoint(log));
       this.#delayDelivery(hosted);
     } catch (error) {
@@ -387,7 +397,8 @@ export class ReplicaManager implements PartitionHost {
     this.#isMetadataCurrent = true;
     this.#dueOffsets.keepOnly(this.partitions());
     this.#wakeWaiting();
-    for (const hosted of this.partitions()) if (hasLaterEpoch(hosted)) this.#reconcile(hosted);
+    for (const hosted of this.partitions())
+      if (hosted.log !== null && this.#isRotten(hosted, hosted.log)) this.#reconcile(hosted);
     for (const log of [...logManager.logs()]) {
       const { topicName, partition } = partitionOfName(log.name);
       const hosted = this.get(topicName, partition);
@@ -446,12 +457,16 @@ export class ReplicaManager implements PartitionHost {
   #hasRottenEpoch(hosted: Partition, log: PartitionLog, { leaderEpoch }: PartitionState): boolean {
     if (!this.#isRotten(hosted, log)) return false;
     this.#leaveRole(hosted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    this.onCorrupt(hosted, log.endOffsetForEpoch(leaderEpoch).endOffset);
+    this.onCorrupt(hosted, startOfDamagedEpoch(log, leaderEpoch));
     return true;
   }
 
   #isRotten(hosted: Partition, log: PartitionLog): boolean {
-    return this.#isMetadataCurrent && !hosted.desired.isLost && (log.latestEpoch() ?? -1) > hosted.leaderEpoch;
+    if (!this.#isMetadataCurrent || hosted.desired.isLost) return false;
+    // Only this process can have written in the epoch that it was given after it registered.
+    const isFirstTerm =
+      hosted.desired.state.leader === this.#options.nodeId && hosted.leaderEpoch > 0 && !this.#haveLed.has(hosted);
+    return (log.latestEpoch() ?? -1) > hosted.leaderEpoch - (isFirstTerm ? 1 : 0);
   }
 
   #lead(hosted: Partition, log: PartitionLog, state: PartitionState): void {
@@ -473,6 +488,7 @@ export class ReplicaManager implements PartitionHost {
 
   #beginToLead(hosted: Partition, log: PartitionLog, state: PartitionState): void {
     this.#options.unfollow(hosted);
+    this.#haveLed.add(hosted);
     const leader = new PartitionLeader({
       nodeId: this.#options.nodeId,
       state,
@@ -536,8 +552,8 @@ export class ReplicaManager implements PartitionHost {
   }
 }
 
-function hasLaterEpoch({ log, desired }: Partition): boolean {
-  return (log?.latestEpoch() ?? -1) > desired.state.leaderEpoch;
+function startOfDamagedEpoch(log: PartitionLog, leaderEpoch: number): Offset {
+  return log.endOffsetForEpoch(log.latestEpoch() === leaderEpoch ? leaderEpoch - 1 : leaderEpoch).endOffset;
 }
 
 function place(index: Map<string, Map<number, Partition>>, topic: string, hosted: Partition): void {

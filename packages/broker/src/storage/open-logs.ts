@@ -83,6 +83,8 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     processes,
     newUuid: () => uuidOf(random.bytes(uuidBytes)),
     onDamage: () => forgetLastRegistration(fs, config.logDirs),
+    onDamagedFile: ({ path, problem, consequence }) =>
+      options.log.warn({ file: path }, `a file is damaged on disk: ${problem}; ${consequence}`),
     minFreeBytes: () => config.view.number('jackdaw.log.min.free.bytes'),
     defer: (callback) => scheduler.defer(callback),
     loop: { clock, scheduler },
@@ -138,10 +140,10 @@ function configsAtStart(config: BrokerConfig, mayBeOfKafka: boolean): (topicName
   return (topicName) => (topicName === offsetsTopic ? offsets : ordinary);
 }
 
-function reportRecovery(log: Notices, { name, recovery }: PartitionLog): void {
+function reportRecovery(log: Notices, { name, directory, recovery }: PartitionLog): void {
   const { truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle } = recovery;
   if (truncatedBytes === 0 && deletedSegments === 0 && !lostDurableRecords) return;
   const isDamaged = lostDurableRecords || wasCutInTheMiddle;
   const what = isDamaged ? 'log was damaged on disk: cut before the damage' : 'log repaired after an unclean stop';
-  log.warn({ partition: name, truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle }, what);
+  log.warn({ partition: name, directory, truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle }, what);
 }

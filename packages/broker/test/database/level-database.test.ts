@@ -123,7 +123,8 @@ test('B16: a database in which a file is damaged or missing is refused with its 
     error instanceof StorageError && error.kind === 'corrupt' && error.message.includes(directory);
   const whole = readFileSync(join(directory, manifest));
   const flipped = Buffer.from(whole);
-  flipped[12] = (flipped[12] ?? 0) ^ 1;
+  // One flipped bit would be corrected.
+  flipped[12] = (flipped[12] ?? 0) ^ 3;
   writeFileSync(join(directory, manifest), flipped);
   await assert.rejects(openLevelDatabase(directory), isDamage);
   writeFileSync(join(directory, manifest), whole);

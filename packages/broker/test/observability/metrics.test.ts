@@ -83,6 +83,7 @@ const sources: MetricSources = {
       atMinIsrCount: 1,
       isrShrinks: 4,
       corruptBatches: 2,
+      damagedFiles: 1,
       isrExpands: 3,
       failedIsrUpdates: 0,
       replicationBytesIn: 7,

@@ -75,6 +75,7 @@ async function start({ fs, clock }: Disk, isServedElsewhere = false): Promise<Br
       onCorrupt: (_, offset) => void damage.push(offset),
       onLastCopy: ({ damagedFrom }) => void unmended.push(damagedFrom),
       onEpochsMended: (_, offset) => void mended.push(offset),
+      onSalvaged: () => undefined,
       onRefetching: () => undefined,
       onRemoved: () => undefined,
       onQuarantined: (name) => void quarantined.push(name),
@@ -209,6 +210,17 @@ test('B3: an epoch that no leader has been given is damage, once the metadata is
   assert.equal(replicas.getById(laterId, 0)?.role.kind, 'follower');
   assert.equal(log.logEndOffset, 3);
   assert.equal(replicas.getById(laterId, 0)?.log?.logEndOffset, 2);
+});
+
+test('B3: a damaged epoch that equals the one given to the only copy does not keep it from leading', async () => {
+  const { log: _log, ...disk } = await diskWithEpochs([0, 0, 2, 2]);
+  const { replicas, damage, mended } = await start(disk);
+  replicas.update(keyOf(laterId), { ...leading(2), isOnlyCandidate: true });
+  await settle();
+  await replicas.onMetadataCurrent();
+  const replica = replicas.getById(laterId, 0) ?? assert.fail();
+  replicas.onLastCopy(replica, true);
+  assert.deepEqual([damage, mended, replica.role.kind, replica.log?.logEndOffset], [[2], [2], 'leader', 4]);
 });
 
 test('B3: where nobody else can lead, records with a rotten epoch are led with in the new one', async () => {

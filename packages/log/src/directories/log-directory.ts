@@ -9,6 +9,7 @@ import { utf8Encode, type Clock, type EventLoop, type Offset } from '@jackdaw/ba
 import { join } from 'node:path';
 import { CheckpointWriter } from '../files/checkpoint-writer.ts';
 import { readOffsetCheckpoint, type OffsetCheckpoint } from '../files/checkpoint-file.ts';
+import type { DamageListener } from '../files/damaged-file.ts';
 import { lockDirectory, type DirectoryLock, type Processes } from './directory-lock.ts';
 import {
   compactedOffsetFile,
@@ -58,7 +59,18 @@ export interface LogDirectoryOptions {
   /** The same of a copy: its log, which calls durable only what both have, may be so further than it has said. */
   onCopyDurable: (name: string) => void;
   onFailure: (directory: LogDirectory, error: StorageError) => void;
+  onDamagedFile?: DamageListener | undefined;
 }
+
+/** What it costs to ignore a damaged checkpoint. */
+const withoutCheckpoint = {
+  [recoveryPointFile]: 'it is ignored, and every log is recovered from its first segment',
+  [logStartOffsetFile]:
+    'it is ignored; the leaders supply the log start offsets, and in an only copy deleted records may reappear',
+  [highWatermarkFile]: 'it is ignored, and replication establishes the high watermarks again',
+  [compactedOffsetFile]: 'it is ignored, and compaction starts from the first segment',
+  [dueOffsetFile]: 'it is ignored, and the due offsets are computed again',
+} as const;
 
 /** Logs in a checkpoint. */
 const longCheckpoint = 1_000;
@@ -87,6 +99,8 @@ export class LogDirectory {
   journaled: FoundJournal;
   /** The same, without what was forgotten since. */
   readonly highWatermarks: OffsetCheckpoint;
+  /** File names of the checkpoints that were found damaged. */
+  readonly damagedCheckpoints = new Set<string>();
   readonly logs = new Map<string, PartitionLog>();
   /** Of logs in other directories that are to move here, by the names of those (`log-moves.ts`). */
   readonly copies = new Map<string, PartitionLog>();
@@ -122,12 +136,12 @@ export class LogDirectory {
       this.wasCleanlyShutDown = marker.isClean;
       this.previousBrokerEpoch = marker.brokerEpoch;
       this.hadFailed = fs.stat(join(path, failureNoteFile)) !== null;
-      this.recoveryPoints = readOffsetCheckpoint(fs, join(path, recoveryPointFile));
-      this.logStartOffsets = readOffsetCheckpoint(fs, join(path, logStartOffsetFile));
-      this.highWatermarks = readOffsetCheckpoint(fs, join(path, highWatermarkFile));
-      this.compactedOffsets = readOffsetCheckpoint(fs, join(path, compactedOffsetFile));
-      this.dueOffsets = readOffsetCheckpoint(fs, join(path, dueOffsetFile));
-      this.journaled = this.wasCleanlyShutDown ? noJournal : readJournal(fs, path);
+      this.recoveryPoints = this.#readCheckpoint(recoveryPointFile);
+      this.logStartOffsets = this.#readCheckpoint(logStartOffsetFile);
+      this.highWatermarks = this.#readCheckpoint(highWatermarkFile);
+      this.compactedOffsets = this.#readCheckpoint(compactedOffsetFile);
+      this.dueOffsets = this.#readCheckpoint(dueOffsetFile);
+      this.journaled = this.wasCleanlyShutDown ? noJournal : readJournal(fs, path, options.onDamagedFile);
     } catch (error) {
       this.#lock.release();
       throw error;
@@ -149,6 +163,20 @@ export class LogDirectory {
       journal: this.journal,
       ...(options.maxParallelSyncs === undefined ? {} : { maxParallelSyncs: options.maxParallelSyncs }),
     });
+  }
+
+  #readCheckpoint(name: keyof typeof withoutCheckpoint): OffsetCheckpoint {
+    const path = join(this.path, name);
+    return readOffsetCheckpoint(this.#options.fs, path, (problem) => {
+      sometimes('log: damaged checkpoint ignored');
+      this.damagedCheckpoints.add(name);
+      this.#options.onDamagedFile?.({ path, problem, consequence: withoutCheckpoint[name] });
+    });
+  }
+
+  /** Whether damage may have cost any of its logs records, or the knowledge of which records were deleted. */
+  get hasLostState(): boolean {
+    return this.journaled.isDamaged || this.damagedCheckpoints.has(logStartOffsetFile);
   }
 
   #loadOrFormat(): { clusterId: string; directoryId: string } {

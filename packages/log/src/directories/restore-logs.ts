@@ -4,51 +4,86 @@
  *
  * Nothing is written over: a batch is appended where its log ends, unless it is of an older epoch than the log's end, and was
  * truncated before the crash. So frames that are out of date do no harm.
+ *
+ * The journal is deleted afterwards. Batches that cannot be appended because their log is damaged or unreadable are first saved
+ * in that log's directory (`files/salvage-files.ts`).
  */
 import { sometimes } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch, endOfBatch, isValidCrc } from '@jackdaw/protocol';
-import type { FoundJournal } from '../journal/found-journal.ts';
+import { join } from 'node:path';
+import type { Fs } from '../disk/fs.ts';
+import type { DamageListener } from '../files/damaged-file.ts';
+import { journalSalvageFile } from '../files/file-names.ts';
+import { saveJournalBatches } from '../files/salvage-files.ts';
 import type { JournalEntry } from '../journal/journal-frames.ts';
 import { visitAll } from '../parallel.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import { appendReplicated } from '../partition/replicated-append.ts';
+import type { LogDirectory } from './log-directory.ts';
+
+export interface RestoreOptions {
+  readonly fs: Fs;
+  /** Records that had been on the disk are gone. Called before the journal is deleted. */
+  readonly onDamage?: (() => void) | undefined;
+  readonly onDamagedFile?: DamageListener | undefined;
+}
 
 /** Logs that are synced at the same time. */
 const logsAtOnce = 8;
 
-/**
- * Puts back what the journal has and the logs lack, and syncs it. False when records are gone that had been on the disk. Rejects
- * with StorageError.
- */
-export async function restoreLogs(
-  logs: ReadonlyMap<string, PartitionLog>,
-  { entries, isDamaged }: FoundJournal,
-): Promise<boolean> {
-  let isWhole = !isDamaged;
+/** Puts back what the journal has and the logs lack, and syncs it. Rejects with StorageError. */
+export async function restoreLogs({ path, logs, journaled }: LogDirectory, options: RestoreOptions): Promise<void> {
+  const { fs, onDamage, onDamagedFile } = options;
   const restored: PartitionLog[] = [];
-  for (const [name, ofLog] of entries) {
+  for (const [name, entries] of journaled.entries) {
     const log = logs.get(name);
-    if (log === undefined || log.isOffline) continue;
-    if (!restore(log, ofLog)) {
-      log.recovery.wasCutInTheMiddle = true;
-      isWhole = false;
-    }
-    restored.push(log);
+    const directory = join(path, name);
+    const isKnown = log !== undefined && log.topicId !== '';
+    if (isKnown) restored.push(log);
+    const left = isKnown ? restore(log, entries) : entries.filter(({ topicId }) => topicId === entries.at(-1)?.topicId);
+    // Without a directory, the partition was deleted or has moved.
+    if (left.length === 0 || fs.stat(directory) === null) continue;
+    sometimes('log: batches of the journal set aside');
+    onDamage?.();
+    if (log !== undefined) log.recovery.wasCutInTheMiddle = true;
+    const batches = left.map((entry) => entry.batches);
+    await saveJournalBatches(fs, directory, batches);
+    if (log !== undefined) log.current.hasSalvage = true;
+    onDamagedFile?.({
+      path: directory,
+      problem: `the journal's records from offset ${left[0]?.from} on cannot be appended to this log`,
+      consequence: `they are kept in ${journalSalvageFile}, and appended if no other replica has them`,
+    });
   }
   await visitAll(restored, logsAtOnce, (log) => log.flush());
-  return isWhole;
 }
 
-/** False when records are missing before what the journal has. */
-function restore(log: PartitionLog, entries: readonly JournalEntry[]): boolean {
-  let isWhole = true;
+/** Returns the entries that should continue the log but cannot. */
+function restore(log: PartitionLog, entries: readonly JournalEntry[]): JournalEntry[] {
+  let left: JournalEntry[] = [];
   for (const entry of entries) {
     if (entry.topicId !== log.topicId) continue;
-    // Where a later entry continues the log, this one was truncated before the crash.
-    isWhole = entry.from <= log.logEndOffset;
+    const isWhole = entry.from <= log.logEndOffset && !followsDoubtfulEpoch(log, entry);
     if (isWhole) appendMissing(log, entry.batches);
+    // Where a later entry continues the log, this one was truncated before the crash.
+    if (isWhole) left = [];
+    else left.push(entry);
   }
-  return isWhole;
+  return left;
+}
+
+/**
+ * An entry of an older epoch than the log's end is normally left over from before a truncation. But if it starts exactly where
+ * the log ends, and only the log's last batch claims the newer epoch, that batch's epoch is more likely damaged: its CRC does not
+ * cover the field.
+ */
+function followsDoubtfulEpoch(log: PartitionLog, { batches, to }: JournalEntry): boolean {
+  const { doubtfulEpoch } = log.current;
+  if (doubtfulEpoch === null || doubtfulEpoch !== log.latestEpoch() || to <= log.logEndOffset) return false;
+  for (let start = 0; start < batches.length; start = endOfBatch(batches, start)) {
+    if (batchBaseOffset(batches, start) === log.logEndOffset) return batchLeaderEpoch(batches, start) < doubtfulEpoch;
+  }
+  return false;
 }
 
 function appendMissing(log: PartitionLog, batches: Uint8Array): void {

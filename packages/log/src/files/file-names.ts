@@ -11,6 +11,12 @@ export const logSuffix = '.log';
 export const offsetIndexSuffix = '.index';
 export const timeIndexSuffix = '.timeindex';
 export const transactionIndexSuffix = '.txnindex';
+/** Jackdaw's own: the CRC of the transaction index. */
+export const transactionChecksumSuffix = '.txnindex.crc';
+/** Jackdaw's own: the bytes of batches that were lost to damage, kept for an operator. */
+export const damagedSuffix = '.damaged';
+/** Jackdaw's own: bytes that recovery cut off a damaged log, until the broker knows whether another replica has them. */
+export const salvageSuffix = '.salvage';
 export const snapshotSuffix = '.snapshot';
 /** Waits to be removed after `file.delete.delay.ms`. */
 export const deletedSuffix = '.deleted';
@@ -20,6 +26,9 @@ export const cleanedSuffix = '.cleaned';
 export const swapSuffix = '.swap';
 
 export const partitionMetadataFile = 'partition.metadata';
+/** Jackdaw's own: an empty file whose name repeats the topic id. */
+export const topicIdCopyPrefix = '.jackdaw-topic-id.';
+export const journalSalvageFile = `journal${salvageSuffix}`;
 export const leaderEpochFile = 'leader-epoch-checkpoint';
 export const recoveryPointFile = 'recovery-point-offset-checkpoint';
 export const logStartOffsetFile = 'log-start-offset-checkpoint';
@@ -38,7 +47,14 @@ export const heldLockFile = '.lock-held';
 export const failureNoteFile = '.jackdaw-failed';
 
 /** Every suffix that a segment's files can have, the log itself last so that it is renamed or removed last. */
-export const segmentSuffixes = [offsetIndexSuffix, timeIndexSuffix, transactionIndexSuffix, logSuffix];
+export const segmentSuffixes = [
+  offsetIndexSuffix,
+  timeIndexSuffix,
+  transactionChecksumSuffix,
+  transactionIndexSuffix,
+  damagedSuffix,
+  logSuffix,
+];
 
 const maxNameLength = 255;
 const maxPartition = 0x7fff_ffff;

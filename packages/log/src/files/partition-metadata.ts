@@ -1,16 +1,19 @@
 /**
  * `partition.metadata`, in Kafka's format: ties the directory of a partition to a topic id, so that a directory of a
  * deleted topic is never taken for its successor's (A25).
+ *
+ * The format has no checksum, and a wrong id would make the broker replace the log with an empty one. So the id is stored a
+ * second time, with its CRC, in the name of an empty file. That costs no sync, and never goes stale: a directory keeps its id for
+ * life.
  */
 
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
+import { crc32c } from '@jackdaw/protocol';
 import { join } from 'node:path';
-import { readSmallFile, StorageError, writeFully, type Fs } from '../disk/fs.ts';
-import { partitionMetadataFile } from './file-names.ts';
-
-function encodePartitionMetadata(topicId: string): Uint8Array {
-  return utf8Encode(`version: 0\ntopic_id: ${topicId}`);
-}
+import { canWait, readSmallFile, StorageError, writeFully, type Fs } from '../disk/fs.ts';
+import { replaceFileNow } from './checkpoint-file.ts';
+import type { DamageListener } from './damaged-file.ts';
+import { partitionMetadataFile, topicIdCopyPrefix } from './file-names.ts';
 
 /** One sync; the name becomes durable with the log's first flush. Rejects with StorageError. */
 export async function writeTopicId(fs: Fs, directory: string, topicId: string): Promise<void> {
@@ -24,14 +27,51 @@ export async function writeTopicId(fs: Fs, directory: string, topicId: string): 
     fs.close(file);
   }
   fs.rename(temporary, join(directory, partitionMetadataFile));
+  createCopy(fs, directory, topicId);
 }
 
-/** The topic id of a partition directory; null when there is no file. Throws StorageError `corrupt` on nonsense. */
-export function readTopicId(fs: Fs, directory: string): string | null {
+/**
+ * Returns the topic id of a partition directory, or null if it has none. Restores a damaged `partition.metadata` from the copy,
+ * and creates the copy in a directory that Kafka or an older release wrote. Throws StorageError `corrupt` if the file is
+ * unreadable and there is no copy.
+ */
+export function loadTopicId(fs: Fs, directory: string, onDamagedFile?: DamageListener): string | null {
   const path = join(directory, partitionMetadataFile);
   const bytes = readSmallFile(fs, path);
-  if (bytes === null) return null;
-  const match = /^version: 0\r?\ntopic_id: (\S{22})\s*$/.exec(utf8Decode(bytes));
-  if (match === null) throw new StorageError('corrupt', path, `not a partition metadata file of version 0: ${path}`);
-  return match[1] ?? null;
+  const stored = bytes === null ? null : (/^version: 0\r?\ntopic_id: ([\w-]{22})\s*$/.exec(utf8Decode(bytes))?.[1] ?? null);
+  const copy = readCopy(fs, directory);
+  if (copy === null && bytes !== null && stored === null)
+    throw new StorageError('corrupt', path, `not a partition metadata file of version 0: ${path}`);
+  try {
+    if (copy === null && stored !== null) createCopy(fs, directory, stored);
+    if (copy !== null && copy !== stored) {
+      onDamagedFile?.({ path, problem: `it does not name topic id ${copy}`, consequence: 'it is restored from its copy' });
+      replaceFileNow(fs, path, encodePartitionMetadata(copy));
+    }
+  } catch (error) {
+    // The next start tries again.
+    if (!canWait(error)) throw error;
+  }
+  return copy ?? stored;
+}
+
+function encodePartitionMetadata(topicId: string): Uint8Array {
+  return utf8Encode(`version: 0\ntopic_id: ${topicId}`);
+}
+
+function copyName(topicId: string): string {
+  return `${topicIdCopyPrefix}${topicId}.${crc32c(utf8Encode(topicId)).toString(16)}`;
+}
+
+function createCopy(fs: Fs, directory: string, topicId: string): void {
+  fs.close(fs.open(join(directory, copyName(topicId)), 'write'));
+}
+
+function readCopy(fs: Fs, directory: string): string | null {
+  for (const name of fs.list(directory)) {
+    if (!name.startsWith(topicIdCopyPrefix)) continue;
+    const topicId = name.slice(topicIdCopyPrefix.length, name.lastIndexOf('.'));
+    if (name === copyName(topicId)) return topicId;
+  }
+  return null;
 }

@@ -6,15 +6,9 @@ import { sometimes, type Offset } from '@jackdaw/base';
 import { join } from 'node:path';
 import { readSmallFile, type Fs } from '../disk/fs.ts';
 import { journalFiles } from '../files/file-names.ts';
-import {
-  truncatedMark,
-  firstFramePosition,
-  readFrames,
-  secretOf,
-  settledMark,
-  type JournalEntry,
-  type JournalFrame,
-} from './journal-frames.ts';
+import type { DamageListener } from '../files/damaged-file.ts';
+import { readJournalFile, type JournalFileContent } from './journal-file.ts';
+import { everyLog, secretOf, settledMark, truncatedMark, type JournalEntry, type JournalFrame } from './journal-frames.ts';
 
 /** What a journal has of one log without a gap, up to its end there. */
 export interface JournaledRange {
@@ -25,43 +19,70 @@ export interface JournaledRange {
 export interface FoundJournal {
   /** By the names of the logs, in the order in which they were written. */
   readonly entries: ReadonlyMap<string, readonly JournalEntry[]>;
-  /** Frames are missing in the middle: records of any log may be gone. */
+  /** Frames that were synced are damaged or missing: records of any log may be gone. */
   readonly isDamaged: boolean;
 }
 
 export const noJournal: FoundJournal = { entries: new Map(), isDamaged: false };
 
 /** Throws StorageError. */
-export function readJournal(fs: Fs, directory: string): FoundJournal {
-  const files = journalFiles.map((name) => readJournalFile(fs, join(directory, name)));
-  const newest = Math.max(...files.map(({ generation }) => generation));
-  // Of the generation before the last, some may not be in the logs' files yet; of those before it, all is. So it is when that
-  // generation's file is being written over: then its first frame is the first to go.
-  const live = files.filter(({ generation, isWhole }) => generation === newest || (generation === newest - 1 && isWhole));
-  const frames = live.flatMap((file) => file.frames).sort((a, b) => a.number - b.number);
-  const hasHole = frames.some(({ number }, i) => i > 0 && number !== (frames[i - 1] as JournalFrame).number + 1);
+export function readJournal(fs: Fs, directory: string, onDamagedFile?: DamageListener): FoundJournal {
+  const sources = journalFiles.flatMap((name) => {
+    const path = join(directory, name);
+    const bytes = readSmallFile(fs, path);
+    return bytes === null ? [] : [{ path, bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) }];
+  });
+  const files = sources.map((source, i) => {
+    const other = sources[1 - i];
+    return readJournalFile({ ...source, otherSecret: other === undefined ? null : secretOf(other.bytes), onDamagedFile });
+  });
+  const [newer, older] = files.toSorted((a, b) => b.generation - a.generation);
+  if (newer === undefined) return noJournal;
+  // Once the older file is released, a crash may catch it half overwritten. Until then, all of it must be intact.
+  const isReleased = newer.frames.some(({ entries }) => entries.some(({ name }) => name === everyLog));
+  const isOlderNeeded = older !== undefined && newer.generation > 0 && !isReleased && !isOverwritten(older, newer);
+  const found = [...(isOlderNeeded ? [framesOfOlder(older, newer)] : []), framesOfNewer(newer)];
+  // The first frame of a generation may also be its only one.
+  if (older !== undefined && newer.generation === 0) found.push(framesOfNewer(older));
+  const damaged = found.filter(({ hasGap }) => hasGap);
+  for (const { path } of damaged) {
+    const consequence = 'its intact batches are restored; this broker must catch up from other replicas before it may lead';
+    onDamagedFile?.({ path, problem: 'frames are damaged or missing, and acknowledged records may be lost', consequence });
+  }
+  const frames = found.flatMap((file) => file.frames).sort((a, b) => a.number - b.number);
   if (frames.length > 0) sometimes('log: journal found after a crash');
-  return { entries: byLog(frames), isDamaged: hasHole || files.some(({ isDamaged }) => isDamaged) };
+  return { entries: byLog(frames), isDamaged: damaged.length > 0 };
 }
 
-interface FoundFile {
-  /** Of the last generation in it. */
+interface UsableFrames {
+  readonly path: string;
   readonly frames: readonly JournalFrame[];
-  readonly generation: number;
-  /** From its first frame on. */
-  readonly isWhole: boolean;
-  readonly isDamaged: boolean;
+  readonly hasGap: boolean;
 }
 
-function readJournalFile(fs: Fs, path: string): FoundFile {
-  const bytes = readSmallFile(fs, path) ?? new Uint8Array(0);
-  const secret = secretOf(bytes);
-  // Nothing is written behind a header that is not on the disk.
-  const isDamaged = secret === null && bytes.length > firstFramePosition;
-  const all = secret === null ? [] : readFrames(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), secret);
-  const generation = all.reduce((newest, frame) => Math.max(newest, frame.generation), -1);
-  const frames = all.filter((frame) => frame.generation === generation);
-  return { frames, generation, isWhole: frames[0]?.position === firstFramePosition, isDamaged };
+/** Older releases overwrite a file without a note. The header of the first new frame usually shows it. */
+function isOverwritten({ partialFrames, firstGeneration }: JournalFileContent, newer: JournalFileContent): boolean {
+  return partialFrames.length > 0 && firstGeneration === newer.generation + 1;
+}
+
+function framesOfNewer({ path, frames, partialFrames, lastInvalid, isUnreadable }: JournalFileContent): UsableFrames {
+  const last = frames.at(-1);
+  const isLastDamaged = lastInvalid?.mayBeTorn === false && (last === undefined || lastInvalid.number === last.number + 1);
+  const partial = isLastDamaged ? [...partialFrames, lastInvalid] : partialFrames;
+  return { path, frames: [...frames, ...partial], hasGap: partial.length > 0 || isUnreadable || !areConsecutive(frames) };
+}
+
+function framesOfOlder(older: JournalFileContent, newer: JournalFileContent): UsableFrames {
+  const { path, frames, partialFrames, lastInvalid, generation } = older;
+  if (generation !== newer.generation - 1) return { path, frames: [], hasGap: true };
+  const lastNumber = ((newer.partialFrames[0] ?? newer.frames[0]) as JournalFrame).number - 1;
+  const isEndMissing = newer.partialFrames.length === 0 && frames.at(-1)?.number !== lastNumber;
+  const partial = isEndMissing && lastInvalid?.generation === generation ? [...partialFrames, lastInvalid] : partialFrames;
+  return { path, frames: [...frames, ...partial], hasGap: isEndMissing || partial.length > 0 || !areConsecutive(frames) };
+}
+
+function areConsecutive(frames: readonly JournalFrame[]): boolean {
+  return frames.every(({ number }, i) => i === 0 || number === (frames[i - 1] as JournalFrame).number + 1);
 }
 
 function byLog(frames: readonly JournalFrame[]): Map<string, JournalEntry[]> {

@@ -13,10 +13,10 @@ import { crc32c } from '@jackdaw/protocol';
 
 const signature = utf8Encode('jackdaw journal 1\n');
 /** Of a random id in Kafka's text form, and of topic ids. */
-const idBytes = 22;
-const mark = 0x4a4b_4452;
-const frameHeaderBytes = 12 + idBytes + 12;
-const entryHeaderBytes = 2 + idBytes + 8 + 8 + 4;
+export const idBytes = 22;
+export const mark = 0x4a4b_4452;
+export const frameHeaderBytes = 12 + idBytes + 12;
+export const entryHeaderBytes = 2 + idBytes + 8 + 8 + 4;
 
 /** Where the first frame begins: the header is never written again, not even its sector. */
 export const firstFramePosition = 4096;
@@ -25,6 +25,12 @@ export const firstFramePosition = 4096;
 export const settledMark = -1;
 /** In the place of `from`: the log was truncated to the offset `to`. */
 export const truncatedMark = -2;
+
+/**
+ * In the place of a log's name, with `settledMark`: no log needs the other file any more, so it may be overwritten. Older
+ * releases read this as a note about a log that does not exist.
+ */
+export const everyLog = '';
 
 /** The end of one log: whole batches. */
 export interface JournalEntry {
@@ -117,14 +123,26 @@ export function readFrames(file: Buffer, secret: string): JournalFrame[] {
   return frames;
 }
 
+/** The fields of a frame's header as they are, without a look at its CRC. Null if no frame starts there. */
+export function readFrameHeader(
+  file: Buffer,
+  start: BytePosition,
+): (Pick<JournalFrame, 'generation' | 'number'> & { readonly secret: string; readonly end: BytePosition }) | null {
+  if (start + frameHeaderBytes > file.length || file.readUInt32BE(start) !== mark) return null;
+  return {
+    secret: file.toString('latin1', start + 12, start + 12 + idBytes),
+    generation: file.readUInt32BE(start + 12 + idBytes),
+    number: file.readDoubleBE(start + 16 + idBytes),
+    end: start + file.readUInt32BE(start + 4),
+  };
+}
+
 function readFrame(file: Buffer, start: number, secret: string): JournalFrame | null {
-  if (file.readUInt32BE(start) !== mark) return null;
-  const end = start + file.readUInt32BE(start + 4);
+  const header = readFrameHeader(file, start);
+  if (header?.secret !== secret) return null;
+  const { generation, number, end } = header;
   if (end < start + frameHeaderBytes || end > file.length) return null;
-  if (file.toString('latin1', start + 12, start + 12 + idBytes) !== secret) return null;
   if (file.readUInt32BE(start + 8) !== crc32c(file, start + 12, end)) return null;
-  const generation = file.readUInt32BE(start + 12 + idBytes);
-  const number = file.readDoubleBE(start + 16 + idBytes);
   const entries: JournalEntry[] = [];
   for (let at = start + frameHeaderBytes; at < end;) {
     const { entry, next } = readEntry(file, at);
@@ -134,8 +152,8 @@ function readFrame(file: Buffer, start: number, secret: string): JournalFrame | 
   return { position: start, generation, number, entries };
 }
 
-/** Its frame is as it was written. */
-function readEntry(file: Buffer, start: number): { entry: JournalEntry; next: number } {
+/** The entry's header must lie inside `file`. */
+export function readEntry(file: Buffer, start: number): { entry: JournalEntry; next: number } {
   const nameEnd = start + 2 + file.readUInt16BE(start);
   const name = file.toString('latin1', start + 2, nameEnd);
   const topicId = file.toString('latin1', nameEnd, nameEnd + idBytes).replaceAll('\0', '');

@@ -14,6 +14,7 @@ import {
   truncatedMark,
   encodeFrame,
   encodeHeader,
+  everyLog,
   firstFramePosition,
   settledMark,
   sizeOfEntry,
@@ -70,7 +71,7 @@ const usualFileBytes = 32 << 20;
 /** A longer end is written faster than the sync that this saves, and would be written twice. */
 export const maxTailBytes = 64 << 10;
 const maxFrameBytes = 8 << 20;
-/** More than the header of a frame. */
+/** More than the header of a frame and the note that releases the other file. */
 const frameMarginBytes = 100;
 /** Rounds to wait after the disk was too full for the journal. */
 const pauseAfterFull = 1_000;
@@ -84,6 +85,8 @@ export class SyncJournal<Log extends Journaled> {
   #isBusy = false;
   #pause = 0;
   #nextNumber = 1;
+  /** The other file is empty, or a frame in the current one says that no log needs it. Only then may it be overwritten. */
+  #isOtherReleased = true;
   /** The last frame that has something of a log, by the log's name; gone once it is noted that the log does not need it. */
   readonly #lastNumbers = new Map<string, number>();
   /** What the next frame says of logs that have something in those before it. */
@@ -264,6 +267,8 @@ export class SyncJournal<Log extends Journaled> {
     // What only says something of other frames is little, and somebody may wait for it.
     if (!this.#makeRoom(sizeBytes) && tails.length > 0) return null;
     const file = this.#current;
+    const isReleasing = !this.#isOtherReleased && this.#otherFile().pending.size === 0;
+    if (isReleasing) entries.unshift(...entriesOf([everyLog, { settled: file.firstNumber, truncatedTo: null }]));
     try {
       const growth = file.endPosition + sizeBytes - file.sizeBytes;
       if (growth > 0) expectRoom(growth);
@@ -273,6 +278,7 @@ export class SyncJournal<Log extends Journaled> {
       file.sizeBytes = Math.max(file.sizeBytes, file.endPosition);
       for (const { name } of tails) this.#lastNumbers.set(name, this.#nextNumber);
       this.#notes.clear();
+      this.#isOtherReleased ||= isReleasing;
       this.#nextNumber++;
       return file;
     } catch (error) {
@@ -288,6 +294,9 @@ export class SyncJournal<Log extends Journaled> {
     if (!isFull) return true;
     const next = this.#otherFile();
     if (next.pending.size > 0) return false;
+    // One more frame goes into the full file, to release the other. Recovery would otherwise take a torn overwrite for damage.
+    if (!this.#isOtherReleased) return true;
+    this.#isOtherReleased = false;
     sometimes('log: journal goes on in its other file');
     next.generation = former.generation + 1;
     next.endPosition = firstFramePosition;

@@ -7,7 +7,7 @@ import type { LogDirectory } from '../directories/log-directory.ts';
 import { restoreLogs } from '../directories/restore-logs.ts';
 import { StorageError } from '../disk/fs.ts';
 import { parsePartitionDirectory, partitionDirectoryName } from '../files/file-names.ts';
-import { readTopicId } from '../files/partition-metadata.ts';
+import { loadTopicId } from '../files/partition-metadata.ts';
 import { visitAll } from '../parallel.ts';
 import type { LogManagerOptions, UnreadablePartition } from './log-manager-options.ts';
 import { defaultConcurrency, type ManagerParts } from './log-opener.ts';
@@ -51,13 +51,18 @@ export class FoundLogs {
       if (parsed.kind === 'future')
         this.#parts.moves.onFound(directory, path, partitionDirectoryName(parsed.topicName, parsed.partition));
       if (parsed.kind !== 'live') return;
-      const topicId = readTopicId(this.#options.fs, path) ?? '';
+      const topicId = loadTopicId(this.#options.fs, path, this.#options.onDamagedFile) ?? '';
       const config = this.#options.configOf(parsed.topicName);
       directory.add(await this.#parts.opener.open(directory, { name, topicId, config, isNew: false, path }));
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
       if (error.kind !== 'corrupt') directory.goOffline(error);
       this.unreadable.push({ directory: path, error });
+      if (error.kind !== 'corrupt') return;
+      // Once an empty log has replaced this one, a later start could not tell that records are missing.
+      this.#options.onDamage?.();
+      const consequence = 'the partition directory is kept under a name that ends in -stray, and the replica starts empty';
+      this.#options.onDamagedFile?.({ path: error.path, problem: error.message, consequence });
     }
   }
 
@@ -86,8 +91,9 @@ export class FoundLogs {
   /** What a crash has left in the journal goes into the logs' own files. */
   async restore(directory: LogDirectory): Promise<void> {
     try {
-      if (!(await restoreLogs(directory.logs, directory.journaled))) this.#options.onDamage?.();
-      directory.beginJournal();
+      if (directory.hasLostState) this.#options.onDamage?.();
+      await restoreLogs(directory, this.#options);
+      if (!directory.isOffline) directory.beginJournal();
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noSpace') throw error;
       directory.goOffline(error);

@@ -6,6 +6,7 @@ import type { Codecs } from '@jackdaw/protocol';
 import type { LogDirectory } from '../directories/log-directory.ts';
 import type { Processes } from '../directories/directory-lock.ts';
 import type { Fs, StorageError } from '../disk/fs.ts';
+import type { DamageListener } from '../files/damaged-file.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import type { OpenSegmentsLimits } from '../segment/open-segments.ts';
@@ -53,6 +54,8 @@ export interface LogManagerOptions {
    * and whoever must know of the damage has to be told by what this leaves behind. May throw StorageError.
    */
   onDamage?: () => void;
+  /** A file other than a segment is damaged, or the journal cannot be applied. Called at startup and later. */
+  onDamagedFile?: DamageListener;
   /** Free bytes of a log directory below which records are refused; see SpaceGuard. Default: none. */
   minFreeBytes?: () => number;
   /** Runs a callback after the current turn of the event loop. */

@@ -10,6 +10,7 @@ import { Slices, sometimes, type EventLoop, type Offset } from '@jackdaw/base';
 import { LogDirectory, type LogDirectoryOptions } from '../directories/log-directory.ts';
 import { RemovedLogs } from '../directories/removed-logs.ts';
 import { StorageError } from '../disk/fs.ts';
+import type { DamagedFile, DamageListener } from '../files/damaged-file.ts';
 import { partitionDirectoryName } from '../files/file-names.ts';
 import type { LogConfig } from '../log-config.ts';
 import { LogMoves } from '../moves/log-moves.ts';
@@ -23,10 +24,10 @@ import { defaultConcurrency, LogOpener } from './log-opener.ts';
 import { NewLogs } from './new-logs.ts';
 import { RetentionClock } from './retention-clock.ts';
 
-type SharedOptions = LogManagerOptions & Pick<LogDirectoryOptions, 'loop'>;
+type SharedOptions = LogManagerOptions & Pick<LogDirectoryOptions, 'loop'> & { readonly counts: { damagedFiles: number } };
 
 export class LogManager {
-  readonly #options: LogManagerOptions;
+  readonly #options: SharedOptions;
   readonly #directories: readonly LogDirectory[];
   /** Those that could not be used when this was opened. */
   readonly #unusable: readonly FailedDirectory[];
@@ -59,7 +60,12 @@ export class LogManager {
    */
   static async open(given: LogManagerOptions): Promise<LogManager> {
     const { clock, defer } = given;
-    const options = { ...given, loop: given.loop ?? { clock, scheduler: { defer } } };
+    const counts = { damagedFiles: 0 };
+    const onDamagedFile: DamageListener = (damage) => {
+      counts.damagedFiles++;
+      given.onDamagedFile?.(damage);
+    };
+    const options = { ...given, loop: given.loop ?? { clock, scheduler: { defer } }, counts, onDamagedFile };
     const directories: LogDirectory[] = [];
     const unusable: FailedDirectory[] = [];
     let { clusterId } = options;
@@ -144,9 +150,19 @@ export class LogManager {
 
   /** Logs that were found damaged when they were opened, or not at all although they had records on disk (B3). */
   get damagedLogs(): number {
-    let count = this.missing.length + this.#directories.filter(({ journaled }) => journaled.isDamaged).length;
+    let count = this.missing.length + this.#directories.filter(({ hasLostState }) => hasLostState).length;
     for (const { recovery } of this.logs()) if (recovery.lostDurableRecords || recovery.wasCutInTheMiddle) count++;
     return count;
+  }
+
+  /** Counts and reports damage to a file that another part of the broker keeps. */
+  reportDamagedFile(damage: DamagedFile): void {
+    this.#options.onDamagedFile?.(damage);
+  }
+
+  /** Calls to `onDamagedFile` so far. */
+  get damagedFiles(): number {
+    return this.#options.counts.damagedFiles;
   }
 
   /** Of several logs of that name (a former topic's may be in a directory that had failed) the first. */

@@ -53,6 +53,7 @@ export class LogOpener {
       tailCache: this.#tailCache,
       openSegments: this.#openSegments,
       onDamage: this.#options.onDamage,
+      onDamagedFile: this.#options.onDamagedFile,
       onFull: () => directory.space.onFull(),
       expectRoom: (bytes, isUpkeep) => {
         // What the journal puts back had its room before the crash.

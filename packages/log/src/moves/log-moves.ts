@@ -10,7 +10,7 @@ import { StorageError, type Fs } from '../disk/fs.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { LogDirectory } from '../directories/log-directory.ts';
 import { LogMove, type MoveOutcome, type MovePace } from './log-move.ts';
-import { readTopicId, writeTopicId } from '../files/partition-metadata.ts';
+import { loadTopicId, writeTopicId } from '../files/partition-metadata.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import { uniqueSuffix, type RemovedLogs } from '../directories/removed-logs.ts';
 
@@ -139,7 +139,7 @@ export class LogMoves {
   // After a restart ---------------------------------------------------------------------------------------------
 
   onFound(directory: LogDirectory, path: string, name: string): void {
-    this.#orphans.push({ directory, path, name, topicId: readTopicId(this.#options.fs, path) ?? '' });
+    this.#orphans.push({ directory, path, name, topicId: loadTopicId(this.#options.fs, path) ?? '' });
   }
 
   /** Opens the copies whose logs are there. */

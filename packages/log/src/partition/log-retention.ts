@@ -7,6 +7,7 @@
 import { sometimes } from '@jackdaw/base';
 import type { Clock, Offset } from '@jackdaw/base';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
+import { confirmTimestamp, segmentAge } from '../segment/segment-age.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
@@ -36,6 +37,14 @@ interface Retained {
 /** Deletes what may go and forgets expired producers; returns how many segments went. `isOver`: the log is closed or offline. */
 export async function retainLog(log: RetainedLog, limits: RetentionLimits, isOver: () => boolean): Promise<number> {
   const { segments, epochs, producers } = log;
+  for (let segment = firstUnconfirmed(log, limits); segment !== null; segment = firstUnconfirmed(log, limits)) {
+    try {
+      await confirmTimestamp(segment);
+    } catch (error) {
+      if (!segment.isDeleted) throw error;
+    }
+    if (isOver()) return 0;
+  }
   const { deletedSegments, awaitedStart } = deleteOldSegments(log, limits);
   producers.removeExpired(limits.nowMs);
   if (awaitedStart === null) return deletedSegments;
@@ -44,13 +53,20 @@ export async function retainLog(log: RetainedLog, limits: RetentionLimits, isOve
   return isOver() ? deletedSegments : deletedSegments + deleteOldSegments(log, limits).deletedSegments;
 }
 
+/** The first segment that `retention.ms` would delete on the word of its time index alone. */
+function firstUnconfirmed({ segments, config }: RetainedLog, { nowMs }: RetentionLimits): Segment | null {
+  if (!config.isDelete || config.retentionMs < 0) return null;
+  const first = segments.all.find((segment) => segmentAge(segment, nowMs, config.retentionMs) !== 'expired');
+  return first !== undefined && segmentAge(first, nowMs, config.retentionMs) === 'unconfirmed' ? first : null;
+}
+
 /** Applies `retention.ms`, `retention.bytes` and the log start offset. */
 function deleteOldSegments(log: RetainedLog, { nowMs, highWatermark }: RetentionLimits): Retained {
   const { segments, config } = log;
   const { retentionBytes, retentionMs } = config;
   const rules = [(_segment: Segment, next: Segment | undefined) => next !== undefined && next.baseOffset <= segments.startOffset];
   if (config.isDelete && retentionBytes >= 0) rules.push(isExcess(segments, retentionBytes));
-  if (config.isDelete && retentionMs >= 0) rules.push((segment) => nowMs - segment.agesFrom(nowMs) > retentionMs);
+  if (config.isDelete && retentionMs >= 0) rules.push((segment) => segmentAge(segment, nowMs, retentionMs) === 'expired');
   let deletedSegments = 0;
   for (const isDeletable of rules) {
     const retained = deleteWhile(log, { nowMs, highWatermark }, isDeletable);

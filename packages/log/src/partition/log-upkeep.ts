@@ -2,17 +2,21 @@
  * What is done on a log beside appends and reads, by the clock or at a start: retention, compaction, files that are written or
  * removed later.
  */
-import type { Offset } from '@jackdaw/base';
+import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { compactionRange, type CompactionRange } from '../compaction/compaction-range.ts';
 import { compactLog, type CompactionOptions, type CompactionResult } from '../compaction/compaction.ts';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
+import { removeSalvage } from '../files/salvage-files.ts';
 import { rewriteUnsynced } from '../flush/rewrite-unsynced.ts';
 import { retainLog } from './log-retention.ts';
+import { salvageLog } from './log-salvage.ts';
 import type { PartitionLog } from './partition-log.ts';
+import { repairSegment, type RepairResult } from './segment-repair.ts';
 
 export class LogUpkeep {
   readonly #log: PartitionLog;
   #compacting: Promise<unknown> | null = null;
+  #repairing: Promise<unknown> | null = null;
 
   constructor(log: PartitionLog) {
     this.#log = log;
@@ -46,7 +50,7 @@ export class LogUpkeep {
   /** What there is to compact below the high watermark; null when nothing is, or the log is not one to be compacted. */
   compactionRange(nowMs: number, highWatermark: Offset): CompactionRange | null {
     const { status, isMoving, durable } = this.#log.current;
-    if (status.isOver || status.isClosing || isMoving) return null;
+    if (status.isOver || status.isClosing || isMoving || this.#repairing !== null) return null;
     const stableOffset = this.#log.lastStableOffset(highWatermark);
     // Nothing that could still be taken back: by a new leader, by a transaction, or by a crash.
     return compactionRange(this.#log.current, nowMs, Math.min(stableOffset, durable.syncedOffset));
@@ -54,6 +58,7 @@ export class LogUpkeep {
 
   /** Leaves the newest record of each key; one compaction at a time. Rejects with StorageError. */
   async compact(range: CompactionRange, options: CompactionOptions): Promise<CompactionResult> {
+    if (this.#repairing !== null) return { kind: 'interrupted' };
     const { current } = this.#log;
     const { status } = current;
     const isWanted = (): boolean => !status.isOver && !status.isClosing && !current.isMoving && options.isWanted();
@@ -66,6 +71,58 @@ export class LogUpkeep {
     } finally {
       this.#compacting = null;
       // New indexes are to be saved, without which the next compaction would pass these segments over.
+      if (!status.isClosed) current.flusher.markDirty(this.#log);
+    }
+  }
+
+  /** Whether recovery has set batches aside. Call `salvage` or `discardSalvage` before anything is appended. */
+  get hasSalvage(): boolean {
+    return this.#log.current.hasSalvage;
+  }
+
+  /** Appends the intact batches that recovery has set aside. Rejects with StorageError. */
+  async salvage(leaderEpoch: LeaderEpoch): Promise<RepairResult> {
+    const { current } = this.#log;
+    const salvaging = salvageLog(this.#log, leaderEpoch);
+    this.#repairing = salvaging.catch(() => undefined);
+    try {
+      const result = await salvaging;
+      current.hasSalvage = false;
+      return result;
+    } catch (error) {
+      throw current.status.expectStorageError(error);
+    } finally {
+      this.#repairing = null;
+    }
+  }
+
+  /** Deletes them instead, because another replica has the records. Rejects with StorageError. */
+  async discardSalvage(): Promise<void> {
+    const { current } = this.#log;
+    try {
+      await removeSalvage(current.segments.context.fs, this.#log.directory);
+      current.hasSalvage = false;
+    } catch (error) {
+      throw current.status.expectStorageError(error);
+    }
+  }
+
+  /** Rewrites the segment that is damaged at `offset`. Returns null if it has to be retried later. Rejects with StorageError. */
+  async repair(offset: Offset): Promise<RepairResult | null> {
+    const { current } = this.#log;
+    const { status, segments } = current;
+    if (this.#repairing !== null || this.#compacting !== null || status.isOver || status.isClosing || current.isMoving)
+      return null;
+    if (offset >= segments.active.baseOffset) this.#log.roll(current.clock.wallMs());
+    const repairing = this.#log.flush().then(() => repairSegment(current, offset));
+    this.#repairing = repairing.catch(() => undefined);
+    try {
+      return await repairing;
+    } catch (error) {
+      if (status.isClosed) return null;
+      throw status.expectStorageError(error);
+    } finally {
+      this.#repairing = null;
       if (!status.isClosed) current.flusher.markDirty(this.#log);
     }
   }
@@ -96,8 +153,9 @@ export class LogUpkeep {
     await current.commits.flush();
   }
 
-  /** Resolves when no compaction is under way. */
+  /** Resolves when no compaction or repair is under way. */
   async settled(): Promise<void> {
     await this.#compacting;
+    if (this.#repairing !== null) await this.#repairing;
   }
 }

@@ -6,7 +6,7 @@
  * the event loop: whoever awaits looks again at `segments.truncations` afterwards.
  */
 
-import type { Clock, Offset } from '@jackdaw/base';
+import type { Clock, LeaderEpoch, Offset } from '@jackdaw/base';
 import type { Codecs } from '@jackdaw/protocol';
 import { basename } from 'node:path';
 import { StorageError } from '../disk/fs.ts';
@@ -51,6 +51,12 @@ export class OpenLog {
   readonly flusher: LogFlusher<PartitionLog>;
   readonly expectRoom: (bytes: number, isUpkeep?: boolean) => void;
   readonly readEnds = new ReadEnds();
+  /** The log had been synced up to here before this process opened it. */
+  readonly recoveryPointAtOpen: Offset;
+  /** See `LoadedLog`. */
+  readonly doubtfulEpoch: LeaderEpoch | null;
+  /** Its directory holds batches that recovery had to set aside. */
+  hasSalvage: boolean;
   config: LogConfig;
   tail: TailCache;
   /** Null unless the log is about to move to another directory. */
@@ -66,6 +72,9 @@ export class OpenLog {
     this.clock = options.clock;
     this.codecs = options.codecs ?? null;
     this.config = options.config;
+    this.recoveryPointAtOpen = options.recoveryPoint;
+    this.doubtfulEpoch = loaded.doubtfulEpoch;
+    this.hasSalvage = loaded.hasSalvage;
     this.segments = segments;
     this.epochs = epochs;
     this.producers = producers;
@@ -188,7 +197,7 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
   const directory = new PartitionDirectory(fs, options.directory, options.isNew);
   const loaded = await loadLog({
     ...{ clock, config, hadCleanShutdown, recoveryPoint, logStartOffset, onDamage, journaled },
-    context: { fs, directory, openSegments, indexIntervalBytes: config.indexIntervalBytes },
+    context: { fs, directory, openSegments, indexIntervalBytes: config.indexIntervalBytes, onDamagedFile: options.onDamagedFile },
     producerExpirationMs: options.maxProducerIdExpirationMs,
   });
   const { segments, report } = loaded;

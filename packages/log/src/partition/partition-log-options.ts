@@ -4,6 +4,7 @@
 import type { Clock, Offset } from '@jackdaw/base';
 import type { Codecs } from '@jackdaw/protocol';
 import type { Fs, StorageError } from '../disk/fs.ts';
+import type { DamageListener } from '../files/damaged-file.ts';
 import type { JournaledRange } from '../journal/found-journal.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { LogFlusher } from '../flush/log-flusher.ts';
@@ -47,6 +48,7 @@ export interface PartitionLogOptions {
   onFailure?: (error: StorageError) => void;
   /** Opening has found records damaged or gone, and is about to cut the log there. */
   onDamage?: (() => void) | undefined;
+  onDamagedFile?: DamageListener | undefined;
   /** What the journal has of the log, and puts back once it is open. */
   journaled?: JournaledRange | undefined;
   /** The directory was made just now and its name is not durable yet. */

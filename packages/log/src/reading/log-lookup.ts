@@ -20,6 +20,7 @@ import {
 import { readFully, StorageError } from '../disk/fs.ts';
 import { findBatchFrom, viewOf, type FoundBatch, type WalkedLog } from './header-walk.ts';
 
+import { isConfirmedByBatch } from '../segment/segment-indexes.ts';
 import type { Segment } from '../segment/segment.ts';
 
 /** Most bytes that a batch may inflate to in a lookup; of a larger one the base offset is the answer. */
@@ -48,6 +49,15 @@ export async function findByTimestamp(log: SearchedLog, query: TimestampQuery): 
 
 async function searchSegments(log: SearchedLog, query: TimestampQuery): Promise<TimestampOffset | null> {
   for (const segment of [...log.segments.all]) {
+    if (
+      !segment.isTimestampConfirmed &&
+      segment.maxTimestamp.timestamp < query.timestampMs &&
+      segment.lastAppendMs >= query.timestampMs
+    ) {
+      // The file was written late enough to hold a match. Loading its time index checks the largest timestamp against the batch.
+      await segment.acquire();
+      segment.release();
+    }
     if (segment.maxTimestamp.timestamp < query.timestampMs || segment.sizeBytes === 0) continue;
     const found = await searchSegment(log, segment, query);
     if (found === null) continue;
@@ -60,7 +70,8 @@ async function searchSegment(log: SearchedLog, segment: Segment, query: Timestam
   const view = viewOf(log, segment);
   const indexes = await segment.acquire();
   try {
-    const before = indexes.times.lookupBefore(query.timestampMs);
+    const entry = indexes.times.lookupBefore(query.timestampMs);
+    const before = (await isConfirmedByBatch(segment.indexedLog(), indexes, entry)) ? entry : null;
     const from = Math.max(before === null ? segment.baseOffset : before.offset + 1, log.segments.startOffset);
     let position = indexes.positionBefore(from);
     for (;;) {

@@ -38,6 +38,11 @@ export class BatchChain {
     return this.#nextOffset;
   }
 
+  /** The last batch, if no batch before it has its epoch. */
+  get lastRaise(): { readonly place: Place; readonly epoch: LeaderEpoch } | null {
+    return this.#raise === null ? null : { place: this.#raise.place, epoch: this.#epoch };
+  }
+
   /** Whether the segment's name fits to the end of the one before. Only compaction leaves gaps between segments. */
   canContinueWith(segment: Segment): boolean {
     const isGap = segment.baseOffset > this.#nextOffset;

@@ -3,32 +3,41 @@
  */
 import { sometimes, type LeaderEpoch, type Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch } from '@jackdaw/protocol';
-import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
+import type { EpochEntry, LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
 import { scanBatches } from '../segment/batch-scanner.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import type { Segment } from '../segment/segment.ts';
 
 /** Whether each epoch of the file begins with a batch of it: the file has no checksum, and a digit of it can change (B6). */
-export async function epochsFit(epochs: LeaderEpochCache, segments: SegmentList, segmentCount: number): Promise<boolean> {
+export async function epochsFit(
+  epochs: LeaderEpochCache,
+  segments: SegmentList,
+  { segmentCount, logStartOffset }: { segmentCount: number; logStartOffset: Offset },
+): Promise<boolean> {
   const first = segments.at(0)?.baseOffset ?? 0;
   const end = segments.at(segmentCount)?.baseOffset ?? Number.POSITIVE_INFINITY;
   for (const { epoch, startOffset } of epochs.entries) {
     const segment = segments.at(segments.indexFor(startOffset));
     if (segment === undefined || startOffset < first || startOffset >= end) continue;
-    if (!(await beginsAt(segment, epoch, startOffset))) return false;
+    if (!(await beginsAt(segment, { epoch, startOffset }, startOffset <= logStartOffset))) return false;
   }
   return true;
 }
 
-/** One batch alone that says otherwise is damaged itself, for its CRC does not cover the epoch either. */
-async function beginsAt(segment: Segment, epoch: LeaderEpoch, startOffset: Offset): Promise<boolean> {
+/**
+ * One batch alone that says otherwise is damaged itself, for its CRC does not cover the epoch either.
+ * The epoch at the log start offset may have begun earlier, even in the middle of a batch.
+ */
+async function beginsAt(segment: Segment, { epoch, startOffset }: EpochEntry, isLogStart: boolean): Promise<boolean> {
   const indexes = await segment.acquire();
   const range = { start: indexes.positionBefore(startOffset - 1), end: segment.sizeBytes, verifyCrc: false };
   let [wrong, seen] = [0, 0];
   await scanBatches(segment.context.fs, segment.file(), range, (bytes, position) => {
     const found = batchLeaderEpoch(bytes, position);
     const isBefore = batchLastOffset(bytes, position) < startOffset;
-    const fits = isBefore ? found < epoch : found >= epoch && batchBaseOffset(bytes, position) >= startOffset;
+    const fits = isBefore
+      ? isLogStart || found < epoch
+      : found >= epoch && (isLogStart || batchBaseOffset(bytes, position) >= startOffset);
     if (!fits || (seen === 0 && !isBefore && found !== epoch)) wrong++;
     if (!isBefore) seen++;
     return seen < 2;

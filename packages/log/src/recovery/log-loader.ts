@@ -3,40 +3,43 @@
  *
  * After a clean stop only the end of the last segment is read. Otherwise every segment from the one that holds the
  * recovery point on is walked with its CRCs; the first batch that is not sound ends the log, and later segments go
- * (B2, B3). Indexes, epochs, producers and aborted transactions are rebuilt on the way (B4–B6). Nothing here throws
+ * (B2, B3). If that is damage and not a torn write, what is cut off is kept for salvage (`files/salvage-files.ts`).
+ * Indexes, epochs, producers and aborted transactions are rebuilt on the way (B4–B6). Nothing here throws
  * because of what a crash did to the files; only a disk that fails does.
  */
 
 import { sometimes } from '@jackdaw/base';
-import type { BytePosition, Clock, Offset } from '@jackdaw/base';
+import type { BytePosition, Clock, LeaderEpoch, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch } from '@jackdaw/protocol';
 import { join } from 'node:path';
 import { BatchChain, type Place } from './batch-chain.ts';
-import { isBelievable, scanBatches } from '../segment/batch-scanner.ts';
-import { hasSoundBatch } from './damage-search.ts';
+import { scanBatches } from '../segment/batch-scanner.ts';
+import { examineDamage, findSoundBatch } from '../segment/damage-search.ts';
+import { AbortedTransactionLoader } from './aborted-transactions.ts';
+import { salvagePath, saveSegmentEnd } from '../files/salvage-files.ts';
 import {
   deletedSuffix,
   logSuffix,
-  offsetIndexSuffix,
+  leaderEpochFile,
   offsetOfFileName,
+  salvageSuffix,
   segmentFileName,
   segmentSuffixes,
   timeIndexSuffix,
-  transactionIndexSuffix,
 } from '../files/file-names.ts';
-import { canWait, readSmallFile } from '../disk/fs.ts';
+import { canWait } from '../disk/fs.ts';
 import type { JournaledRange } from '../journal/found-journal.ts';
-import { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
+import { LeaderEpochCache, type EpochEntry } from '../epochs/leader-epoch-cache.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { RecoveryReport } from './recovery-report.ts';
 import { epochsFit, rebuildEpochs } from './epochs-in-batches.ts';
 import { readLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import { ProducerState } from '../producers/producer-state.ts';
+import { readIntactBatches } from '../segment/intact-batches.ts';
 import { Segment, type SegmentContext } from '../segment/segment.ts';
 import { SegmentIndexes } from '../segment/segment-indexes.ts';
 import { SegmentList } from '../segment/segment-list.ts';
 import { recoverInterruptedSwaps } from './swap-recovery.ts';
-import { decodeTransactionIndex } from '../segment/transaction-index.ts';
 
 export interface LoadOptions {
   clock: Clock;
@@ -60,6 +63,9 @@ export interface LoadedLog {
   epochs: LeaderEpochCache;
   producers: ProducerState;
   report: RecoveryReport;
+  /** The epoch of the last batch, if neither an earlier batch nor the epoch file confirms it. */
+  doubtfulEpoch: LeaderEpoch | null;
+  hasSalvage: boolean;
 }
 
 export async function loadLog(options: LoadOptions): Promise<LoadedLog> {
@@ -74,10 +80,12 @@ class Loader {
   readonly #epochs = new LeaderEpochCache();
   readonly #producers: ProducerState;
   readonly #report: RecoveryReport;
-  /** Segments whose aborted transactions have to be found again. */
-  readonly #withoutTransactionIndex = new Set<Segment>();
+  readonly #aborted = new AbortedTransactionLoader();
   /** Where recovery has decided to cut a segment. */
   readonly #ends = new Map<Segment, BytePosition>();
+  #epochsInFile: readonly EpochEntry[] = [];
+  #doubtfulEpoch: LeaderEpoch | null = null;
+  #hasSalvage = false;
 
   constructor(options: LoadOptions) {
     this.#options = options;
@@ -96,15 +104,23 @@ class Loader {
   }
 
   async load(): Promise<LoadedLog> {
-    const { context, hadCleanShutdown, recoveryPoint } = this.#options;
+    const { context, hadCleanShutdown, recoveryPoint, logStartOffset } = this.#options;
     const { fs, directory } = context;
     await recoverInterruptedSwaps(fs, directory.path);
     this.#findSegments();
-    const isEpochFileSound = this.#epochs.load(readLeaderEpochs(fs, directory.path) ?? []);
+    const epochsInFile = readLeaderEpochs(fs, directory.path);
+    const isEpochFileSound = this.#epochs.load(epochsInFile ?? []);
+    this.#epochsInFile = [...this.#epochs.entries];
     const firstWalked = hadCleanShutdown ? this.#segments.count : this.#segments.indexFor(recoveryPoint);
     const hasEpochs = isEpochFileSound && this.#epochs.entries.length > 0;
-    if (!hasEpochs || !(await epochsFit(this.#epochs, this.#segments, firstWalked)))
+    if (!hasEpochs || !(await epochsFit(this.#epochs, this.#segments, { segmentCount: firstWalked, logStartOffset }))) {
+      const path = join(directory.path, leaderEpochFile);
+      // After a crash the file may simply be older than a truncation.
+      const isDamaged = epochsInFile === null ? fs.stat(path) !== null : !isEpochFileSound || (hasEpochs && hadCleanShutdown);
+      const consequence = 'the leader epochs are read from the batches';
+      if (isDamaged) context.onDamagedFile?.({ path, problem: 'it does not describe the log', consequence });
       await rebuildEpochs(this.#epochs, this.#segments.all.slice(0, firstWalked));
+    }
     if (this.#segments.count > 0) {
       // A log that was closed in order ends where its checkpoint says; else it is not what it was (B3).
       if (!hadCleanShutdown || !(await this.#loadCleanly())) await this.#recover();
@@ -117,7 +133,15 @@ class Loader {
     }
     this.#epochs.truncateFromEnd(this.#segments.endOffset);
     this.#epochs.truncateFromStart(this.#segments.startOffset);
-    return { segments: this.#segments, epochs: this.#epochs, producers: this.#producers, report: this.#report };
+    this.#aborted.reportDamage();
+    return {
+      segments: this.#segments,
+      epochs: this.#epochs,
+      producers: this.#producers,
+      report: this.#report,
+      doubtfulEpoch: this.#doubtfulEpoch,
+      hasSalvage: this.#hasSalvage,
+    };
   }
 
   #findStart(): void {
@@ -136,7 +160,7 @@ class Loader {
     const names = fs.list(directory);
     const bases = names.map((name) => offsetOfFileName(name, logSuffix)).filter((offset) => offset !== null);
     const known = new Set(bases);
-    for (const suffix of [offsetIndexSuffix, timeIndexSuffix, transactionIndexSuffix]) {
+    for (const suffix of segmentSuffixes) {
       for (const name of names) {
         const offset = offsetOfFileName(name, suffix);
         if (offset !== null && !known.has(offset)) fs.unlink(join(directory, name));
@@ -148,14 +172,11 @@ class Loader {
       this.#segments.add(new Segment(context, baseOffset, state));
     }
     this.#producers.snapshots.find(names);
-    for (const segment of this.#segments.all) this.#loadAborted(segment);
-  }
-
-  #loadAborted(segment: Segment): void {
-    const bytes = readSmallFile(segment.context.fs, segment.path(transactionIndexSuffix));
-    const aborted = bytes === null ? [] : decodeTransactionIndex(bytes, segment.baseOffset);
-    if (aborted === null) this.#withoutTransactionIndex.add(segment);
-    else segment.aborted = aborted;
+    this.#hasSalvage = names.some((name) => name.endsWith(salvageSuffix));
+    const firstWalked = this.#options.hadCleanShutdown
+      ? this.#segments.count
+      : this.#segments.indexFor(this.#options.recoveryPoint);
+    for (const segment of this.#segments.all.slice(0, firstWalked)) this.#aborted.load(segment);
   }
 
   /**
@@ -243,7 +264,7 @@ class Loader {
         if (chain.doubt !== null) return chain.doubt;
         this.#report.wasCutInTheMiddle = !this.#isCovered(chain.nextOffset) && (await hasSoundBatch(segment, 0));
         if (this.#report.wasCutInTheMiddle) this.#options.onDamage?.();
-        this.#dropFrom(index);
+        this.#dropFrom(index, this.#wasSynced(chain.nextOffset));
         break;
       }
       this.#takeSnapshotAt(index);
@@ -253,17 +274,46 @@ class Loader {
       // The next segment begins with what was written, and mostly synced, after this one.
       const hasNext = index + 1 < this.#segments.count;
       const isCovered = this.#isCovered(segment.indexes.nextOffset);
-      this.#report.wasCutInTheMiddle = !isCovered && (hasNext || (await hasSoundBatch(segment, end)));
+      // Damage counts even in the last batch, and where the journal has a copy: the records after that copy may be acknowledged.
+      const isTorn = (await examineDamage(segment.indexedLog(), end)).kind === 'torn';
+      this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && (hasNext || (await hasSoundBatch(segment, end))));
       if (this.#report.wasCutInTheMiddle) {
         sometimes('log: damage in the middle found by recovery');
         this.#options.onDamage?.();
       } else sometimes('log: torn end cut');
-      this.#dropFrom(index + 1);
+      const isKept = !isTorn || this.#wasSynced(segment.indexes.nextOffset);
+      if (isKept) await this.#keepEnd(segment, end);
+      this.#dropFrom(index + 1, isKept);
       this.#report.truncatedBytes += segment.sizeBytes - end;
       segment.truncateTo(end, segment.indexes);
       break;
     }
-    return chain.gap;
+    return chain.gap ?? this.#checkLastEpoch(chain);
+  }
+
+  /** Returns the last batch if its epoch is damaged. Only a clean stop leaves an epoch file that can prove that. */
+  #checkLastEpoch({ lastRaise, nextOffset }: BatchChain): Place | null {
+    const { hadCleanShutdown, recoveryPoint } = this.#options;
+    const inFile = this.#epochsInFile.findLast(({ startOffset }) => startOffset < nextOffset);
+    this.#doubtfulEpoch = lastRaise === null || lastRaise.epoch === inFile?.epoch ? null : lastRaise.epoch;
+    const isDamaged = this.#doubtfulEpoch !== null && inFile !== undefined && hadCleanShutdown && nextOffset === recoveryPoint;
+    return isDamaged ? (lastRaise?.place ?? null) : null;
+  }
+
+  /** Whether the record at `offset` is known to have been on the disk once. */
+  #wasSynced(offset: Offset): boolean {
+    return offset < Math.max(this.#options.recoveryPoint, this.#options.journaled?.from ?? 0);
+  }
+
+  /** Rejects when the disk has no room for the copy: the log stays as it is rather than lose records. */
+  async #keepEnd(segment: Segment, position: BytePosition): Promise<void> {
+    const { fs, directory } = this.#options.context;
+    await saveSegmentEnd(fs, directory.path, {
+      file: segment.file(),
+      baseOffset: segment.indexes.nextOffset,
+      originalPosition: position,
+    });
+    this.#hasSalvage = true;
   }
 
   /** Whether the journal has what is missing from there on, and puts it back: what lies behind it was on the disk by chance. */
@@ -302,7 +352,7 @@ class Loader {
   /** Aborted transactions are found by a replay of every batch that is still there; the first snapshot knows what went before. */
   #forgetSnapshotsForReplay(): void {
     const firstBase = this.#segments.first.baseOffset;
-    if (this.#withoutTransactionIndex.size > 0) this.#producers.snapshots.delete((offset) => offset > firstBase);
+    if (this.#aborted.toRebuild.size > 0) this.#producers.snapshots.delete((offset) => offset > firstBase);
   }
 
   /**
@@ -324,23 +374,30 @@ class Loader {
 
   /** Replays batches from the producers' end offset up to `limit`, in the segments before `endIndex`. */
   async #replayProducers(endIndex: number, limit: Offset): Promise<void> {
-    const { fs, openSegments } = this.#options.context;
+    const { openSegments } = this.#options.context;
     for (let index = this.#segments.indexFor(this.#producers.endOffset); index < endIndex; index++) {
       const segment = this.#segments.at(index);
       if (segment === undefined || this.#producers.endOffset >= limit) break;
       this.#takeSnapshotAt(index);
-      const isCollecting = this.#withoutTransactionIndex.has(segment);
-      const range = { start: 0, end: segment.sizeBytes, verifyCrc: false };
-      if (segment.isActive) range.start = segment.indexes.positionBefore(this.#producers.endOffset);
-      const log = { fs, file: segment.file() };
-      await scanBatches(fs, log.file, range, (bytes, position, at) => {
-        if (isBelievable(log, { bytes, position }, at)) this.#replay(isCollecting ? segment : null, bytes, position);
-        return true;
-      });
+      const isCollecting = this.#aborted.toRebuild.has(segment);
+      await this.#replaySegment(segment, isCollecting ? segment : null);
       if (isCollecting) segment.hasUnsavedIndexes = true;
       if (!segment.isActive) openSegments.touch(segment);
     }
     this.#producers.endOffset = Math.max(this.#producers.endOffset, limit);
+  }
+
+  async #replaySegment(segment: Segment, collecting: Segment | null): Promise<void> {
+    const log = segment.indexedLog();
+    const start = segment.isActive ? segment.indexes.positionBefore(this.#producers.endOffset) : 0;
+    const end = await scanBatches(log.fs, log.file, { start, end: log.sizeBytes, verifyCrc: true }, (bytes, position) => {
+      if (batchBaseOffset(bytes, position) > this.#producers.endOffset) return false;
+      this.#replay(collecting, bytes, position);
+      return true;
+    });
+    if (end === log.sizeBytes) return;
+    // Stopping at damage, or skipping a damaged marker, would leave a transaction open forever.
+    for await (const { kind, bytes } of readIntactBatches(log)) if (kind === 'batch') this.#replay(collecting, bytes, 0);
   }
 
   /** Takes in one batch; aborted transactions are noted on `segment` when it is given. */
@@ -354,7 +411,7 @@ class Loader {
   }
 
   /** Takes segments from `index` on out of the log: last first, so that a crash leaves a prefix. */
-  #dropFrom(index: number): void {
+  #dropFrom(index: number, isKept = false): void {
     const { fs, directory } = this.#options.context;
     const dropped = this.#segments.removeFrom(index).toReversed();
     for (const segment of dropped) {
@@ -363,8 +420,10 @@ class Loader {
       segment.markDeleted();
       for (const suffix of segmentSuffixes) {
         const path = segment.path(suffix);
-        if (fs.stat(path) !== null) fs.rename(path, path + deletedSuffix);
+        const kept = salvagePath(directory.path, { baseOffset: segment.baseOffset, originalPosition: 0 });
+        if (fs.stat(path) !== null) fs.rename(path, isKept && suffix === logSuffix ? kept : path + deletedSuffix);
       }
+      this.#hasSalvage ||= isKept;
     }
     if (dropped.length > 0) sometimes('log: segments behind a cut dropped');
     if (dropped.length > 0) directory.syncNow();
@@ -383,4 +442,8 @@ class Loader {
     this.#producers.endOffset = logStartOffset;
     this.#segments.endOffset = logStartOffset;
   }
+}
+
+async function hasSoundBatch(segment: Segment, from: BytePosition): Promise<boolean> {
+  return (await findSoundBatch(segment.indexedLog(), from)) !== null;
 }

@@ -9,7 +9,7 @@ import { sometimes } from '@jackdaw/base';
 import type { Offset } from '@jackdaw/base';
 import { batchLastOffset } from '@jackdaw/protocol';
 import { join } from 'node:path';
-import { scanBatches } from '../segment/batch-scanner.ts';
+import { readIntactBatches } from '../segment/intact-batches.ts';
 import { cleanedSuffix, deletedSuffix, logSuffix, segmentSuffixes, swapSuffix } from '../files/file-names.ts';
 import type { Fs } from '../disk/fs.ts';
 
@@ -41,10 +41,10 @@ async function endOffsetOf(fs: Fs, path: string, baseOffset: Offset): Promise<Of
   const file = fs.open(path, 'read');
   let endOffset = baseOffset;
   try {
-    await scanBatches(fs, file, { start: 0, end: fs.size(file), verifyCrc: false }, (bytes, position) => {
-      endOffset = batchLastOffset(bytes, position) + 1;
-      return true;
-    });
+    // The result decides which segments are deleted, so a damaged header must not raise it.
+    for await (const { kind, bytes } of readIntactBatches({ fs, file, baseOffset, sizeBytes: fs.size(file) })) {
+      if (kind === 'batch') endOffset = batchLastOffset(bytes, 0) + 1;
+    }
   } finally {
     fs.close(file);
   }

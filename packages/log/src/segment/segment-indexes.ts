@@ -8,11 +8,12 @@
 import { sometimes } from '@jackdaw/base';
 import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchMaxTimestamp, batchSizeInBytes } from '@jackdaw/protocol';
-import { isPlausible, scanBatches } from './batch-scanner.ts';
+import { isPlausible, scanBatches, scanHeadersNow } from './batch-scanner.ts';
+import { isSoundAt } from './damage-search.ts';
 import { offsetIndexSuffix, timeIndexSuffix } from '../files/file-names.ts';
 import { readFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import { maxRelativeOffset, OffsetIndex, type IndexEntry } from './offset-index.ts';
-import { TimeIndex } from './time-index.ts';
+import { TimeIndex, type TimeIndexEntry } from './time-index.ts';
 
 const headerBytes = 61;
 
@@ -105,6 +106,8 @@ export async function loadIndexes(log: IndexedLog): Promise<LoadedIndexes> {
   const times = TimeIndex.load(log.baseOffset, await readFile(log, timeIndexSuffix));
   const indexes = offsets === null || times === null ? null : new SegmentIndexes(log.baseOffset, offsets, times);
   if (indexes === null || !(await agreesWithLog(log, indexes))) return { indexes: await rebuildIndexes(log), wereRebuilt: true };
+  if (!(await isConfirmedByBatch(log, indexes, indexes.times.lastEntry())))
+    return { indexes: await rebuildIndexes(log), wereRebuilt: true };
   // The walk began near the end of the segment.
   indexes.firstTimestamp = await firstTimestampOf(log);
   return { indexes, wereRebuilt: false };
@@ -175,6 +178,22 @@ async function agreesWithLog(log: IndexedLog, indexes: SegmentIndexes): Promise<
   // The file stops early, or there is room for an entry that is missing: the index lost its end.
   if (end !== log.sizeBytes) return false;
   return indexes.maxTimestamp === indexedTimestamp && indexes.times.count > 0 === indexes.maxTimestamp >= 0;
+}
+
+/** Whether the batch that a time index entry names has the entry's timestamp. If that batch is damaged, the index is trusted. */
+export async function isConfirmedByBatch(
+  log: IndexedLog,
+  indexes: SegmentIndexes,
+  entry: TimeIndexEntry | null,
+): Promise<boolean> {
+  if (entry === null) return true;
+  const start = indexes.positionBefore(entry.offset);
+  let isConfirmed = false;
+  const position = scanHeadersNow(log.fs, log.file, { start, end: log.sizeBytes }, (bytes, at) => {
+    isConfirmed = batchLastOffset(bytes, at) === entry.offset && batchMaxTimestamp(bytes, at) === entry.timestamp;
+    return batchLastOffset(bytes, at) < entry.offset;
+  });
+  return isConfirmed || (position < log.sizeBytes && !(await isSoundAt(log, position)));
 }
 
 async function pointsAtBatch(log: IndexedLog, entry: IndexEntry): Promise<boolean> {

@@ -8,10 +8,18 @@
 
 import { assert, type BytePosition, type Offset } from '@jackdaw/base';
 import { join } from 'node:path';
-import { logSuffix, offsetIndexSuffix, segmentFileName, timeIndexSuffix, transactionIndexSuffix } from '../files/file-names.ts';
+import {
+  logSuffix,
+  offsetIndexSuffix,
+  segmentFileName,
+  timeIndexSuffix,
+  transactionChecksumSuffix,
+  transactionIndexSuffix,
+} from '../files/file-names.ts';
+import type { DamageListener } from '../files/damaged-file.ts';
 import type { PartitionDirectory } from '../files/partition-directory.ts';
 import { StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
-import { type AbortedTransaction, encodeTransactionIndex } from './transaction-index.ts';
+import { type AbortedTransaction, encodeTransactionIndex, transactionIndexChecksum } from './transaction-index.ts';
 import { maxRelativeOffset } from './offset-index.ts';
 import type { OpenSegments } from './open-segments.ts';
 import { loadIndexes, rebuildIndexes, SegmentIndexes, type IndexedLog } from './segment-indexes.ts';
@@ -23,6 +31,7 @@ export interface SegmentContext {
   readonly openSegments: OpenSegments;
   /** `index.interval.bytes`. */
   indexIntervalBytes: number;
+  readonly onDamagedFile?: DamageListener | undefined;
 }
 
 export class Segment {
@@ -48,6 +57,8 @@ export class Segment {
   #loading: Promise<SegmentIndexes> | null = null;
   /** What is still known of the timestamps while the indexes are not loaded. */
   #knownTimestamp: { timestamp: number; offset: Offset };
+  /** The largest timestamp that this process has seen in the batches themselves; null if it only has the time index's word. */
+  #confirmedTimestamp: number | null = null;
   #file: FileHandle | null = null;
   #pins = 0;
   #isDeleted = false;
@@ -66,6 +77,7 @@ export class Segment {
     const segment = new Segment(context, baseOffset, { sizeBytes: 0, createdMs: nowMs });
     const file = context.fs.open(segment.path(logSuffix), 'write');
     segment.#file = file;
+    segment.#confirmedTimestamp = -1;
     // Left-over bytes of a roll that a crash undid in part.
     if (context.fs.size(file) > 0) context.fs.truncate(file, 0);
     segment.becomeActive(new SegmentIndexes(baseOffset));
@@ -105,12 +117,20 @@ export class Segment {
     this.#knownTimestamp = known;
   }
 
+  get isTimestampConfirmed(): boolean {
+    return this.#confirmedTimestamp !== null;
+  }
+
+  confirmTimestamp(timestamp: number): void {
+    this.#confirmedTimestamp = timestamp;
+  }
+
   /**
    * The time from which the segment ages: its newest record's. A record from the future would keep it for ever, so then the
    * time of the last append counts (B19).
    */
   agesFrom(nowMs: number): number {
-    const { timestamp } = this.maxTimestamp;
+    const timestamp = Math.max(this.maxTimestamp.timestamp, this.#confirmedTimestamp ?? -1);
     return timestamp >= 0 && timestamp <= nowMs ? timestamp : this.lastAppendMs;
   }
 
@@ -180,6 +200,8 @@ export class Segment {
   /** No more appends. The index files are written by the next flush. */
   seal(): void {
     this.indexes.complete();
+    if (this.#confirmedTimestamp !== null)
+      this.#confirmedTimestamp = Math.max(this.#confirmedTimestamp, this.indexes.maxTimestamp);
     this.hasUnsavedIndexes = true;
     this.isActive = false;
   }
@@ -271,6 +293,7 @@ export class Segment {
     this.#mayGrowBack = true;
     this.#sizeBytes = position;
     this.#indexes = indexes;
+    this.#confirmedTimestamp = null;
     this.aborted = this.aborted.filter((entry) => entry.lastOffset < indexes.nextOffset);
     this.hasUnsavedIndexes = true;
   }
@@ -282,10 +305,18 @@ export class Segment {
     try {
       // Appends that come while the files are written keep the flag of an active segment up.
       this.hasUnsavedIndexes = this.isActive;
+      if (this.aborted.length > 0) {
+        const bytes = encodeTransactionIndex(this.aborted);
+        // The checksum first: an index that a crash leaves incomplete must not pass for one of an older release.
+        await this.#saveFile(transactionChecksumSuffix, transactionIndexChecksum(bytes));
+        await this.#saveFile(transactionIndexSuffix, bytes);
+      } else if (!this.#isDeleted) {
+        this.context.fs.unlink(this.path(transactionChecksumSuffix));
+        this.context.fs.unlink(this.path(transactionIndexSuffix));
+      }
+      // These come last: recovery takes a time index as proof that the transaction index was saved.
       await this.#saveFile(offsetIndexSuffix, indexes.offsets.toBytes().slice());
       await this.#saveFile(timeIndexSuffix, indexes.times.toBytes().slice());
-      if (this.aborted.length > 0) await this.#saveFile(transactionIndexSuffix, encodeTransactionIndex(this.aborted));
-      else if (!this.#isDeleted) this.context.fs.unlink(this.path(transactionIndexSuffix));
     } catch (error) {
       this.hasUnsavedIndexes = true;
       if (!this.#isDeleted) throw error;

@@ -4,9 +4,13 @@
  * A read with isolation `read_committed` returns aborted records too, with the list that lets the client skip them.
  * The list is short, so it stays in memory; `.txnindex` is written when the segment is sealed or the log closes and
  * exists only when there is something in it. After an unclean stop recovery rebuilds it (B6).
+ *
+ * A wrong entry would hide committed records from consumers, and compaction would delete them. The format has no checksum, so
+ * `.txnindex.crc` holds one (`recovery/aborted-transactions.ts`).
  */
 
-import { floorIndex, type Offset } from '@jackdaw/base';
+import { floorIndex, utf8Encode, type Offset } from '@jackdaw/base';
+import { crc32c } from '@jackdaw/protocol';
 
 /** An aborted transaction that overlaps a read (KIP-98). */
 export interface AbortedTransaction {
@@ -33,6 +37,11 @@ export function encodeTransactionIndex(aborted: readonly AbortedTransaction[]): 
     }
   }
   return bytes;
+}
+
+/** The content of `.txnindex.crc`. */
+export function transactionIndexChecksum(index: Uint8Array): Uint8Array {
+  return utf8Encode(`${crc32c(index).toString(16).padStart(8, '0')}\n`);
 }
 
 /** The file's entries, or null when it cannot be true; then the log is scanned instead. */

@@ -256,13 +256,14 @@ test('B16: a log that nobody knows is put aside and never deleted', async () => 
   assert.equal(again.get('orders', 0), undefined);
 });
 
-test('a partition whose metadata file is unreadable is left alone and named; the others open', async () => {
+test('a partition whose metadata file is unreadable and has no copy is left alone and named; the others open', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   await manager.getOrCreate(key, config);
   await manager.getOrCreate({ ...key, partition: 1 }, config);
   await manager.shutdown({ brokerEpoch: 1 });
   putFile(fs, '/data/orders-0/partition.metadata', Buffer.from('nonsense'));
+  for (const name of fs.list('/data/orders-0')) if (name.startsWith('.jackdaw-topic-id')) fs.unlink(`/data/orders-0/${name}`);
   const again = await open(fs);
   assert.deepEqual(
     again.unreadable.map(({ directory }) => directory),

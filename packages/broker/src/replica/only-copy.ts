@@ -1,0 +1,36 @@
+/**
+ * Decides what becomes of the intact batches that follow damage in a log.
+ *
+ * If another replica can lead, this one drops them and fetches everything from the damage on. If this is the only copy, it keeps
+ * them, and only the damaged batches are lost (B3).
+ */
+import { StorageError, type PartitionLog, type RepairResult } from '@jackdaw/log';
+import type { Partition } from './partition.ts';
+
+export interface OnlyCopyEvents {
+  onSalvaged(partition: Partition, result: RepairResult): void;
+  onFailure(partition: Partition, error: unknown): void;
+}
+
+/** For damage that recovery found. The metadata must be current, and the replica have no role yet. Rejects with StorageError. */
+export async function settleSalvage(replica: Partition, log: PartitionLog, events: OnlyCopyEvents): Promise<void> {
+  const { state, isOnlyCandidate } = replica.desired;
+  if (state.replicas.length > 1 && !isOnlyCandidate) await log.upkeep.discardSalvage();
+  else events.onSalvaged(replica, await log.upkeep.salvage(state.leaderEpoch));
+}
+
+/** For damage that a read found. The caller retries for as long as the replica is marked as damaged. */
+export async function repairOnlyCopy(replica: Partition, events: OnlyCopyEvents): Promise<void> {
+  const { log, damagedFrom, desired } = replica;
+  // A replica that is out of sync, or down, may still have the damaged batch.
+  if (log === null || damagedFrom === null || replica.leader === null || desired.state.replicas.length > 1) return;
+  try {
+    const result = await log.upkeep.repair(damagedFrom);
+    if (result === null) return;
+    replica.forgetDamage(damagedFrom);
+    events.onSalvaged(replica, result);
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    events.onFailure(replica, error);
+  }
+}

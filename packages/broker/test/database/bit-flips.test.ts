@@ -1,0 +1,94 @@
+/** The bit-flip sweep for the quorum's database, which the simulator replaces: every file of a real LevelDB is damaged. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { Prng } from '@jackdaw/base';
+import { StorageError } from '@jackdaw/log';
+import { openLevelDatabase } from '../../src/database/level-database.ts';
+import { sealedDatabase } from '../../src/database/sealed-database.ts';
+
+const flipsPerFile = Number(process.env['FLIPS'] ?? 6);
+const correctedFiles = /^(\d+\.log|MANIFEST-\d+)$/;
+const checkedFiles = /^(\d+\.ldb|CURRENT)$/;
+const unreadFiles = /^(LOCK|LOG|LOG\.old|reserved-space)$/;
+const keys = Array.from({ length: 20 }, (_, i) => `key-${String(i).padStart(2, '0')}`);
+
+type Files = ReadonlyMap<string, Buffer>;
+
+function temporaryDirectory(context: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-level-'));
+  context.after(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+/** Half of the keys are in a table, and half in the write-ahead log. LevelDB leaves the same files after a stop and a crash. */
+async function writtenFiles(directory: string): Promise<Files> {
+  for (const half of [keys.slice(0, 10), keys.slice(10)]) {
+    const db = sealedDatabase(await openLevelDatabase(directory));
+    for (const key of half) await db.write([{ type: 'put', key, value: Buffer.from(key.repeat(20)) }], false);
+    await db.close();
+  }
+  const names = readdirSync(directory).filter((name) => !unreadFiles.test(name));
+  return new Map(names.map((name) => [name, readFileSync(join(directory, name))]));
+}
+
+async function openWith(directory: string, files: Files): Promise<{ found: string[]; reports: number } | 'refused'> {
+  for (const name of readdirSync(directory)) if (name !== 'reserved-space') rmSync(join(directory, name));
+  for (const [name, bytes] of files) writeFileSync(join(directory, name), bytes);
+  let reports = 0;
+  try {
+    const db = sealedDatabase(await openLevelDatabase(directory, () => reports++));
+    try {
+      return { found: (await db.entries('', '~')).map(([key]) => key), reports };
+    } finally {
+      await db.close();
+    }
+  } catch (error) {
+    if (error instanceof StorageError && error.kind === 'corrupt') return 'refused';
+    throw error;
+  }
+}
+
+function changed(files: Files, name: string, change: (bytes: Buffer) => Buffer): Files {
+  return new Map([...files, [name, change(Buffer.from(files.get(name) ?? assert.fail(name)))]]);
+}
+
+function xor(position: number, mask: number): (bytes: Buffer) => Buffer {
+  return (bytes) => bytes.fill(bytes.readUInt8(position) ^ mask, position, position + 1);
+}
+
+test('E2: a flipped bit in the database is corrected or stops the node, and never drops a key', async (context) => {
+  const directory = temporaryDirectory(context);
+  const files = await writtenFiles(directory);
+  const prng = new Prng(1);
+  const outcomes = { corrected: 0, refused: 0, harmless: 0 };
+  for (const [name, { length }] of files) {
+    assert.ok(correctedFiles.test(name) || checkedFiles.test(name), `${name} is a new kind of file`);
+    for (let i = 0; i < flipsPerFile; i++) {
+      // The first record's checksum and length are always among them.
+      const position = i < 2 ? 1 + 4 * i : prng.below(length);
+      const result = await openWith(directory, changed(files, name, xor(position, 1 << prng.below(8))));
+      if (correctedFiles.test(name)) assert.deepEqual(result, { found: keys, reports: 1 }, `${name} at ${position}`);
+      else if (result !== 'refused') assert.deepEqual(result.found, keys, `${name} at ${position}`);
+      outcomes[result === 'refused' ? result : result.reports > 0 ? 'corrected' : 'harmless']++;
+    }
+  }
+  context.diagnostic(`${files.size} files: ${JSON.stringify(outcomes)}`);
+});
+
+test('E2: worse damage to the write-ahead log stops the node, and a torn end does not', async (context) => {
+  const directory = temporaryDirectory(context);
+  const files = await writtenFiles(directory);
+  const [name, { length }] = [...files].find(([one]) => one.endsWith('.log')) ?? assert.fail();
+  for (const position of [5, 30, length - 5])
+    assert.equal(await openWith(directory, changed(files, name, xor(position, 0xff))), 'refused');
+  const cut = changed(files, name, (bytes) => bytes.subarray(0, length - 5));
+  assert.deepEqual(await openWith(directory, cut), { found: keys.slice(0, -1), reports: 0 });
+  const unwritten = await openWith(
+    directory,
+    changed(files, name, (bytes) => bytes.fill(0, length - (length % 512))),
+  );
+  assert.ok(unwritten !== 'refused' && unwritten.found.length > 10 && unwritten.reports === 0);
+});

@@ -1,0 +1,121 @@
+/**
+ * Appends to a log the intact batches that recovery had to cut off (`files/salvage-files.ts`). Only a replica that has no other
+ * replica to fetch from does this.
+ *
+ * Every record keeps its offset. An empty batch takes the place of the offsets that are lost, as after compaction. Batches that
+ * follow a torn write stay out: they were never acknowledged, and an idempotent producer would take their presence as proof that
+ * the torn one was written (B2).
+ */
+import { sometimes, type LeaderEpoch, type Offset } from '@jackdaw/base';
+import {
+  batchBaseOffset,
+  batchLastOffset,
+  batchLeaderEpoch,
+  batchSizeInBytes,
+  encodeBatch,
+  isValidCrc,
+  leaderEpochPosition,
+} from '@jackdaw/protocol';
+import { join } from 'node:path';
+import { readSmallFile, type Fs } from '../disk/fs.ts';
+import { journalSalvageFile } from '../files/file-names.ts';
+import { listSalvagedSegments, removeSalvage, salvagePath } from '../files/salvage-files.ts';
+import { isPlausible } from '../segment/batch-scanner.ts';
+import { readIntactBatches, withNext, type FilePart } from '../segment/intact-batches.ts';
+import { maxRelativeOffset } from '../segment/offset-index.ts';
+import type { PartitionLog } from './partition-log.ts';
+import { appendReplicated } from './replicated-append.ts';
+import { keepDamagedBytes, type OffsetRange, type RepairResult } from './segment-repair.ts';
+
+const headerBytes = 61;
+
+/** `leaderEpoch` is the partition's current one. Can be repeated after a crash. Rejects with StorageError. */
+export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch): Promise<RepairResult> {
+  const { fs, directory } = log.current.segments.context;
+  const lost: OffsetRange[] = [];
+  const unusable: Uint8Array[] = [];
+  for await (const [batch, next] of withNext(recoverableBatches(log, unusable))) {
+    if (log.current.status.isClosed) throw log.current.status.offlineError();
+    if (batchLastOffset(batch, 0) < log.logEndOffset) continue;
+    if (batchBaseOffset(batch, 0) < log.logEndOffset && log.logEndOffset > log.logStartOffset) continue;
+    skipTo(log, batchBaseOffset(batch, 0), lost);
+    // The CRC does not cover the epoch. One that does not fit between its neighbors is replaced with the previous one.
+    const previous = log.latestEpoch() ?? 0;
+    const following = next === undefined ? -1 : batchLeaderEpoch(next, 0);
+    const highest = following >= previous ? Math.min(following, leaderEpoch - 1) : leaderEpoch - 1;
+    const epoch = batchLeaderEpoch(batch, 0);
+    if (epoch < previous || epoch > highest) new DataView(batch.buffer, batch.byteOffset).setInt32(leaderEpochPosition, previous);
+    appendReplicated(log, batch);
+  }
+  // Reusing the lost offsets would hide new records from consumers that have already passed them.
+  skipTo(log, log.current.recoveryPointAtOpen, lost);
+  await log.flush();
+  if (lost.length > 0) keepDamagedBytes(log.current.segments.active, unusable);
+  await removeSalvage(fs, directory.path);
+  sometimes('log: batches salvaged for an only copy');
+  return { lost };
+}
+
+/** Merges the batches of the salvaged segments with the journal's, in offset order. Duplicates are possible. */
+async function* recoverableBatches(log: PartitionLog, unusable: Uint8Array[]): AsyncGenerator<Uint8Array, void> {
+  const { fs, directory } = log.current.segments.context;
+  const journaled = readJournalBatches(fs, directory.path);
+  const lastJournaled = journaled.at(-1);
+  // Everything below was synced once, so a gap there is damage whatever it looks like.
+  const syncedOffset = Math.max(
+    log.current.recoveryPointAtOpen,
+    lastJournaled === undefined ? 0 : batchBaseOffset(lastJournaled, 0),
+  );
+  let nextOffset = log.logEndOffset;
+  let nextJournaled = 0;
+  let followsDamage = false;
+  for await (const { kind, bytes } of salvagedParts(fs, directory.path)) {
+    if (kind !== 'batch') {
+      unusable.push(bytes);
+      followsDamage = kind === 'damaged';
+      continue;
+    }
+    const baseOffset = batchBaseOffset(bytes, 0);
+    for (let batch = journaled[nextJournaled]; batch !== undefined; batch = journaled[++nextJournaled]) {
+      if (batchBaseOffset(batch, 0) > baseOffset) break;
+      nextOffset = Math.max(nextOffset, batchLastOffset(batch, 0) + 1);
+      yield batch;
+    }
+    if (baseOffset > Math.max(nextOffset, syncedOffset) && !followsDamage) break;
+    nextOffset = Math.max(nextOffset, batchLastOffset(bytes, 0) + 1);
+    followsDamage = false;
+    yield bytes;
+  }
+  yield* journaled.slice(nextJournaled);
+}
+
+async function* salvagedParts(fs: Fs, directory: string): AsyncGenerator<FilePart, void> {
+  for (const origin of listSalvagedSegments(fs, directory)) {
+    const file = fs.open(salvagePath(directory, origin), 'read');
+    try {
+      yield* readIntactBatches({ fs, file, sizeBytes: fs.size(file), ...origin });
+    } finally {
+      fs.close(file);
+    }
+  }
+}
+
+/** In offset order. If two start at the same offset, the one that was written later counts. */
+function readJournalBatches(fs: Fs, directory: string): Uint8Array[] {
+  const bytes = readSmallFile(fs, join(directory, journalSalvageFile)) ?? new Uint8Array(0);
+  const batches = new Map<Offset, Uint8Array>();
+  for (let at = 0; bytes.length - at >= headerBytes && isPlausible(bytes, at); at += batchSizeInBytes(bytes, at)) {
+    const end = at + batchSizeInBytes(bytes, at);
+    if (end <= bytes.length && isValidCrc(bytes, at)) batches.set(batchBaseOffset(bytes, at), bytes.subarray(at, end));
+  }
+  return [...batches].sort(([a], [b]) => a - b).map(([, batch]) => batch);
+}
+
+function skipTo(log: PartitionLog, offset: Offset, lost: OffsetRange[]): void {
+  const baseOffset = log.logEndOffset;
+  if (offset <= baseOffset) return;
+  lost.push({ firstOffset: baseOffset, lastOffset: offset - 1 });
+  // One batch cannot cover more. The rest stays a gap, which readers accept between valid batches.
+  const lastOffset = Math.min(offset - 1, baseOffset + maxRelativeOffset);
+  log.appendAsFollower(encodeBatch({ records: [], baseOffset, lastOffset, leaderEpoch: log.latestEpoch() ?? 0 }));
+}

@@ -1,0 +1,104 @@
+/**
+ * Rewrites a segment in which a read has found damage, so that consumers can get past it. Only a partition without other replicas
+ * needs this: any other replica truncates its log and fetches the records again.
+ *
+ * Intact batches keep their offsets, and an empty batch covers those that are lost. The new file replaces the old one by the same
+ * steps as after compaction, so a crash leaves one or the other (B15).
+ */
+import { sometimes, type Offset } from '@jackdaw/base';
+import { batchBaseOffset, batchLastOffset, leaderEpochPosition } from '@jackdaw/protocol';
+import { CompactedFile } from '../compaction/compacted-file.ts';
+import { replaceSegments } from '../compaction/segment-swap.ts';
+import { canWait, readSmallFile, StorageError, writeFully } from '../disk/fs.ts';
+import { damagedSuffix } from '../files/file-names.ts';
+import { readIntactBatches } from '../segment/intact-batches.ts';
+import type { Segment } from '../segment/segment.ts';
+import type { OpenLog } from './open-log.ts';
+
+export interface OffsetRange {
+  readonly firstOffset: Offset;
+  readonly lastOffset: Offset;
+}
+
+export interface RepairResult {
+  /** The offsets whose records could not be recovered. */
+  readonly lost: readonly OffsetRange[];
+}
+
+/**
+ * Repairs the sealed segment that holds `offset`. Returns null, and changes nothing, if the log was truncated or closed in the
+ * meantime. Rejects with StorageError.
+ */
+export async function repairSegment(log: OpenLog, offset: Offset): Promise<RepairResult | null> {
+  const { segments, status } = log;
+  const { truncations } = segments;
+  const isInterrupted = (): boolean => status.isOver || status.isClosing || log.isMoving || segments.truncations !== truncations;
+  const index = segments.indexFor(offset);
+  const [segment, next] = [segments.at(index), segments.at(index + 1)];
+  if (segment === undefined || next === undefined || isInterrupted()) return null;
+  const file = new CompactedFile(log, segment.baseOffset);
+  try {
+    const { lost, unusable } = await copyIntactBatches(log, segment, { file, endOffset: next.baseOffset });
+    await file.finish(next.baseOffset);
+    if (isInterrupted()) return null;
+    const keptBefore = readSmallFile(segment.context.fs, segment.path(damagedSuffix));
+    for (const aborted of segment.aborted) file.aborted.push(aborted);
+    replaceSegments(log, [segment], file);
+    keepDamagedBytes(segment, keptBefore === null ? unusable : [keptBefore, ...unusable]);
+    segments.corruptOffset = null;
+    await segments.context.fs.syncDirectory(segments.context.directory.path);
+    sometimes('log: damaged segment of an only copy rewritten');
+    return { lost };
+  } catch (error) {
+    // Retention may have deleted the segment's file under the read.
+    if (error instanceof StorageError && error.kind === 'notFound' && isInterrupted()) return null;
+    throw error;
+  } finally {
+    file.discard();
+  }
+}
+
+async function copyIntactBatches(
+  { epochs }: OpenLog,
+  segment: Segment,
+  { file, endOffset }: { readonly file: CompactedFile; readonly endOffset: Offset },
+): Promise<RepairResult & { readonly unusable: Uint8Array[] }> {
+  const lost: OffsetRange[] = [];
+  const unusable: Uint8Array[] = [];
+  let nextOffset = segment.baseOffset;
+  await segment.acquire();
+  try {
+    for await (const { kind, bytes } of readIntactBatches(segment.indexedLog())) {
+      if (kind !== 'batch' || batchLastOffset(bytes, 0) >= endOffset) {
+        unusable.push(bytes);
+        continue;
+      }
+      const baseOffset = batchBaseOffset(bytes, 0);
+      if (baseOffset > nextOffset) lost.push({ firstOffset: nextOffset, lastOffset: baseOffset - 1 });
+      nextOffset = batchLastOffset(bytes, 0) + 1;
+      const epoch = epochs.epochForOffset(nextOffset - 1);
+      if (epoch !== null) new DataView(bytes.buffer, bytes.byteOffset).setInt32(leaderEpochPosition, epoch);
+      file.add(bytes);
+    }
+  } finally {
+    segment.release();
+  }
+  if (nextOffset < endOffset) lost.push({ firstOffset: nextOffset, lastOffset: endOffset - 1 });
+  return { lost, unusable };
+}
+
+/** Saves unusable bytes beside a segment, for an operator. The broker never reads them, and deletes them with the segment. */
+export function keepDamagedBytes(segment: Segment, parts: readonly Uint8Array[]): void {
+  if (parts.length === 0) return;
+  const { fs } = segment.context;
+  try {
+    const file = fs.open(segment.path(damagedSuffix), 'write');
+    try {
+      writeFully(fs, file, parts, fs.size(file));
+    } finally {
+      fs.close(file);
+    }
+  } catch (error) {
+    if (!canWait(error)) throw error;
+  }
+}

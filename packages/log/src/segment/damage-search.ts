@@ -1,0 +1,148 @@
+/**
+ * Examines the place in a segment file where a scan stopped: whether the bytes are damaged or a torn write, whether the batch can
+ * be reconstructed, and where the next valid batch starts (B3).
+ *
+ * The length in a damaged header cannot be trusted, so the bytes after it are searched one by one for a plausible header, and
+ * only those candidates have their CRC checked.
+ */
+
+import type { BytePosition, Offset } from '@jackdaw/base';
+import {
+  batchBaseOffset,
+  batchCrc,
+  batchLastOffsetDelta,
+  batchMagic,
+  batchSizeInBytes,
+  crc32c,
+  isControlBatch,
+} from '@jackdaw/protocol';
+import { findFlippedBit, flipBit, hasUnwrittenSector, singleBitVariants } from '../disk/bit-errors.ts';
+import { readFully, type FileHandle, type Fs } from '../disk/fs.ts';
+import { scanBatches } from './batch-scanner.ts';
+import { maxRelativeOffset } from './offset-index.ts';
+
+/** A segment file, or a copy of its end. */
+export interface BatchFile {
+  readonly fs: Fs;
+  readonly file: FileHandle;
+  /** The offset at which the first batch should start. */
+  readonly baseOffset: Offset;
+  readonly sizeBytes: BytePosition;
+  /** For a copy: where its first byte was in the segment, which decides the sector boundaries. Default 0. */
+  readonly originalPosition?: BytePosition;
+}
+
+export type Damage =
+  /** The records are intact. `bytes` is the whole batch, with a correct length, magic and CRC. */
+  | { readonly kind: 'repaired'; readonly bytes: Uint8Array; readonly nextPosition: BytePosition }
+  /** `bytes` are the unusable ones, up to `maxExaminedBytes`. */
+  | { readonly kind: 'damaged' | 'torn'; readonly bytes: Uint8Array; readonly nextPosition: BytePosition };
+
+const headerBytes = 61;
+const lengthPosition = 8;
+const lengthEnd = 12;
+const magicPosition = 16;
+const crcPosition = 17;
+const crcEnd = 21;
+const windowBytes = 1 << 20;
+/** A larger batch with a damaged header is not reconstructed. */
+const maxExaminedBytes = 16 << 20;
+/** A transaction marker has 78 bytes. At this size, fewer than one correction in two million is wrong. */
+const maxCorrectedBytes = 256;
+/** Candidates that one search checks. Bytes that are not batches contain almost none. */
+const maxCandidates = 1000;
+
+/** Examines the batch at `position`, which a scan has rejected. */
+export async function examineDamage(source: BatchFile, position: BytePosition): Promise<Damage> {
+  const bytes = new Uint8Array(Math.min(maxExaminedBytes, source.sizeBytes - position));
+  await readFully(source.fs, source.file, bytes, position);
+  if (bytes.length < headerBytes) return { kind: 'torn', bytes, nextPosition: source.sizeBytes };
+  const claimedBytes = batchSizeInBytes(bytes, 0);
+  const lengths = [claimedBytes, ...singleBitVariants(claimedBytes - lengthEnd, 32).map((length) => length + lengthEnd)];
+  const early = withValidCrc(bytes, lengths);
+  if (early !== null) return { kind: 'repaired', bytes: early, nextPosition: position + early.length };
+  const nextPosition = await nextBatchAfter(source, position, claimedBytes);
+  const unusable = bytes.slice(0, nextPosition - position);
+  const repaired = withValidCrc(unusable, [nextPosition - position]) ?? correctedMarker(unusable);
+  if (repaired !== null) return { kind: 'repaired', bytes: repaired, nextPosition };
+  const isComplete = batchMagic(bytes, 0) === 2 && claimedBytes >= headerBytes && claimedBytes <= nextPosition - position;
+  const batch = isComplete ? unusable.subarray(0, claimedBytes) : unusable;
+  const isOneBit = isComplete && findFlippedBit(batch.subarray(crcEnd), batchCrc(batch, 0)) !== null;
+  const endsEarly = !isComplete && nextPosition === source.sizeBytes;
+  const isTorn = !isOneBit && (endsEarly || hasUnwrittenSector(batch, (source.originalPosition ?? 0) + position));
+  return { kind: isTorn ? 'torn' : 'damaged', bytes: unusable, nextPosition };
+}
+
+/** The batch at the start of `bytes` with its length and magic set right, if its CRC matches for one of the sizes. */
+function withValidCrc(bytes: Uint8Array, sizes: readonly number[]): Uint8Array | null {
+  const fits = (size: number): boolean => size >= headerBytes && size <= bytes.length;
+  const sizeBytes = sizes.find((size) => fits(size) && crc32c(bytes, crcEnd, size) === batchCrc(bytes, 0));
+  if (sizeBytes === undefined) return null;
+  const batch = bytes.slice(0, sizeBytes);
+  new DataView(batch.buffer).setInt32(lengthPosition, sizeBytes - lengthEnd);
+  batch[magicPosition] = 2;
+  return batch;
+}
+
+/**
+ * Corrects one flipped bit in a control batch, because a lost marker would change the outcome of records in other batches.
+ * Records of clients are never corrected: the correction is a guess, however good.
+ */
+function correctedMarker(bytes: Uint8Array): Uint8Array | null {
+  if (bytes.length < headerBytes || bytes.length > maxCorrectedBytes || batchSizeInBytes(bytes, 0) !== bytes.length) return null;
+  const batch = bytes.slice();
+  const covered = batch.subarray(crcEnd);
+  const bit = findFlippedBit(covered, batchCrc(batch, 0));
+  if (bit === null) return null;
+  if (bit === 'checksum') new DataView(batch.buffer).setUint32(crcPosition, crc32c(covered));
+  else flipBit(covered, bit);
+  return isControlBatch(batch, 0) ? batch : null;
+}
+
+/** Prefers the claimed length to a search, which could mistake a record's value for a batch. */
+async function nextBatchAfter(source: BatchFile, position: BytePosition, claimedBytes: number): Promise<BytePosition> {
+  const claimedEnd = position + claimedBytes;
+  const isPossible = claimedBytes >= headerBytes && claimedEnd <= source.sizeBytes;
+  if (isPossible && (claimedEnd === source.sizeBytes || (await isSoundAt(source, claimedEnd)))) return claimedEnd;
+  return (await findSoundBatch(source, position + 1)) ?? source.sizeBytes;
+}
+
+/** The position of the first valid batch at or after `from`, or of the last candidate if the search gives up. */
+export async function findSoundBatch(source: BatchFile, from: BytePosition): Promise<BytePosition | null> {
+  const window = new Uint8Array(Math.min(windowBytes, Math.max(0, source.sizeBytes - from)));
+  let candidates = 0;
+  for (let start = from; source.sizeBytes - start >= headerBytes;) {
+    const filled = await readFully(source.fs, source.file, window, start);
+    if (filled < headerBytes) return null;
+    for (let at = 0; at + headerBytes <= filled; at++) {
+      if (!isCandidate(source, window, { at, leftBytes: source.sizeBytes - start - at })) continue;
+      if ((await isSoundAt(source, start + at)) || ++candidates === maxCandidates) return start + at;
+    }
+    start += filled - headerBytes + 1;
+  }
+  return null;
+}
+
+function isCandidate({ baseOffset }: BatchFile, bytes: Uint8Array, place: { at: number; leftBytes: number }): boolean {
+  const { at, leftBytes } = place;
+  if (batchMagic(bytes, at) !== 2) return false;
+  const sizeBytes = batchSizeInBytes(bytes, at);
+  const relativeOffset: Offset = batchBaseOffset(bytes, at) - baseOffset;
+  return (
+    sizeBytes >= headerBytes &&
+    sizeBytes <= leftBytes &&
+    relativeOffset >= 0 &&
+    relativeOffset <= maxRelativeOffset &&
+    batchLastOffsetDelta(bytes, at) >= 0
+  );
+}
+
+/** Whether a batch with a valid CRC starts at `position`. */
+export async function isSoundAt({ fs, file, sizeBytes }: BatchFile, position: BytePosition): Promise<boolean> {
+  let isSound = false;
+  await scanBatches(fs, file, { start: position, end: sizeBytes, verifyCrc: true }, () => {
+    isSound = true;
+    return false;
+  });
+  return isSound;
+}

@@ -1,0 +1,44 @@
+/**
+ * Confirms a segment's largest timestamp before retention acts on it.
+ *
+ * After a restart that timestamp comes from the time index, which has no checksum. If it were too low, retention would delete the
+ * segment early, and the followers would adopt the new log start offset. The file's modification time usually agrees that the
+ * segment has expired. If it does not, the batches decide.
+ */
+import { sometimes } from '@jackdaw/base';
+import { batchMaxTimestamp } from '@jackdaw/protocol';
+import { timeIndexSuffix } from '../files/file-names.ts';
+import { scanBatches } from './batch-scanner.ts';
+import type { Segment } from './segment.ts';
+
+export type SegmentAge = 'retained' | 'expired' | 'unconfirmed';
+
+export function segmentAge(segment: Segment, nowMs: number, retentionMs: number): SegmentAge {
+  if (nowMs - segment.agesFrom(nowMs) <= retentionMs) return 'retained';
+  return segment.isTimestampConfirmed || nowMs - segment.lastAppendMs > retentionMs ? 'expired' : 'unconfirmed';
+}
+
+/** Reads the whole segment, once in the life of the process. Rejects with StorageError. */
+export async function confirmTimestamp(segment: Segment): Promise<void> {
+  const indexed = segment.maxTimestamp.timestamp;
+  await segment.acquire();
+  try {
+    const range = { start: 0, end: segment.sizeBytes, verifyCrc: true };
+    let largest = -1;
+    const end = await scanBatches(segment.context.fs, segment.file(), range, (bytes, position) => {
+      largest = Math.max(largest, batchMaxTimestamp(bytes, position));
+      return true;
+    });
+    // A damaged batch hides its timestamp and those after it.
+    segment.confirmTimestamp(end < range.end ? Math.max(largest, segment.lastAppendMs) : largest);
+    if (largest <= indexed) return;
+    sometimes('log: retention finds a time index wrong');
+    segment.context.onDamagedFile?.({
+      path: segment.path(timeIndexSuffix),
+      problem: `it gives the largest timestamp as ${indexed}, but a batch has ${largest}`,
+      consequence: 'retention uses the timestamps of the batches',
+    });
+  } finally {
+    segment.release();
+  }
+}
