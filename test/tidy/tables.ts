@@ -202,7 +202,7 @@ export const programs: readonly RegExp[] = [
   /^packages\/client\/src\/security\/exports\.ts$/,
   /^packages\/cli\/src\/main\.ts$/,
   /^packages\/testing\/src\/installed\.ts$/,
-  /^packages\/sim\/src\/(main|batch\/worker-main)\.ts$/,
+  /^packages\/sim\/src\/(main|batch\/worker-main|sweep\/main)\.ts$/,
   /^packages\/sim\/test\/batch\/fake-worker\.ts$/,
   /^packages\/broker\/src\/config\/docs-main\.ts$/,
   // Their bundler knows who imports whom, also from .tsx files; test/console/bundle.test.ts looks for what it leaves out.

@@ -8,6 +8,7 @@ import { sometimes } from '@jackdaw/base';
 import type { MemoryFs } from '@jackdaw/log';
 import { batchSizeInBytes } from '@jackdaw/protocol';
 import type { SimNode } from '../node/sim-node.ts';
+import { kindOfFile } from '../sweep/file-kinds.ts';
 import { isCovered, isDispensable, isIdentityKnown, isPromiseKeptByOthers, victimOf } from './atlas.ts';
 import { pick, type FaultContext } from './context.ts';
 
@@ -90,7 +91,10 @@ export function bitRot(context: FaultContext): void {
     sometimes('fault: bits flip under a running broker');
     cluster.damaged.add(node.id);
     flipBits(context, node);
-  } else damageWhenAllowed(context, { node, isAllowed: () => true, damage: () => flipBits(context, node) });
+  } else {
+    const flip = prng.chance(0.5) ? flipBits : flipInEveryFile;
+    damageWhenAllowed(context, { node, isAllowed: () => true, damage: () => flip(context, node) });
+  }
 }
 
 function victim({ cluster, book }: FaultContext): SimNode | null {
@@ -125,29 +129,40 @@ export function wipeDisks(node: SimNode): void {
 }
 
 /** What a node does not start without is left alone: its operator would have to wipe it, which is a fault of its own. */
-const vital = /meta\.properties$|partition\.metadata$|\.lock$/;
+const vital = /meta\.properties$|\.lock$/;
 
+/** Picks a kind of file first: there are many more indexes than checkpoints. */
 function flipBits({ cluster, prng }: FaultContext, node: SimNode): void {
   const files = node.disk.files().filter(({ path, sizeBytes }) => sizeBytes > 0 && !vital.test(path));
   if (files.length === 0) return;
-  const isLog = prng.chance(0.6);
-  const candidates = files.filter(({ path }) => path.endsWith('.log') === isLog);
-  const { path, sizeBytes } = pick(prng, candidates.length > 0 ? candidates : files);
+  const kinds = [...new Set(files.map(({ path }) => kindOfFile(path)))];
+  const kind = kinds.includes('.log') && prng.chance(0.5) ? '.log' : pick(prng, kinds);
+  const { path, sizeBytes } = pick(
+    prng,
+    files.filter((file) => kindOfFile(file.path) === kind),
+  );
   const flips = prng.chance(0.5) ? 1 : prng.between(2, 40);
-  const endByte = path.endsWith('.log') ? endOfTellable(node, path) : sizeBytes;
+  // One flipped bit is recognized anywhere. Many of them can make the last batch of a log look like a torn write.
+  const endByte = kind === '.log' && flips > 1 ? (batchesIn(node.disk, path).at(-1) ?? 0) : sizeBytes;
   if (endByte === 0) return;
-  if (path.endsWith('.log')) sometimes('fault: bits flip in a log');
+  if (kind === '.log') sometimes('fault: bits flip in a log');
   else sometimes('fault: bits flip beside a log');
   cluster.note(node.host, `${flips} bits flip in ${path} of ${sizeBytes} bytes`);
   for (let flip = 0; flip < flips; flip++) node.disk.flipBit(path, prng.below(endByte * 8));
 }
 
-/**
- * Where the last batch of a segment begins. After a crash nobody can tell damage in the last batch of a log from a write that was
- * torn and never acknowledged: what may be lost like that is not promised to anybody.
- */
-function endOfTellable(node: SimNode, path: string): number {
-  return batchesIn(node.disk, path).at(-1) ?? 0;
+/** One bit flips in every file beside the segments, where it turns a value into another plausible one. The node must be down. */
+function flipInEveryFile({ cluster, prng }: FaultContext, node: SimNode): void {
+  sometimes('fault: a bit flips in every file beside the logs');
+  for (const { path, sizeBytes } of node.disk.files()) {
+    if (sizeBytes === 0 || vital.test(path) || /\.(log|swap|salvage|snapshot)$/.test(path) || !prng.chance(0.7)) continue;
+    const text = Buffer.from(node.disk.contentOf(path) ?? []).toString('latin1');
+    // In a checkpoint, the first digit of an offset.
+    const offsets = [...text.matchAll(/^(\S+ \d+ )\d+$/gm)].map(({ index, 1: prefix = '' }) => index + prefix.length);
+    const byte = path.includes('checkpoint') && offsets.length > 0 ? pick(prng, offsets) : prng.below(sizeBytes);
+    cluster.note(node.host, `a bit flips in byte ${byte} of ${path}`);
+    node.disk.flipBit(path, byte * 8 + prng.below(3));
+  }
 }
 
 /** Positions of the batches of a segment. */

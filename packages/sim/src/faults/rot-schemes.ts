@@ -40,6 +40,10 @@ export function rotIndex(context: FaultContext): void {
         const entry = prng.below(Math.max(1, sizeBytes >> 3));
         if (prng.chance(0.8)) node.disk.flipBit(path, Math.min(8 * entry + 7, sizeBytes - 1) * 8 + prng.below(5));
       }
+      for (const { path, sizeBytes } of node.disk.files()) {
+        if (/\.(timeindex|txnindex)$/.test(path) && sizeBytes > 0 && prng.chance(0.5))
+          node.disk.flipBit(path, prng.below(sizeBytes * 8));
+      }
       if (indexes.length > 0) sometimes('fault: bits of indexes flip in a stopped broker');
       cluster.note(node.host, `bits flip in ${indexes.length} indexes`);
       book.undoAfter(context.action.durationMs, () => book.letGo(node.id));
@@ -95,28 +99,9 @@ function rotOnlyCopy(context: FaultContext): boolean {
   const directory = logOf(node, placed)?.directory ?? '';
   sometimes('fault: the epoch of a batch is damaged in the only copy');
   // No record goes with it, so that it may be done to the only copy; with an epoch that seems older it would go.
-  // So would those behind it that a power cut has left in the journal only.
-  const sizeBytes = (): number => logBytes(node, directory);
-  const before = sizeBytes();
-  const damage = (): void => {
-    if (sizeBytes() === before) flipEpoch(context, node, { directory, isUpwards: true });
-  };
+  const damage = (): void => flipEpoch(context, node, { directory, isUpwards: true });
   damageWhenAllowed(context, { node, isAllowed: () => true, damage });
   return true;
-}
-
-/** Of the whole batches in the files of a log. */
-function logBytes({ disk }: SimNode, directory: string): number {
-  let sizeBytes = 0;
-  for (const { path } of disk.files()) {
-    const bytes = path.startsWith(`${directory}/`) && path.endsWith('.log') ? disk.contentOf(path) : null;
-    if (bytes === null) continue;
-    for (const position of batchesIn(disk, path)) {
-      const batchBytes = batchSizeInBytes(bytes, position);
-      if (batchBytes > 0 && position + batchBytes <= bytes.length) sizeBytes += batchBytes;
-    }
-  }
-  return sizeBytes;
 }
 
 function rotLastEpoch(context: FaultContext, node: SimNode, placed: Placed): void {

@@ -164,7 +164,7 @@ export class SimNode {
   }
 
   /** What is durable on another machine is copied to this one, whoever uses it there. */
-  copyDisksOf({ disk, database }: SimNode): void {
+  copyDisksOf({ disk, database }: Pick<SimNode, 'disk' | 'database'>): void {
     this.replaceDisks(disk.cloneDurable(this.#diskOptions), database.image());
   }
 

@@ -1,0 +1,50 @@
+/**
+ * Every kind of file that a broker stores in a log directory. `docs/internals/stored-files.md` says what protects each.
+ *
+ * The sweep fails when it meets a file that is not listed here, so a new kind of file cannot be added without being damaged.
+ */
+import { basename } from 'node:path';
+
+interface FileKind {
+  readonly pattern: RegExp;
+  /** The sweep's clusters must produce such a file. The others exist only for a moment, or hold nothing that the broker reads. */
+  readonly isRequired: boolean;
+}
+
+const required = (pattern: RegExp): FileKind => ({ pattern, isRequired: true });
+const optional = (pattern: RegExp): FileKind => ({ pattern, isRequired: false });
+
+export const fileKinds: ReadonlyMap<string, FileKind> = new Map([
+  ['.log', required(/^\d{20}\.log$/)],
+  ['.index', required(/^\d{20}\.index$/)],
+  ['.timeindex', required(/^\d{20}\.timeindex$/)],
+  ['.txnindex', required(/^\d{20}\.txnindex$/)],
+  ['.txnindex.crc', required(/^\d{20}\.txnindex\.crc$/)],
+  ['.snapshot', required(/^\d{20}\.snapshot$/)],
+  ['.log.swap', required(/^\d{20}\.log\.swap$/)],
+  ['.deleted', required(/^\d{20}\..+\.deleted$/)],
+  ['.log.cleaned', optional(/^\d{20}\.log\.cleaned$/)],
+  ['.salvage', optional(/^(\d{20}\.\d+|journal)\.salvage$/)],
+  ['.damaged', optional(/^\d{20}\.damaged$/)],
+  ['.tmp', optional(/\.tmp$/)],
+  ['leader-epoch-checkpoint', required(/^leader-epoch-checkpoint$/)],
+  ['partition.metadata', required(/^partition\.metadata$/)],
+  ['.jackdaw-topic-id', optional(/^\.jackdaw-topic-id\./)],
+  ['recovery-point-offset-checkpoint', required(/^recovery-point-offset-checkpoint$/)],
+  ['log-start-offset-checkpoint', required(/^log-start-offset-checkpoint$/)],
+  ['replication-offset-checkpoint', required(/^replication-offset-checkpoint$/)],
+  ['cleaner-offset-checkpoint', required(/^cleaner-offset-checkpoint$/)],
+  ['.jackdaw-due-offsets', required(/^\.jackdaw-due-offsets$/)],
+  ['.jackdaw-journal', required(/^\.jackdaw-journal-[01]$/)],
+  ['.kafka_cleanshutdown', required(/^\.kafka_cleanshutdown$/)],
+  ['meta.properties', required(/^meta\.properties$/)],
+  ['last-registration.json', required(/^last-registration\.json$/)],
+  ['.lock', optional(/^\.lock(-held)?$/)],
+  ['.jackdaw-failed', optional(/^\.jackdaw-failed$/)],
+]);
+
+/** Throws if the file is of no known kind. */
+export function kindOfFile(path: string): string {
+  for (const [kind, { pattern }] of fileKinds) if (pattern.test(basename(path))) return kind;
+  throw new Error(`${path} is a new kind of file: add it to sweep/file-kinds.ts and to docs/internals/stored-files.md`);
+}

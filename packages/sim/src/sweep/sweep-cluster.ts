@@ -1,0 +1,150 @@
+/**
+ * The simulated cluster of the bit-flip sweep: broker 1, whose disk is damaged, either alone or with two more brokers and a
+ * separate controller. It keeps broker 1's log lines, and runs clients until they are done.
+ */
+import { nodeCodecs } from '@jackdaw/broker';
+import { isRetriable, type Cluster } from '@jackdaw/client';
+import { calmPlan } from '../cluster/draw-plan.ts';
+import type { NodePlan, RunPlan } from '../cluster/plan.ts';
+import { SimCluster } from '../cluster/sim-cluster.ts';
+import { Trace } from '../kernel/trace.ts';
+import { SimClient } from '../node/sim-client.ts';
+import type { SimNode } from '../node/sim-node.ts';
+import { ProcessDied } from '../world/process.ts';
+
+export interface SweepClusterOptions {
+  readonly replicas: 1 | 3;
+  readonly seed: number;
+  /** How far the wall clocks are ahead of those of a new simulation. */
+  readonly wallOffsetMs: number;
+}
+
+const deadlineMs = 30_000;
+
+export class SweepCluster {
+  readonly cluster: SimCluster;
+  /** What all nodes have logged. */
+  readonly lines: string[] = [];
+  #uncaught: Error | null = null;
+  #clients = 0;
+
+  constructor(options: SweepClusterOptions) {
+    this.cluster = new SimCluster(planOf(options), new Trace((line) => void this.lines.push(line)));
+    this.cluster.world.loop.onUncaught = (owner, error) => {
+      if (error instanceof ProcessDied || owner?.isDead === true) return;
+      this.#uncaught ??= new Error(`uncaught in ${owner?.name}: ${error instanceof Error ? error.stack : String(error)}`);
+    };
+  }
+
+  get victim(): SimNode {
+    return this.cluster.node(1);
+  }
+
+  get wallMs(): number {
+    return this.cluster.world.wallMs + this.victim.clockFault.wallOffsetMs;
+  }
+
+  run(durationMs: number): void {
+    const { loop } = this.cluster.world;
+    loop.run(loop.nowMs + durationMs);
+  }
+
+  /** Throws if the condition does not come true in time. */
+  until(what: string, condition: () => boolean): void {
+    const { loop } = this.cluster.world;
+    loop.run(loop.nowMs + deadlineMs, () => this.#uncaught !== null || condition());
+    if (this.#uncaught !== null) throw this.#uncaught;
+    if (!condition()) throw new Error(`timed out: ${what}`);
+  }
+
+  /** Whether broker 1 leads every partition, with all replicas in sync. */
+  get isLedByVictim(): boolean {
+    const topics = [...(this.cluster.image?.topicsById.values() ?? [])].filter(({ name }) => !name.startsWith('__'));
+    const partitions = topics.flatMap((topic) => [...topic.partitions.values()]);
+    return (
+      this.victim.broker !== null &&
+      partitions.every(({ leader, isr, replicas }) => leader === 1 && isr.length === replicas.length)
+    );
+  }
+
+  /** Runs a client to its end, and throws what it throws. */
+  withClient<T>(what: string, work: (connection: Cluster, client: SimClient) => Promise<T>): T {
+    const { world, bootstrap } = this.cluster;
+    const settings = { codecs: nodeCodecs, connectTimeoutMs: 500, retryBackoffMs: 50 };
+    const client = new SimClient({ name: `client${++this.#clients}`, world, seed: this.#clients, bootstrap, settings });
+    const outcomes: ({ readonly value: T } | { readonly error: unknown })[] = [];
+    client.spawn(
+      async () => void outcomes.push({ value: await work(await connectWhenReady(client), client) }),
+      (error) => void outcomes.push({ error }),
+    );
+    try {
+      this.until(what, () => outcomes.length > 0);
+    } finally {
+      client.process.die('killed');
+    }
+    const [outcome = { error: 'no outcome' }] = outcomes;
+    if ('error' in outcome) throw new Error(`${what}: ${String(outcome.error)}`, { cause: outcome.error });
+    return outcome.value;
+  }
+
+  close(): void {
+    for (const node of this.cluster.nodes) node.kill('killed', 'processOnly');
+    this.cluster.world.loop.clear();
+  }
+}
+
+/** A broker refuses connections until it has caught up. */
+async function connectWhenReady(client: SimClient): Promise<Cluster> {
+  for (;;) {
+    try {
+      return await client.connect();
+    } catch (error) {
+      if (!isRetriable(error)) throw error;
+      await client.sleep(100);
+    }
+  }
+}
+
+function planOf({ replicas, seed, wallOffsetMs }: SweepClusterOptions): RunPlan {
+  const calm = calmPlan(seed);
+  const template = calm.nodes[0] as NodePlan;
+  const roles: NodePlan['roles'][] = replicas === 1 ? ['broker,controller'] : ['broker', 'broker', 'broker', 'controller'];
+  const nodes = roles.map((role, i) => ({
+    ...template,
+    id: i + 1,
+    roles: role,
+    clockFault: { ...template.clockFault, wallOffsetMs },
+  }));
+  const settings = {
+    'admin.port': '-1',
+    'min.insync.replicas': String(Math.min(2, replicas)),
+    'offsets.topic.replication.factor': String(replicas),
+    'offsets.topic.num.partitions': '1',
+    'transaction.state.log.replication.factor': String(replicas),
+    'transaction.state.log.min.isr': String(Math.min(2, replicas)),
+    'transaction.state.log.num.partitions': '1',
+    'broker.heartbeat.interval.ms': '500',
+    'broker.session.timeout.ms': '3000',
+    'leader.imbalance.check.interval.seconds': '1',
+    'log.index.interval.bytes': '200',
+    'log.retention.check.interval.ms': '500',
+    'log.initial.task.delay.ms': '0',
+    'log.cleaner.backoff.ms': '500',
+    'log.flush.offset.checkpoint.interval.ms': '1000',
+    'replica.high.watermark.checkpoint.interval.ms': '1000',
+  };
+  return { ...calm, nodes, voters: [nodes.length], settings, topics: [] };
+}
+
+/** Runs `work` from a callback of Node's event loop, which the simulator's loop requires. */
+export function inOwnTurn<T>(work: () => T): Promise<T> {
+  return new Promise((resolve, reject) => {
+    setImmediate(() => {
+      try {
+        resolve(work());
+      } catch (error) {
+        reject(error instanceof Error ? error : new Error(String(error)));
+      }
+    });
+  });
+}

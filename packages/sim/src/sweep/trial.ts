@@ -1,0 +1,173 @@
+/**
+ * One trial of the sweep: flips one bit on broker 1's disk, restarts the cluster, makes broker 1 the leader, and reads
+ * everything.
+ *
+ * With three replicas nothing acknowledged may be missing, neither on broker 1 nor on the others after it is killed. With one
+ * replica only the records of the damaged batch may be missing, and then the broker must have logged the damage and counted it.
+ */
+import { Consumer, fetchOffsets, KafkaError, listOffsets, Producer, type Cluster } from '@jackdaw/client';
+import { batchBaseOffset, batchLastOffset, ErrorCode } from '@jackdaw/protocol';
+import { basename, dirname } from 'node:path';
+import { batchesIn } from '../faults/damage-faults.ts';
+import type { SimClient } from '../node/sim-client.ts';
+import { kindOfFile } from './file-kinds.ts';
+import { committedOffset, type AcknowledgedRecord, type StoppedCluster } from './stopped-cluster.ts';
+import { SweepCluster } from './sweep-cluster.ts';
+
+export interface Flip {
+  readonly path: string;
+  /** Counted from the start of the file. */
+  readonly bit: number;
+}
+
+export type Outcome = 'harmless' | 'recovered' | 'refused to start' | 'batch lost' | 'deletion undone';
+
+export interface TrialResult {
+  readonly outcome: Outcome | 'FAILED';
+  readonly failure?: string;
+  readonly lines: readonly string[];
+}
+
+/** For the control: a restart without damage. */
+export const noFlip: Flip = { path: '', bit: 0 };
+
+export function runTrial(stopped: StoppedCluster, flip: Flip): TrialResult {
+  // With the first run's seed, the brokers would draw their former incarnation ids again.
+  const sweep = new SweepCluster({ replicas: stopped.replicas, seed: stopped.seed + 1 + flip.bit, wallOffsetMs: 60_000 });
+  try {
+    return { outcome: damageAndVerify(sweep, stopped, flip), lines: sweep.lines };
+  } catch (error) {
+    return { outcome: 'FAILED', failure: error instanceof Error ? error.message : String(error), lines: sweep.lines };
+  } finally {
+    sweep.close();
+  }
+}
+
+function damageAndVerify(sweep: SweepCluster, stopped: StoppedCluster, flip: Flip): Outcome {
+  const { cluster, victim } = sweep;
+  for (const [i, disks] of stopped.disks.entries()) cluster.node(i + 1).copyDisksOf(disks);
+  if (flip !== noFlip) victim.disk.flipBit(flip.path, flip.bit);
+  const wasRefused = start(sweep, flip);
+  const found = readEverything(sweep, stopped);
+  const { logManager, replicas } = victim.services ?? {};
+  const isCounted = (logManager?.damagedLogs ?? 0) + (logManager?.damagedFiles ?? 0) + (replicas?.corruptBatches ?? 0) > 0;
+  const isReported = isCounted && sweep.lines.some((line) => /node1\.\d+ +(warn|error): .*(damaged|corrupt)/.test(line));
+  const loss = judge(stopped, flip, found);
+  if (loss !== null && !isReported) throw new Error(`${loss}, but the broker did not report damage`);
+  for (const { path } of victim.disk.files()) kindOfFile(path);
+  if (stopped.replicas > 1) {
+    sweep.until('broker 1 is in sync again', () => sweep.isLedByVictim);
+    victim.kill('killed', 'processOnly');
+    judge(stopped, flip, readEverything(sweep, stopped));
+  }
+  const fatal = cluster.fatals[wasRefused ? 1 : 0];
+  if (fatal !== undefined) throw new Error(`node ${fatal.nodeId} crashed: ${fatal.error.message}`);
+  return loss ?? (wasRefused ? 'refused to start' : isReported ? 'recovered' : 'harmless');
+}
+
+/** Returns whether broker 1 refused to start until its operator had corrected the file. */
+function start(sweep: SweepCluster, { path, bit }: Flip): boolean {
+  const { cluster, victim } = sweep;
+  // In half of the trials the damaged broker is back first, and is the only candidate for leader.
+  for (const node of cluster.nodes) if (node === victim || !node.isBroker || bit % 2 === 0) node.start();
+  sweep.run(1_500);
+  for (const node of cluster.nodes) if (node.starts === 0) node.start();
+  sweep.until('broker 1 starts', () => victim.broker !== null || cluster.fatals.length > 0);
+  const refusal = cluster.fatals[0]?.error;
+  if (refusal !== undefined) {
+    if (basename(path) !== 'meta.properties') throw new Error(`broker 1 does not start: ${refusal.message}`);
+    victim.disk.flipBit(path, bit);
+    victim.start();
+  }
+  // Long enough for retention and compaction to act on what the broker has read.
+  sweep.run(1_000);
+  sweep.until('broker 1 leads with all replicas in sync', () => sweep.isLedByVictim);
+  sweep.run(600);
+  return refusal !== undefined;
+}
+
+interface Found {
+  /** Values by `<topic>-<partition>@<offset>`. */
+  readonly values: ReadonlyMap<string, string>;
+  readonly committedOffset: number | undefined;
+  /** The record that was looked up by its timestamp, and the offset that the broker returned. */
+  readonly lookups: readonly (readonly [AcknowledgedRecord, number])[];
+}
+
+function readEverything(sweep: SweepCluster, { records }: StoppedCluster): Found {
+  return sweep.withClient('read everything', async (connection, client) => {
+    const values = await consumeToEnd(connection, client, records);
+    const lookups: [AcknowledgedRecord, number][] = [];
+    for (const record of records.filter(({ topic }, i) => topic === 'expiring' && i % 2 === 0)) {
+      const [found] = await listOffsets(connection, [{ ...record, at: { timestamp: record.timestamp } }]);
+      lookups.push([record, found?.offset ?? -1]);
+    }
+    const [committed] = await fetchOffsets(connection, committedOffset.groupId);
+    return { values, lookups, committedOffset: committed?.offset };
+  });
+}
+
+/** Writes one more record to every partition, and reads up to it. */
+async function consumeToEnd(
+  connection: Cluster,
+  client: SimClient,
+  records: readonly AcknowledgedRecord[],
+): Promise<Map<string, string>> {
+  const partitions = [
+    ...new Map(records.map(({ topic, partition }) => [`${topic}-${partition}`, { topic, partition }])).values(),
+  ];
+  const producer = new Producer(connection);
+  const ends = await Promise.all(partitions.map((target) => producer.send({ ...target, key: client.name, value: 'end' })));
+  const consumer = new Consumer(connection, { isolationLevel: 'read_committed', autoOffsetReset: 'none', maxWaitMs: 100 });
+  consumer.assign(partitions.map((target) => ({ ...target, start: 'earliest' })));
+  const values = new Map<string, string>();
+  while (!ends.every((end) => values.has(keyOf(end)))) {
+    try {
+      for (const record of await consumer.poll(200)) values.set(keyOf(record), Buffer.from(record.value ?? []).toString());
+    } catch (error) {
+      // The read that finds a damaged batch fails, and sets off the repair.
+      if (!(error instanceof KafkaError) || error.code !== ErrorCode.CORRUPT_MESSAGE) throw error;
+      await client.sleep(100);
+    }
+  }
+  return values;
+}
+
+/** Returns the loss that one replica cannot avoid, if there is one. Throws on any other difference. */
+function judge(stopped: StoppedCluster, flip: Flip, found: Found): 'batch lost' | 'deletion undone' | null {
+  const isOnlyCopy = stopped.replicas === 1;
+  const isInDamagedBatch = damagedBatch(stopped, flip);
+  let loss: 'batch lost' | 'deletion undone' | null = null;
+  for (const record of stopped.records) {
+    const value = found.values.get(keyOf(record));
+    const isWanted = record.state === 'live' || record.state === 'replaced';
+    if (value === undefined ? record.state !== 'live' : isWanted && value === record.value) continue;
+    const isGone = value === undefined || value === 'end';
+    if (isOnlyCopy && isGone && isInDamagedBatch(record)) loss = 'batch lost';
+    else if (isOnlyCopy && record.state === 'deleted' && flip.path.endsWith('log-start-offset-checkpoint'))
+      loss = 'deletion undone';
+    else throw new Error(`${keyOf(record)} is ${value ?? 'missing'}; it was acknowledged as ${record.value} (${record.state})`);
+  }
+  for (const [record, offset] of found.lookups) {
+    if (offset >= 0 && offset <= record.offset) continue;
+    if (!isOnlyCopy || !isInDamagedBatch(record)) throw new Error(`a lookup by timestamp skips ${keyOf(record)}`);
+  }
+  if (found.committedOffset === committedOffset.offset) return loss;
+  if (isOnlyCopy && /__consumer_offsets-0\/\d+\.log$/.test(flip.path)) return 'batch lost';
+  throw new Error(`the group's committed offset is ${found.committedOffset}`);
+}
+
+function damagedBatch({ disks }: StoppedCluster, { path, bit }: Flip): (record: AcknowledgedRecord) => boolean {
+  const disk = disks[0]?.disk;
+  const bytes = disk?.contentOf(path) ?? null;
+  if (disk === undefined || bytes === null || !/\.log(\.swap)?$/.test(path)) return () => false;
+  const position = batchesIn(disk, path).findLast((start) => start <= bit >> 3) ?? 0;
+  return ({ topic, partition, offset }) =>
+    `${topic}-${partition}` === basename(dirname(path)) &&
+    offset >= batchBaseOffset(bytes, position) &&
+    offset <= batchLastOffset(bytes, position);
+}
+
+function keyOf({ topic, partition, offset }: Pick<AcknowledgedRecord, 'topic' | 'partition' | 'offset'>): string {
+  return `${topic}-${partition}@${offset}`;
+}
