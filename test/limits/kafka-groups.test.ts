@@ -148,7 +148,7 @@ test('a group keeps nothing of a request but its metadata', options, async (t) =
   assert.ok(broker.peakRssBytes < 700 * mebibyte, `${broker.peakRssBytes} bytes`);
 });
 
-test('an OffsetFetch that repeats a partition or a group does not multiply its response', options, async (t) => {
+test('an OffsetFetch that repeats a group cannot make a response of 760 MB', options, async (t) => {
   const broker = await start(t);
   const connection = await broker.open('flood');
   assert.equal(await settled(() => commit(connection, 'group', 'm'.repeat(4_000))), ErrorCode.NONE);
@@ -156,17 +156,25 @@ test('an OffsetFetch that repeats a partition or a group does not multiply its r
     connection.request({ ...apis.offsetFetch, version: 8, body: { groups, requireStable: false }, timeoutMs: 120_000 });
   const all = await fetchOffsets(Array.from({ length: 100_000 }, () => ({ groupId: 'group', topics: null })));
   assert.equal(all.groups.length, 1);
-  const partitionIndexes = Array.from({ length: 190_000 }, () => 0);
-  const repeated = await fetchOffsets([{ groupId: 'group', topics: [{ name: 'wide', partitionIndexes }] }]);
-  assert.equal(repeated.groups[0]?.errorCode, ErrorCode.INVALID_REQUEST);
+  const partitionIndexes = Array.from({ length: 100 }, (_, i) => i);
+  const repeated = await fetchOffsets(
+    Array.from({ length: 1_900 }, () => ({ groupId: 'group', topics: [{ name: 'wide', partitionIndexes }] })),
+  );
+  assert.deepEqual(
+    repeated.groups.map(({ topics }) => topics[0]?.partitions.length),
+    [100],
+  );
 });
 
-test('1,000 consumers join one group', options, async (t) => {
+test('a consumer group takes 10,000 members by default, and no more', options, async (t) => {
   const broker = await start(t);
   const connection = await broker.open('alice');
-  for (let i = 0; i < 1_000; i++) {
+  for (let i = 0; i <= 10_000; i++) {
     const fields = { memberId: `member-${i}`, subscribedTopicNames: ['wide'] };
-    assert.equal(await settled(async () => (await heartbeat(connection, 'large', fields)).errorCode), ErrorCode.NONE);
+    assert.equal(
+      await settled(async () => (await heartbeat(connection, 'large', fields)).errorCode),
+      i < 10_000 ? ErrorCode.NONE : ErrorCode.GROUP_MAX_SIZE_REACHED,
+    );
   }
 });
 

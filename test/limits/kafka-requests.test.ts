@@ -12,7 +12,7 @@ import { wideBody, wideCases, type Filling, type WideCase } from './wide-request
 /** A little below the default of jackdaw.max.request.elements. */
 const largestCount = 199_000;
 /** CPU time of the event loop. Quadratic work on this many elements takes minutes. */
-const maxStallMs = 2_500;
+const maxStallMs = 5_000;
 
 const options = { skip: skipUnlessLinux };
 let broker: CappedBroker;

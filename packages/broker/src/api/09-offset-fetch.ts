@@ -7,7 +7,7 @@
 import { offsetFetchGroupsOf, offsetFetchResponseOf, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
 import { apis, ErrorCode, type OffsetFetchResponse } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
-import { coordinatorContext, withoutRepeatedListings } from './group-requests.ts';
+import { coordinatorContext } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 import { topicNameOf } from '../replica/topic-lookup.ts';
@@ -25,7 +25,7 @@ export const offsetFetchHandler = defineHandler({
   access: ({ askedByHandler }) => askedByHandler(describeGroup, describeTopic),
   handle: async (broker, request, context) => {
     const { requireStable } = request;
-    const groups = withoutRepeatedListings(offsetFetchGroupsOf(request, context.version));
+    const groups = offsetFetchGroupsOf(request, context.version);
     const answers = await Promise.all(groups.map((group) => fetchAllowed(broker, { group, requireStable }, context)));
     return offsetFetchResponseOf(answers, context.version);
   },

@@ -1,0 +1,29 @@
+/** Subscription patterns are matched a bounded amount at a time, and only against topics that the client may describe. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { PatternMatcher } from '../src/consumer/pattern-matcher.ts';
+
+const names = Array.from({ length: 100 }, (_, i) => `${i}`.padStart(200, 'a'));
+const topics = { topicNames: () => names };
+
+test('topics that the client may not describe cost no matching', () => {
+  const matcher = new PatternMatcher('(.*a){500}');
+  const budget = { steps: 2_000 };
+  matcher.requestScan(() => false);
+  matcher.advance(topics, budget);
+  assert.deepEqual(matcher.takeResult(), []);
+  assert.ok(budget.steps > 0);
+});
+
+test('a scan takes several calls, and finishes although every call requests a new one', () => {
+  const matcher = new PatternMatcher('a+7');
+  let result: string[] | null = null;
+  let calls = 0;
+  for (; result === null && calls < 1_000; calls++) {
+    matcher.requestScan(undefined);
+    matcher.advance(topics, { steps: 5_000 });
+    result = matcher.takeResult();
+  }
+  assert.deepEqual(result, [names[7]]);
+  assert.ok(calls > 5);
+});
