@@ -168,3 +168,27 @@ limitTest('producers with 330,000 different ids', async (broker) => {
     remembered = topics[0]?.partitions.reduce((sum, { activeProducers }) => sum + activeProducers.length, 0) ?? Infinity;
   }
 });
+
+limitTest('10,000 topics are created, described, and listed for 100 clients at once', async (broker) => {
+  const alice = await broker.open('alice');
+  const names = Array.from({ length: 10_000 }, (_, i) => `topic-${i}`);
+  const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }));
+  const timeoutMs = 300_000;
+  const created = await alice.request({
+    ...apis.createTopics,
+    version: 7,
+    body: { topics, timeoutMs, validateOnly: false },
+    timeoutMs,
+  });
+  assert.deepEqual(new Set(created.topics.map(({ errorCode }) => errorCode)), new Set([0]));
+  const resources = names.map((resourceName) => ({ resourceType: 2, resourceName, configurationKeys: null }));
+  const body = { resources, includeSynonyms: false, includeDocumentation: false };
+  const { results } = await alice.request({ ...apis.describeConfigs, version: 4, body, timeoutMs });
+  assert.equal(results.filter(({ configs }) => configs.length > 0).length, names.length);
+  const list = async (): Promise<void> => {
+    const all = { topics: null, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: false };
+    const response = await (await broker.open('flood')).request({ ...apis.metadata, version: 12, body: all, timeoutMs });
+    assert.equal(response.topics.length, names.length + 1);
+  };
+  await Promise.all(Array.from({ length: 100 }, list));
+});
