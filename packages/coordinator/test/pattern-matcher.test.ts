@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PatternMatcher } from '../src/consumer/pattern-matcher.ts';
+import { compilePattern } from '../src/consumer/subscription-pattern.ts';
 
 const names = Array.from({ length: 100 }, (_, i) => `${i}`.padStart(200, 'a'));
 const topics = { topicNames: () => names };
@@ -26,4 +27,12 @@ test('a scan takes several calls, and finishes although every call requests a ne
   }
   assert.deepEqual(result, [names[7]]);
   assert.ok(calls > 5);
+});
+
+test('a pattern that is slow to compile is rejected for its size', () => {
+  const range = '[B-\\x{1e942}]';
+  assert.ok('matches' in compilePattern(`(?i)${range}[a-z]+`));
+  assert.ok('matches' in compilePattern(range.repeat(100)));
+  assert.ok('error' in compilePattern(`(?i)${range.repeat(100)}`));
+  assert.ok('error' in compilePattern(`[${'\\pL'.repeat(3_000)}]`));
 });

@@ -4,6 +4,7 @@
  *
  * Where a group is not, or where nobody could say, its start is −1, as in Kafka.
  */
+import { Slices } from '@jackdaw/base';
 import { apis, ErrorCode, errorName, refusalFor, zeroUuid } from '@jackdaw/protocol';
 import type { DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
@@ -20,6 +21,9 @@ type Group = DescribeShareGroupOffsetsResponseDraft['groups'][number];
 type Topic = Group['topics'][number];
 type Partition = Topic['partitions'][number];
 
+/** Each group takes requests to share coordinators and to partition leaders. */
+const maxConcurrentGroups = 64;
+
 export const describeShareGroupOffsetsHandler = defineHandler({
   api: apis.describeShareGroupOffsets,
   access: ({ inTurn, requiresOfEach, askedByHandler }) =>
@@ -31,10 +35,17 @@ export const describeShareGroupOffsetsHandler = defineHandler({
       ),
       askedByHandler(describeTopic),
     ),
-  handle: async (broker, { groups }, context) => ({
-    throttleTimeMs: 0,
-    groups: await Promise.all(withoutRepeatedListings(groups).map((asked) => describeGroup(broker, asked, context))),
-  }),
+  handle: async (broker, request, context) => {
+    const asked = withoutRepeatedListings(request.groups);
+    const slices = new Slices('DescribeShareGroupOffsets', broker);
+    const groups: Group[] = [];
+    for (let start = 0; start < asked.length && !context.connection.isClosed; start += maxConcurrentGroups) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      const some = asked.slice(start, start + maxConcurrentGroups);
+      groups.push(...(await Promise.all(some.map((group) => describeGroup(broker, group, context)))));
+    }
+    return { throttleTimeMs: 0, groups };
+  },
   refuse: ({ groups }, { errorCode }) => ({
     throttleTimeMs: 0,
     groups: groups.map(({ groupId }) => groupError(groupId, errorCode)),
@@ -81,8 +92,11 @@ function refusedTopic({ topicName, partitions }: WantedTopic): Topic {
 async function describeTopics(broker: BrokerServices, groupId: string, wanted: readonly WantedTopic[]): Promise<Topic[]> {
   const ids = broker.image().topicIdsByName;
   const partitions = wanted.flatMap(({ topicName, partitions: ofTopic }) => {
-    const topicId = ids.get(topicName);
-    return topicId === undefined ? [] : ofTopic.map((partition) => ({ topicId, topicName, partition }));
+    const topic = broker.image().topicByName(topicName);
+    if (topic === null) return [];
+    // Only partitions that exist can have state, so only those are worth a request to a share coordinator.
+    const existing = [...new Set(ofTopic)].filter((partition) => topic.partitions.has(partition));
+    return existing.map((partition) => ({ topicId: topic.id, topicName, partition }));
   });
   const summaries = await broker.shareStateClient.summarize(groupId, partitions);
   const begun = partitions.filter((_, i) => {

@@ -38,6 +38,7 @@ const token = /\\[pP](?:\{[^}]*\}|.)|\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\{(\d+)(?:(,
 function expandedSize(text: string): number {
   /** Sizes of the groups that are open, the innermost last, each without its last element. */
   const groups = [0];
+  const ignoresCase = /\(\?[a-zA-Z]*i/.test(text);
   let element = 0;
   for (const [part, least, , most] of text.matchAll(token)) {
     if (least !== undefined) element *= Math.max(1, Number(least), Number(most ?? 0));
@@ -47,10 +48,17 @@ function expandedSize(text: string): number {
     } else if (part === ')') element += groups.length > 1 ? (groups.pop() ?? 0) : 0;
     else {
       groups.push((groups.pop() ?? 0) + element);
-      // A class of Unicode has a table of its own.
-      element = /^\\p/iu.test(part) ? 10 : 1;
+      element = sizeOfToken(part, ignoresCase);
     }
     if (element > maxPatternSize) return element;
   }
   return groups.reduce((sum, size) => sum + size, element);
+}
+
+/** A Unicode class has a table of its own. The compiler folds the case of a range beyond ASCII one code point at a time. */
+function sizeOfToken(part: string, ignoresCase: boolean): number {
+  if (part.length === 1) return 1;
+  const unicodeClasses = part.match(/\\p/giu)?.length ?? 0;
+  const wideRanges = ignoresCase ? (part.match(/-(?:\\x\{|\P{ASCII})/gu)?.length ?? 0) : 0;
+  return Math.max(1, 10 * unicodeClasses + 1_000 * wideRanges);
 }
