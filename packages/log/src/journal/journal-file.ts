@@ -2,7 +2,7 @@
  * Reads one of the journal's two files after a crash: the frames of its last generation, including what can be recovered from
  * damaged ones. `found-journal.ts` combines the two files.
  */
-import { sometimes, type BytePosition } from '@jackdaw/base';
+import type { BytePosition } from '@jackdaw/base';
 import { hasUnwrittenSector } from '../disk/bit-errors.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
 import { correctFrame, intactEntries } from './damaged-frames.ts';
@@ -74,7 +74,6 @@ function readCorrectedFrames({ path, bytes, onDamagedFile }: JournalFileSource, 
     for (const position of suspects) tried.add(position);
     const corrected = suspects.filter((position) => correctFrame(bytes, position, secret));
     if (corrected.length === 0) return frames;
-    sometimes('log: flipped bit in the journal corrected');
     const problem = `a bit has flipped in the frame at byte ${corrected.join(', ')}`;
     onDamagedFile?.({ path, problem, consequence: 'the bit is corrected, and no record is lost' });
   }

@@ -6,7 +6,7 @@
  * follow a torn write stay out: they were never acknowledged, and an idempotent producer would take their presence as proof that
  * the torn one was written (B2).
  */
-import { sometimes, type LeaderEpoch, type Offset } from '@jackdaw/base';
+import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchLastOffset,
@@ -52,7 +52,6 @@ export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch): P
   await log.flush();
   if (lost.length > 0) keepDamagedBytes(log.current.segments.active, unusable);
   await removeSalvage(fs, directory.path);
-  sometimes('log: batches salvaged for an only copy');
   return { lost };
 }
 

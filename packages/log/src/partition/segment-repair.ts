@@ -5,7 +5,7 @@
  * Intact batches keep their offsets, and an empty batch covers those that are lost. The new file replaces the old one by the same
  * steps as after compaction, so a crash leaves one or the other (B15).
  */
-import { sometimes, type Offset } from '@jackdaw/base';
+import type { Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, leaderEpochPosition } from '@jackdaw/protocol';
 import { CompactedFile } from '../compaction/compacted-file.ts';
 import { replaceSegments } from '../compaction/segment-swap.ts';
@@ -47,7 +47,6 @@ export async function repairSegment(log: OpenLog, offset: Offset): Promise<Repai
     keepDamagedBytes(segment, keptBefore === null ? unusable : [keptBefore, ...unusable]);
     segments.corruptOffset = null;
     await segments.context.fs.syncDirectory(segments.context.directory.path);
-    sometimes('log: damaged segment of an only copy rewritten');
     return { lost };
   } catch (error) {
     // Retention may have deleted the segment's file under the read.

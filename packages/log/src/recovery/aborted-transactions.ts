@@ -5,7 +5,6 @@
  * checksum. So the index is rebuilt from the batches, and only reported if the result differs from the file and matches the
  * checksum.
  */
-import { sometimes } from '@jackdaw/base';
 import { readSmallFile } from '../disk/fs.ts';
 import { timeIndexSuffix, transactionChecksumSuffix, transactionIndexSuffix } from '../files/file-names.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -36,7 +35,6 @@ export class AbortedTransactionLoader {
   reportDamage(): void {
     for (const [segment, checksum] of this.#mismatches) {
       if (!matches(encodeTransactionIndex(segment.aborted), checksum)) continue;
-      sometimes('log: damaged transaction index rebuilt');
       const path = segment.path(transactionIndexSuffix);
       segment.context.onDamagedFile?.({ path, problem: 'its checksum is wrong', consequence: 'it is rebuilt from the batches' });
     }

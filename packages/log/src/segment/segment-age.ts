@@ -5,7 +5,6 @@
  * segment early, and the followers would adopt the new log start offset. The file's modification time usually agrees that the
  * segment has expired. If it does not, the batches decide.
  */
-import { sometimes } from '@jackdaw/base';
 import { batchMaxTimestamp } from '@jackdaw/protocol';
 import { timeIndexSuffix } from '../files/file-names.ts';
 import { scanBatches } from './batch-scanner.ts';
@@ -32,7 +31,6 @@ export async function confirmTimestamp(segment: Segment): Promise<void> {
     // A damaged batch hides its timestamp and those after it.
     segment.confirmTimestamp(end < range.end ? Math.max(largest, segment.lastAppendMs) : largest);
     if (largest <= indexed) return;
-    sometimes('log: retention finds a time index wrong');
     segment.context.onDamagedFile?.({
       path: segment.path(timeIndexSuffix),
       problem: `it gives the largest timestamp as ${indexed}, but a batch has ${largest}`,

@@ -85,16 +85,14 @@ export function bitRot(context: FaultContext): void {
   const { cluster, prng } = context;
   const node = victim(context);
   if (node === null) return;
+  const damage = (): void => (prng.chance(0.5) ? flipBits : flipInEveryFile)(context, node);
   if (!isCovered(cluster, node.id)) {
-    damageWhenAllowed(context, { node, isAllowed: () => isDispensable(cluster, node.id), damage: () => flipBits(context, node) });
+    damageWhenAllowed(context, { node, isAllowed: () => isDispensable(cluster, node.id), damage });
   } else if (prng.chance(0.5)) {
     sometimes('fault: bits flip under a running broker');
     cluster.damaged.add(node.id);
     flipBits(context, node);
-  } else {
-    const flip = prng.chance(0.5) ? flipBits : flipInEveryFile;
-    damageWhenAllowed(context, { node, isAllowed: () => true, damage: () => flip(context, node) });
-  }
+  } else damageWhenAllowed(context, { node, isAllowed: () => true, damage });
 }
 
 function victim({ cluster, book }: FaultContext): SimNode | null {
@@ -152,7 +150,7 @@ function flipBits({ cluster, prng }: FaultContext, node: SimNode): void {
 }
 
 /** One bit flips in every file beside the segments, where it turns a value into another plausible one. The node must be down. */
-function flipInEveryFile({ cluster, prng }: FaultContext, node: SimNode): void {
+export function flipInEveryFile({ cluster, prng }: FaultContext, node: SimNode): void {
   sometimes('fault: a bit flips in every file beside the logs');
   for (const { path, sizeBytes } of node.disk.files()) {
     if (sizeBytes === 0 || vital.test(path) || /\.(log|swap|salvage|snapshot)$/.test(path) || !prng.chance(0.7)) continue;

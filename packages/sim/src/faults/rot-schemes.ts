@@ -8,7 +8,7 @@ import { batchSizeInBytes } from '@jackdaw/protocol';
 import type { SimNode } from '../node/sim-node.ts';
 import { isCovered, victimOf } from './atlas.ts';
 import { pick, type FaultContext } from './context.ts';
-import { batchesIn, damageWhenAllowed } from './damage-faults.ts';
+import { batchesIn, damageWhenAllowed, flipInEveryFile } from './damage-faults.ts';
 import { cutAllPower } from './process-faults.ts';
 import { logOf } from './storage-schemes.ts';
 import { isolated, pickPartition, readAll, shut, when, type Placed } from './scheme.ts';
@@ -68,7 +68,8 @@ const rebalancedMs = 1_300;
 
 /**
  * The epoch of one batch flips while its broker is down: of any, of the last one of a log that it then has to lead, or of the
- * last one of which there is no other copy, and which has to be led with all the same.
+ * last one of which there is no other copy, and which has to be led with all the same. Sometimes the files beside the logs are
+ * damaged instead.
  */
 export function rotEpoch(context: FaultContext): void {
   if (rotOnlyCopy(context)) return;
@@ -84,7 +85,8 @@ export function rotEpoch(context: FaultContext): void {
     onDue: () => {
       const node = victim(context);
       if (node === null) return;
-      damageWhenAllowed(context, { node, isAllowed: () => true, damage: () => flipEpoch(context, node) });
+      const damage = (): void => (context.prng.chance(0.5) ? flipEpoch : flipInEveryFile)(context, node);
+      damageWhenAllowed(context, { node, isAllowed: () => true, damage });
       if (context.prng.chance(0.3)) cutAllPower(context);
     },
   });
