@@ -49,7 +49,8 @@ export function openEventStream(scope: RequestScope): EventStream {
 /** Resolves when the client can take more. Rejects if there is no memory for the text, or the scope is aborted. */
 export async function writeAndDrain(scope: RequestScope, text: string): Promise<void> {
   const { response, signal } = scope;
-  const size = Buffer.byteLength(text);
+  // The caller holds the text while its bytes wait for the socket.
+  const size = text.length + Buffer.byteLength(text);
   scope.reserve(size);
   if (!response.writableEnded && !response.write(Buffer.from(text))) {
     await new Promise<void>((resolve) => {

@@ -20,7 +20,7 @@ export class WorkNeededError extends Error {
 }
 
 /** Characters that are parsed on the event loop: this takes some milliseconds. */
-const maxQuickCharacters = 16 * 1024;
+const maxQuickCharacters = 4 * 1024;
 /** The same for comparisons. Those of JSON Schema try all combinations of subschemas. */
 const maxQuickComparisons: ReadonlyMap<string, number> = new Map([['JSON', 1024]]);
 /** Characters of all results that are kept. */
@@ -96,7 +96,8 @@ class DeferredSchema implements ParsedSchema {
   problemsReading(writer: ParsedSchema): readonly string[] {
     if (!(writer instanceof DeferredSchema)) return ['the schemas have different formats'];
     const most = maxQuickComparisons.get(this.#source.type) ?? maxQuickCharacters;
-    const isQuick = this.text.length + writer.text.length <= most;
+    const isQuick =
+      this.text.length + writer.text.length <= most && !mayHavePatterns(this.#source) && !mayHavePatterns(writer.#source);
     if (isQuick && this.#own !== null && writer.#own !== null) return this.#own.problemsReading(writer.#own);
     const key = `problems ${this.#key()} ${writer.#key()}`;
     return this.#work.resultOf(key, { kind: 'problems', schema: this.#source, writer: writer.#source }) as readonly string[];
@@ -109,6 +110,11 @@ class DeferredSchema implements ParsedSchema {
   #key(): string {
     return (this.#digest ??= createHash('sha256').update(JSON.stringify(this.#source)).digest('base64'));
   }
+}
+
+/** Comparing `patternProperties` compiles patterns, which can take seconds. An escape could hide the keyword. */
+function mayHavePatterns({ type, text, imports }: SchemaSource): boolean {
+  return type === 'JSON' && (imports.length > 0 || /patternProperties|\\u/.test(text));
 }
 
 function sizeOfAll(text: string, imports: Imports): number {

@@ -42,6 +42,10 @@ interface Account<Task, Answer> {
 
 const idleMs = 30_000;
 const maxQueueMs = 30_000;
+/**
+ * Node can stop a worker that reaches this limit gradually. A single allocation that exceeds it by more than 16 MiB ends the
+ * whole process, so tasks must limit the size of each string and array that they build.
+ */
 const maxThreadHeapBytes = 64 * 1024 * 1024;
 const youngGenerationMb = 6;
 /** A request submits its tasks one by one. The thread waits this long for the next before it turns to a much heavier user. */

@@ -76,7 +76,7 @@ const maxScannedBatchBytes = 100 * 1024 * 1024;
 /** A scan ends after the batch with which it has inflated this much, so that other users get their turn. */
 const maxInflatedPerScan = 32 * 1024 * 1024;
 /** A filter sees this much of a key, of a value and of all headers. It needs them as text, which must fit the thread's heap. */
-const maxSearchedBytes = 4 * 1024 * 1024;
+const maxSearchedBytes = 2 * 1024 * 1024;
 const maxScannedHeaders = 10_000;
 const maxExtraText = 2 * 1024 * 1024;
 

@@ -36,6 +36,8 @@ const maxCodecs = 200;
 /** Characters of the cached codecs' schemas. A codec takes some tens of times as much memory. */
 const maxCachedLength: Readonly<Record<Effort, number>> = { quick: 256 * 1024, full: 512 * 1024 };
 const maxQuickBytes = 8 * 1024;
+/** Larger data could need arrays or strings that are too large for the worker thread. */
+const maxConvertedBytes = 2 * 1024 * 1024;
 /** Error messages quote names from the schema, which can be very long. */
 const maxProblemLength = 1_000;
 
@@ -52,6 +54,9 @@ export class DataConverter {
   /** Null if this is a quick converter and the task needs a full one. */
   convert({ schema, to, bytes }: ConversionTask): Converted | null {
     const effort = this.#effort;
+    if (bytes.length > maxConvertedBytes) {
+      return { bytes: null, problem: `it has ${bytes.length} bytes, and ${maxConvertedBytes} are converted`, isOfSchema: false };
+    }
     if (effort === 'quick' && bytes.length > maxQuickBytes) return null;
     try {
       const codec = this.#codecOf(schema);

@@ -80,6 +80,8 @@ class Decoder {
         const entries: [string, unknown][] = [];
         this.#blocks(() => {
           const key = this.#in.text();
+          // An entry takes three times the memory of a list's item.
+          this.#values += 2;
           entries.push([key, this.#at(key, schema.element)]);
         });
         return Object.fromEntries(entries);

@@ -31,7 +31,7 @@ export interface DataCodec {
 
 const headerSize = 5;
 /** Characters of a schema and its references that a quick codec parses. */
-const maxQuickSchemaLength = 16 * 1024;
+const maxQuickSchemaLength = 4 * 1024;
 
 /** Throws an InvalidSchemaError. Keep the codec for further records, because parsing a schema takes time. */
 export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): DataCodec {

@@ -10,14 +10,18 @@ import { textOf, type Json } from '../json-schema/json-value.ts';
 import { NotQuickError, type Effort } from './data-limits.ts';
 import { InvalidDataError, pathText } from './invalid-data-error.ts';
 import { flatSchema, stepKeyword, valuesKeyword } from './json-schema-flat.ts';
+import { codeSizeOf } from './json-schema-size.ts';
 
 /** Schemas that are applied to a value: a microsecond each. */
 const maxValidationSteps = 500_000;
 /** Comparing so many characters takes as long as one step. */
 const charactersPerStep = 50;
 
-/** ajv generates code for a schema, which takes about 5 ms for each kilobyte. */
-const maxQuickSchemaLength = 4 * 1024;
+/** ajv generates code for a schema, which takes up to half a millisecond for each subschema. */
+const maxQuickNodes = 100;
+const maxQuickCodeLength = 64 * 1024;
+/** The code becomes one string, which must fit the worker thread's heap. */
+const maxCodeLength = 4 * 1024 * 1024;
 /** One step may read the whole schema and all the data. A quick check stops when it may have read this many characters. */
 const maxQuickCharacters = 4_000_000;
 
@@ -26,8 +30,13 @@ export type Check = (data: unknown, length: number) => void;
 
 export function checkOf(text: string, imports: Imports, effort: Effort): Check {
   const schemaLength = [...imports.values()].reduce((sum, imported) => sum + imported.length, text.length);
-  if (effort === 'quick' && schemaLength > maxQuickSchemaLength) return notQuick;
   const schema = flatSchema(text, imports);
+  const { nodes, length: codeLength } = codeSizeOf(schema);
+  if (effort === 'quick' && (nodes > maxQuickNodes || codeLength > maxQuickCodeLength)) return notQuick;
+  if (codeLength > maxCodeLength) {
+    const size = `the paths of its keywords have ${codeLength} characters together, and ${maxCodeLength} are allowed`;
+    throw new InvalidSchemaError(`the schema cannot be used to validate data: ${size}; use shorter names or less nesting`);
+  }
   // Matching takes time proportional to the text times the compiled pattern, and `.{0,999}` compiles to 2,000 instructions.
   if (effort === 'quick' && /"pattern(Properties)?":/.test(JSON.stringify(schema))) return notQuick;
   const steps = new Steps(effort);

@@ -24,6 +24,8 @@ const maxFields = 5_000_000;
 /** Fields with default values in the JSON of a record. Further ones are left out, which means the same. */
 const maxDefaults = 100_000;
 const maxQuickFields = 50_000;
+/** A packed list can have an item for each byte. A longer array would grow by more than a worker thread survives. */
+const maxPackedRecordBytes = 1_300_000;
 
 export function protobufData(text: string, imports: Imports, effort: Effort): DataForm {
   const messages = new Messages(text, imports);
@@ -44,6 +46,9 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
     decode(bytes) {
       // A nested message takes at least two bytes.
       expectAffordable(1 + bytes.length / 2);
+      if (messages.hasPackedFields && bytes.length > maxPackedRecordBytes) {
+        throw new InvalidDataError(`a message with lists of numbers has more than ${maxPackedRecordBytes} bytes`);
+      }
       const reader = new ByteReader(bytes);
       const type = messages.at(readPath(reader));
       return declared(() => {
@@ -59,6 +64,7 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
 class Messages {
   /** The number of fields in the largest message type. */
   readonly mostFields: number;
+  readonly hasPackedFields: boolean;
   readonly #root = new protobuf.Root();
   readonly #space: string;
   readonly #messages: readonly ProtoMessage[];
@@ -72,7 +78,9 @@ class Messages {
       const texts = new Set([text, ...importedFiles(file.dependency, imports).map((one) => one.text)]);
       for (const one of texts) protobuf.parse(one, this.#root, { keepCase: true });
       this.#root.resolveAll();
-      this.mostFields = mostFieldsIn(this.#root);
+      const types = typesIn(this.#root);
+      this.mostFields = types.reduce((most, { fieldsArray }) => Math.max(most, fieldsArray.length), 0);
+      this.hasPackedFields = types.some(({ fieldsArray }) => fieldsArray.some(mayBePacked));
     } catch (error) {
       throw new InvalidSchemaError(`the schema cannot be used to read data: ${textOf(error)}`);
     }
@@ -94,10 +102,13 @@ class Messages {
   }
 }
 
-function mostFieldsIn(namespace: protobuf.NamespaceBase): number {
-  const own = namespace instanceof protobuf.Type ? namespace.fieldsArray.length : 0;
-  const inner = namespace.nestedArray.filter((one) => one instanceof protobuf.Namespace);
-  return inner.reduce((most, one) => Math.max(most, mostFieldsIn(one)), own);
+function typesIn(namespace: protobuf.NamespaceBase): protobuf.Type[] {
+  const inner = namespace.nestedArray.filter((one) => one instanceof protobuf.Namespace).flatMap(typesIn);
+  return namespace instanceof protobuf.Type ? [namespace, ...inner] : inner;
+}
+
+function mayBePacked({ repeated, type, resolvedType }: protobuf.Field): boolean {
+  return repeated && type !== 'string' && type !== 'bytes' && !(resolvedType instanceof protobuf.Type);
 }
 
 function objectsIn(json: unknown): number {
