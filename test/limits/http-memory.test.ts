@@ -176,6 +176,19 @@ function decompressionTests(): void {
 }
 
 function connectionTests(): void {
+  test('100 streams that read the same batch of a megabyte all get it', async (context) => {
+    await broker.capped.createTopic('popular');
+    await broker.produce('popular', batchOf(times(900, () => Buffer.alloc(1_000, 'a'))));
+    const lastOffset = async (): Promise<number> => {
+      const events = broker.api('mallory').events('/topics/popular/events?from=earliest&format=text');
+      for await (const { data } of events) if (data.offset === 899) return data.offset;
+      return -1;
+    };
+    await broker.expectBounded(context, async () => {
+      assert.deepEqual(new Set(await Promise.all(times(100, lastOffset))), new Set([899]));
+    });
+  });
+
   test('one user holds all connections of the API port', async (context) => {
     await broker.expectBounded(context, () => sendMany(1_100, broker.apiPort, [headOf('GET /subjects/alice-value/versions')]));
   });

@@ -5,11 +5,22 @@
  * client continues at any broker with `Last-Event-ID` or `?last-event-id=`. Nothing is fetched while the client does not read.
  */
 import { Slices } from '@jackdaw/base';
-import { Consumer, fetchBatches, isRetriable, KafkaError, listOffsets, TimeoutError, type Cluster } from '@jackdaw/client';
+import {
+  Consumer,
+  fetchBatches,
+  isRetriable,
+  KafkaError,
+  listOffsets,
+  sleepUnlessAborted,
+  TimeoutError,
+  type Cluster,
+  type ConsumedRecord,
+} from '@jackdaw/client';
 import { ApiError, writeAndDrain, type TopicState } from '@jackdaw/http';
 import { expectTopicAcl } from '../http/authorization.ts';
 import { isAnswered, type Call, type Route } from '../http/call.ts';
 import { refusalOf } from '../http/rest-error.ts';
+import { isPrefetchFull } from '../records/prefetch-buffers.ts';
 import { topicOf } from '../topics/find-topic.ts';
 import { eventQueryOf, type EventQuery } from './event-query.ts';
 import { eventText } from './event-text.ts';
@@ -23,6 +34,9 @@ const maxPartitionBytes = 64 * 1024;
 const maxWaitMs = 2_000;
 /** Events are written together, up to this length. */
 const maxWriteLength = 64 * 1024;
+/** Many streams may fetch the same large batch at once. Those without memory for it wait for the others, instead of ending. */
+const memoryBackoffMs = 1_000;
+const maxMemoryRetries = 10;
 
 export const eventRoutes: readonly Route[] = [{ method: 'GET', path: '/topics/:topic/events', answer: follow }];
 
@@ -104,7 +118,7 @@ class Following {
           await this.#findStarts('earliest');
           this.#assign(consumer);
         }
-        const records = await consumer.poll(heartbeatMs);
+        const records = await this.#poll(consumer);
         if (records.length === 0) await this.#writePosition();
         else await this.#tell(records);
         buffer.onDelivered(records);
@@ -113,6 +127,19 @@ class Following {
       signal.removeEventListener('abort', stop);
       buffer.close();
       await consumer.close();
+    }
+  }
+
+  async #poll(consumer: Consumer): Promise<ConsumedRecord[]> {
+    const { host, signal } = this.#call;
+    for (let retries = 0; ; retries++) {
+      try {
+        return await consumer.poll(heartbeatMs);
+      } catch (error) {
+        if (!isPrefetchFull(error) || retries >= maxMemoryRetries) throw error;
+      }
+      await sleepUnlessAborted(host.scheduler, memoryBackoffMs, signal).catch(() => undefined);
+      signal.throwIfAborted();
     }
   }
 
@@ -155,7 +182,7 @@ class Following {
     consumer.assign(this.#partitions.map((partition) => ({ topic, partition, start: this.#offsets.get(partition) ?? 0 })));
   }
 
-  async #tell(records: Awaited<ReturnType<Consumer['poll']>>): Promise<void> {
+  async #tell(records: readonly ConsumedRecord[]): Promise<void> {
     const { host, schemas, signal } = this.#call;
     expectTopicAcl(this.#call, 'READ', this.#topic.name);
     const slices = new Slices('records as events', host);

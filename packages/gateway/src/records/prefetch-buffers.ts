@@ -77,7 +77,7 @@ export class PrefetchBuffer {
       return decoded;
     } catch (error) {
       lease.release();
-      if (error instanceof ApiError && error.code === prefetchFull && (this.#heldBytes > 0 || isIdle())) return skipped;
+      if (isPrefetchFull(error) && (this.#heldBytes > 0 || isIdle())) return skipped;
       throw error;
     }
   };
@@ -132,6 +132,10 @@ export class PrefetchBuffer {
 }
 
 const prefetchFull = 'PREFETCH_MEMORY_FULL';
+
+export function isPrefetchFull(error: unknown): boolean {
+  return error instanceof ApiError && error.code === prefetchFull;
+}
 
 function keyOf({ topic, partition }: TopicPartition): string {
   return `${topic}/${partition}`;
