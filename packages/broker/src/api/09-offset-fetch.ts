@@ -4,6 +4,7 @@
  * A group id may be empty. v1 has no place for an error but the partitions, later versions one for each group. Consumers
  * older than Kafka 3.9 give up on COORDINATOR_NOT_AVAILABLE here, so that becomes NOT_COORDINATOR, as in Kafka.
  */
+import { Slices } from '@jackdaw/base';
 import { offsetFetchGroupsOf, offsetFetchResponseOf, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
 import { apis, ErrorCode, type OffsetFetchResponse } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
@@ -19,6 +20,8 @@ const describeTopic = to('DESCRIBE', 'TOPIC');
 
 /** From this version on a group has an error of its own. */
 const groupErrorVersion = 2;
+/** Each group may wait for its coordinator's pending writes, which takes memory. */
+const maxConcurrentGroups = 256;
 
 export const offsetFetchHandler = defineHandler({
   api: apis.offsetFetch,
@@ -26,7 +29,13 @@ export const offsetFetchHandler = defineHandler({
   handle: async (broker, request, context) => {
     const { requireStable } = request;
     const groups = offsetFetchGroupsOf(request, context.version);
-    const answers = await Promise.all(groups.map((group) => fetchAllowed(broker, { group, requireStable }, context)));
+    const answers: GroupAnswer[] = [];
+    const slices = groups.length > maxConcurrentGroups ? new Slices('OffsetFetch', broker) : null;
+    for (let start = 0; start < groups.length; start += maxConcurrentGroups) {
+      if (slices?.isOver === true) await new Promise<void>(slices.next);
+      const some = groups.slice(start, start + maxConcurrentGroups);
+      answers.push(...(await Promise.all(some.map((group) => fetchAllowed(broker, { group, requireStable }, context)))));
+    }
     return offsetFetchResponseOf(answers, context.version);
   },
   refuse: (request, { errorCode }, { version }) => {
