@@ -23,6 +23,8 @@ export interface WorkResult {
 }
 
 const maxKept = 20;
+/** Characters of the cached schemas, beyond the two that a comparison needs. A parsed schema takes about 20 times as much. */
+const maxKeptLength = 512 * 1024;
 
 export class SchemaWorker {
   readonly #formats: readonly SchemaFormat[];
@@ -62,8 +64,13 @@ export class SchemaWorker {
     const known = at < 0 ? undefined : this.#kept.splice(at, 1)[0];
     const schema = known?.schema ?? this.#parse(source);
     this.#kept.push({ source, schema });
-    if (this.#kept.length > maxKept) this.#kept.shift();
+    while (this.#kept.length > 2 && this.#isOverfull()) this.#kept.shift();
     return schema;
+  }
+
+  #isOverfull(): boolean {
+    const texts = this.#kept.flatMap(({ source }) => [source.text, ...source.imports.map(([, text]) => text)]);
+    return this.#kept.length > maxKept || texts.reduce((sum, text) => sum + text.length, 0) > maxKeptLength;
   }
 
   #parse({ type, isStored, text, imports }: SchemaSource): ParsedSchema {
