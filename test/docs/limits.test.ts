@@ -20,7 +20,7 @@ const rows: readonly Row[] = readFileSync(`${root}docs/limits.md`, 'utf8')
   .map((line) => line.split('|').map((cell) => cell.trim()))
   .map(([, limit = '', value = '', key = '']) => ({ limit, value, key: key.replaceAll('`', '') }));
 
-/** Fixed limits by the constants that hold them, `package/constant`. */
+/** Fixed limits by the constants that hold them, `package/constant`, optionally followed by the end of the file's path. */
 const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^idempotent producers that a partition remembers/, 'log/maxProducersPerLog'],
   [/^records and headers in one batch/, 'protocol/maxRecordsAndHeaders'],
@@ -57,13 +57,76 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^responses that wait/, 'broker/maxResponseMemoryBytes'],
   [/^partitions in all fetch sessions/, 'broker/maxSessionPartitions'],
   [/^topics with metrics/, 'broker/maxTopics'],
-  [/^size of a schema/, 'registry/maxRecordBytes'],
-  [/^size of a request with records/, 'gateway/maxBodyBytes'],
-  [/^records in such a request/, 'gateway/maxRequestRecords'],
-  [/^size of a key or a value, as JSON/, 'gateway/maxValueBytes'],
-  [/^event streams/, 'gateway/maxStreams'],
-  [/^consumers over HTTP/, 'gateway/maxConsumers'],
-  [/^idle time of such a consumer/, 'gateway/idleMs'],
+  [/^connections to the console, shared$/, 'broker/maxConnections/console-core.ts'],
+  [/^other connections to the admin port, shared$/, 'broker/maxProbeConnections'],
+  [/^pipelined requests that wait on one port, shared$/, 'broker/maxPipelinedRequests'],
+  [/^size of an HTTP request's headers$/, 'broker/maxHeaderBytes/web-server.ts'],
+  [/^time for an HTTPS handshake$/, 'broker/handshakeTimeoutMs/http-port.ts'],
+  [/^time for an HTTP request's headers$/, 'broker/headersTimeoutMs/web-server.ts'],
+  [/^time for an HTTP request's body$/, 'http/bodyTimeoutMs'],
+  [/^idle time of an HTTP connection$/, 'broker/keepAliveTimeoutMs/web-server.ts'],
+  [/^HTTP logins that wait for their password check$/, 'broker/maxWaiting/web-callers.ts'],
+  [/^memory for gateway requests, shared$/, 'gateway/maxGatewayBytes'],
+  [/^memory for records fetched ahead for event streams and consumers, shared$/, 'gateway/maxPrefetchBytes'],
+  [/^memory for registry requests, shared$/, 'broker/maxRegistryBytes'],
+  [/^memory for console requests, shared$/, 'console/maxConsoleBytes'],
+  [/^heap of a worker thread$/, 'broker/maxThreadHeapBytes'],
+  [/^time that a request waits for a worker thread$/, 'broker/maxQueueMs'],
+  [/^decompressed size of a batch that is read over HTTP$/, 'console/maxScannedBatchBytes'],
+  [/^time to decompress and search one fetch$/, 'broker/defaultTimeoutMs/scan-thread.ts'],
+  [/^size of a request with records$/, 'gateway/maxBodyBytes'],
+  [/^records in such a request$/, 'gateway/maxRequestRecords'],
+  [/^size of a gateway request without records$/, 'gateway/maxFieldBytes'],
+  [/^size of a record in a produce stream$/, 'gateway/maxStreamedRecordBytes'],
+  [/^size of a key or a value, as JSON$/, 'gateway/maxValueBytes'],
+  [/^nesting of a JSON key or value$/, 'gateway/maxLevels'],
+  [/^fields in one object of a produce request, outside keys and values$/, 'gateway/maxMembers'],
+  [/^length of a subject in a produce stream$/, 'gateway/maxSubjectLength'],
+  [/^headers of a record over HTTP$/, 'gateway/maxRecordHeaders'],
+  [/^size of a record that the gateway reads$/, 'gateway/maxRecordBytes'],
+  [/^keys and values in a response$/, 'gateway/maxAnswerBytes'],
+  [/^size of that response as JSON$/, 'gateway/maxRowsBytes'],
+  [/^time that a read waits for records$/, 'gateway/maxTimeoutMs'],
+  [/^time that a produce stream waits for its client to read responses$/, 'gateway/stuckMs'],
+  [/^event streams, shared$/, 'gateway/maxStreams'],
+  [/^partitions of an event stream$/, 'gateway/maxFollowed'],
+  [/^consumers over HTTP, shared$/, 'gateway/maxConsumers'],
+  [/^idle time of such a consumer$/, 'gateway/idleMs'],
+  [/^size of a request to the console or the registry$/, 'http/maxJsonBodyBytes'],
+  [/^JSON values in such a request$/, 'http/maxJsonValues'],
+  [/^live views in the console, shared$/, 'console/maxEventStreams'],
+  [/^part of a key or a value that a filter searches$/, 'console/maxSearchedBytes'],
+  [/^headers of a record in the console$/, 'console/maxScannedHeaders'],
+  [/^decoded data on a page of messages$/, 'console/maxDecodedPageLength'],
+  [/^size of a downloaded record, as JSON$/, 'console/maxDownloadedRecordText'],
+  [/^size of a schema$/, 'registry/maxRecordBytes'],
+  [/^references of a schema, direct or indirect$/, 'schemas/maxImports'],
+  [/^size of those references together$/, 'schemas/maxImportedLength'],
+  [/^nesting of an Avro schema$/, 'schemas/maxLevels/src/json.ts'],
+  [/^nesting of a JSON Schema$/, 'schemas/maxNesting/json-value.ts'],
+  [/^length of an Avro name$/, 'schemas/maxNameLength'],
+  [/^length of a Protobuf name with its package$/, 'schemas/maxFullNameLength'],
+  [/^full names of all types that a Protobuf file's fields use$/, 'schemas/maxResolvedLength'],
+  [/^pairs of fields within the messages of a Protobuf file$/, 'schemas/maxComparisons'],
+  [/^steps to parse an Avro schema$/, 'schemas/maxSteps/avro/budget.ts'],
+  [/^steps to compare two Avro or JSON schemas$/, 'schemas/maxSteps/compare-schemas.ts'],
+  [/^time to parse or compare one schema$/, 'broker/workTimeoutMs'],
+  [/^time for all comparisons of a request$/, 'registry/maxWorkMs'],
+  [/^size of a list from the registry$/, 'registry/maxListLength'],
+  [/^size of a key or a value that is converted$/, 'gateway/maxConvertedBytes'],
+  [/^size of a Protobuf record whose schema has lists of numbers$/, 'schemas/maxPackedRecordBytes'],
+  [/^paths of all keywords of a JSON Schema that validates data$/, 'schemas/maxCodeLength'],
+  [/^size of a decoded key or value, as JSON$/, 'schemas/maxDecodedLength'],
+  [/^nesting of data with a schema$/, 'schemas/maxLevels/exact-json.ts'],
+  [/^digits of a number$/, 'schemas/maxDigits'],
+  [/^values in an Avro record$/, 'schemas/maxAvroValues'],
+  [/^fields in a Protobuf record, set or not$/, 'schemas/maxFields'],
+  [/^Protobuf fields that are shown with their default$/, 'schemas/maxDefaults'],
+  [/^steps to validate with a JSON Schema$/, 'schemas/maxValidationSteps'],
+  [/^length of a JSON Schema pattern$/, 'schemas/maxPatternLength'],
+  [/^time to convert a key or a value$/, 'broker/conversionTimeoutMs'],
+  [/^unregistered schemas that broker-side validation reports for a batch$/, 'broker/maxUnknownSchemas'],
+  [/^contexts that users/, 'registry/maxContexts'],
 ];
 
 /** Said in words, or the smaller of two: what they mean is tested with the code. */
@@ -99,9 +162,11 @@ function defaultOf(key: ConfigKey): number {
 
 /** Of `const name = 64 * 1024 * 1024`, or of a number alone. */
 function valueOf(constant: string): number {
-  const [name = '', variable = ''] = constant.split('/');
+  const [name = '', variable = '', ...path] = constant.split('/');
   const declaration = new RegExp(`const ${variable} = ([\\d_* ]+);`);
-  const sources = sourceFiles.filter((file) => file.package === name && file.part === 'src');
+  const sources = sourceFiles.filter(
+    (file) => file.package === name && file.part === 'src' && file.path.endsWith(path.join('/')),
+  );
   const [found] = sources.flatMap(({ text }) => declaration.exec(text)?.[1] ?? []);
   return (found ?? 'missing').split('*').reduce((product, factor) => product * Number(factor.replaceAll('_', '')), 1);
 }
