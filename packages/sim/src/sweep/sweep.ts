@@ -50,7 +50,7 @@ export async function runSweep({ seed, flipsPerKind, only, onTrial }: SweepOptio
       for (let left = flipsPerKind * (kind === '.log' || kind === '.jackdaw-journal' ? 4 : 1); left > 0; left--) {
         // The second journal file is still empty.
         const path = kind === '.jackdaw-journal' && prng.chance(0.9) ? (paths[0] as string) : pick(prng, paths);
-        const flip = { path, bit: pickByte(prng, disk, path) * 8 + prng.below(8) };
+        const flip = { path, bit: pickBit(prng, disk, path) };
         const name = `seed ${seed}, ${scenario}: ${path} bit ${flip.bit}`;
         if (only !== undefined && !name.includes(only)) continue;
         const { lines, ...result } = await inOwnTurn(() => runTrial(stopped, flip));
@@ -71,6 +71,14 @@ function filesByKind(disk: MemoryFs): Map<string, string[]> {
     if (sizeBytes > 0) byKind.set(kind, [...(byKind.get(kind) ?? []), path]);
   }
   return byKind;
+}
+
+/** In a checkpoint, most flips turn a digit of an offset into another digit: any other flip is easy to notice. */
+function pickBit(prng: Prng, disk: MemoryFs, path: string): number {
+  const text = /checkpoint$|due-offsets$/.test(path) ? Buffer.from(disk.contentOf(path) ?? []).toString('latin1') : '';
+  const digits = [...text.matchAll(/(?<= \d*)\d(?=\d*\n)/g)].map(({ index }) => index);
+  if (digits.length > 0 && prng.chance(0.7)) return pick(prng, digits) * 8 + prng.below(3);
+  return pickByte(prng, disk, path) * 8 + prng.below(8);
 }
 
 /** Prefers the bytes that matter most: the header fields outside a batch's CRC, and a file's last batch or entry. */
