@@ -24,6 +24,14 @@ step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
 suite slow 'test files that are too slow for npm test'
 step "tests: the slow ones" 30 node scripts/run-tests.mjs --slow
 
+suite limits 'every input surface against a broker that is capped at 1 GiB'
+step "limits: the Kafka port" 25 node scripts/run-tests.mjs dist/test/limits/kafka-
+step "limits: the HTTP ports" 25 node scripts/run-tests.mjs dist/test/limits/http-
+
+suite damage 'flipped bits in every kind of stored file'
+step "bit flips: log directories" 20 program packages/sim/dist/src/sweep/main.js
+step "bit flips: the metadata database" 10 env FLIPS=200 node scripts/run-tests.mjs database/bit-flips
+
 suite simulator 'whole clusters on virtual time, and known bugs that the simulator must find'
 step "simulator: seeds" 18 program $sim --seeds 400 --first-seed 1 --jobs 2 --check-determinism 20
 step "simulator: delays and schedules" 4 program $sim --seeds 30 --first-seed 4000000000 --jobs 2 --check-determinism 15

@@ -9,7 +9,7 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { linkPackages } from './link-packages.mjs';
 import { projectFiles, root } from './project-files.mjs';
-import { isSlow, slowTests } from './slow-tests.mjs';
+import { isSlow, limitTests, slowTests } from './slow-tests.mjs';
 
 /** Tests that start brokers slow each other down, so assume only two cores. */
 const concurrency = 2;
@@ -61,7 +61,8 @@ function matchesNothing(word) {
 
 /** @param {string} path */
 function isSelected(path) {
-  return words.length === 0 ? isSlow(path) === wantsSlow : words.some((word) => path.includes(word));
+  if (words.length > 0) return words.some((word) => path.includes(word));
+  return isSlow(path) === wantsSlow && !path.includes(limitTests);
 }
 
 /** The `against-*` tests run against any cluster. Starts one for them unless the environment names one. */

@@ -4,7 +4,6 @@ export const slowTests = [
   'packages/sim/dist/test/',
   'dist/test/hardening/',
   'dist/test/security/secrets',
-  'dist/test/limits/',
   'dist/test/clients/',
   'dist/test/console/pages',
   'dist/test/console/actions',
@@ -31,6 +30,9 @@ export const slowTests = [
   'packages/testing/dist/test/moved-partitions',
   'packages/metadata/dist/test/balance/plan-moves',
 ];
+
+/** The memory-cap tests take longer still. They have a CI suite of their own, and run only when selected by name. */
+export const limitTests = 'dist/test/limits/';
 
 /** @param {string} path */
 export function isSlow(path) {
