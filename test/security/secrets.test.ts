@@ -61,8 +61,6 @@ before(async () => {
   assert.equal(await admin.alter({ type: 'broker-logger', name: '1' }, { root: 'DEBUG' }), 'NONE');
   const dynamic = {
     'listener.name.sasl_ssl.ssl.truststore.password': 'canary-dynamic',
-    'listener.name.sasl_ssl.plain.sasl.jaas.config': jaas('"canary-dynamic-jaas"'),
-    'sasl.jaas.config': jaas('"canary-dynamic-default"'),
   };
   assert.equal(await admin.alter(broker, dynamic), 'NONE');
   // Both mirrors fail to connect, so that their errors are in the log.
@@ -77,6 +75,13 @@ before(async () => {
   );
 });
 after(() => tenants.stop());
+
+test('a dynamic JAAS config is rejected, because it would not take effect', async () => {
+  for (const name of ['sasl.jaas.config', 'listener.name.sasl_ssl.plain.sasl.jaas.config', 'sasl.enabled.mechanisms']) {
+    const value = name.endsWith('mechanisms') ? 'PLAIN' : jaas('"canary-dynamic-jaas"');
+    assert.equal(await tenants.admin.alter({ type: 'broker', name: '1' }, { [name]: value }), 'INVALID_REQUEST');
+  }
+});
 
 test('DescribeConfigs returns no secret in any version or with any option', async () => {
   for (const maxVersion of versionsOf(apis.describeConfigs)) {

@@ -11,6 +11,13 @@ import { readTlsIdentity, TlsSettingError, type TlsIdentity } from '../security/
 import type { BrokerServices } from './broker-services.ts';
 import type { AlteredResource } from './config-alterations.ts';
 
+/** Listeners read these keys only when they open. A user removed by a dynamic change could still authenticate. */
+const startupOnlyKeys: ReadonlySet<string> = new Set([
+  'sasl.enabled.mechanisms',
+  'sasl.jaas.config',
+  'sasl.mechanism.inter.broker.protocol',
+]);
+
 export function checkListenerChanges(
   { config: { view }, identityOf, clock }: Pick<BrokerServices, 'config' | 'identityOf' | 'clock'>,
   { resourceType, configs }: AlteredResource,
@@ -21,6 +28,12 @@ export function checkListenerChanges(
     // Not why: who may change configurations does not have to know which files this machine has.
     const remedy = "the broker's own configuration must name its provider in config.providers, and that must have the value";
     return apiError('INVALID_REQUEST', `${name}: a reference in it leads nowhere; ${remedy}`);
+  }
+  for (const { name, value } of configs) {
+    const isStartupOnly = startupOnlyKeys.has(brokerKeyNamed(name)?.name ?? '');
+    if (!isStartupOnly || value === null) continue;
+    const remedy = "set it in the broker's config file and restart, or use SCRAM users, which can be changed at run time";
+    return apiError('INVALID_REQUEST', `${name} is read only at startup: ${remedy}`);
   }
   const changes = configs.flatMap(({ name, value }) => {
     const found = listenerKeyOf(name);

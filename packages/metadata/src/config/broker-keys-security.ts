@@ -50,12 +50,14 @@ connections.max.reauth.ms long 0 - ro medium
   connection, or as long as its token.
 sasl.enabled.mechanisms list GSSAPI - broker medium
   PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER. Kafka's default, GSSAPI, is not supported; unset, those count for which
-  there is a listener.name.<listener>.<mechanism>.sasl.jaas.config.
+  there is a listener.name.<listener>.<mechanism>.sasl.jaas.config. Read at startup; a dynamic value is rejected.
 sasl.jaas.config password null - broker medium
   A login module with its users, as in Kafka: user_<name>="password" lets somebody in. Kafka wants it as
   listener.name.<listener>.<mechanism>.sasl.jaas.config; without the prefix it counts for all listeners.
+  Read at startup; a dynamic value is rejected.
 sasl.mechanism.inter.broker.protocol string GSSAPI - broker medium
   Whose username and password brokers log in with to each other where security.inter.broker.protocol is SASL_PLAINTEXT.
+  Read at startup; a dynamic value is rejected.
 sasl.oauthbearer.allow.unverified.audience boolean false - ro medium
   Takes tokens for any audience when sasl.oauthbearer.expected.audience is not set.
 sasl.oauthbearer.allow.unverified.issuer boolean false - ro medium
