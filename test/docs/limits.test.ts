@@ -44,6 +44,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^time without reading a response/, 'broker/slowReaderMs'],
   [/^time until a record is due/, 'schedule/maxAheadMs'],
   [/^length of a `deliver-id`/, 'schedule/maxIdLength'],
+  [/^delegation tokens that/, 'metadata/maxTokenBytesPerUser'],
   [/^length of a topic/, 'metadata/maxTopicNameLength'],
   [/^new partitions in one request/, 'metadata/maxPartitionsPerRequest'],
   [/^value of a configuration/, 'metadata/maxConfigValueLength'],
@@ -135,7 +136,8 @@ const inWords: readonly RegExp[] = [
   /^voters$/,
   /^members of a group$/,
   /^producers that all partitions/,
-  /^memory for (groups|the requests)/,
+  /^memory for (groups|the requests|the configs)/,
+  /^replicas per broker/,
   /^elements in all requests/,
   /^delays of a topic/,
 ];

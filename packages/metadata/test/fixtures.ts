@@ -78,6 +78,7 @@ export interface TestControllerOptions {
   readonly staticConfig?: ReadonlyMap<string, string>;
   readonly maxEntryBytes?: number;
   readonly ignoresCase?: boolean;
+  readonly memoryLimitBytes?: number;
 }
 
 /** An active controller, its clock, and a log whose entries are committed one after the other, or kept back. */
@@ -220,7 +221,7 @@ export class TestController {
   }
 
   #newController(): ActiveController {
-    const { maxEntryBytes, staticConfig = new Map(), ignoresCase = false } = this.#options;
+    const { maxEntryBytes, staticConfig = new Map(), ignoresCase = false, memoryLimitBytes = Infinity } = this.#options;
     return new ActiveController({
       image: this.committed,
       term: this.term,
@@ -228,6 +229,7 @@ export class TestController {
       settings: {
         staticConfig,
         ignoresCase,
+        memoryLimitBytes,
         credentials: {
           wallMs: () => this.nowMs,
           scramKeys: (mechanism, salted) => ({ storedKey: Uint8Array.of(mechanism, ...salted), serverKey: salted }),

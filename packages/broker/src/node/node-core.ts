@@ -25,7 +25,7 @@ import { VoterRequests } from '../quorum/voter-requests.ts';
 import type { PingResponseMessage, QuorumView } from '../rpc/messages.ts';
 import type { RpcFailure } from '../rpc/rpc-network.ts';
 import { rpcAddressOf } from '../quorum/rpc-address.ts';
-import type { Platform } from '../platform/platform.ts';
+import { memoryLimitOf, type Platform } from '../platform/platform.ts';
 import type { BrokerLog } from '../observability/broker-log.ts';
 import { readFirstUsers } from '../security/first-users.ts';
 import { scramKeys } from '../security/scram-keys.ts';
@@ -147,6 +147,7 @@ export class NodeCore {
       prng,
       settings: {
         staticConfig: config.view.layers.staticBroker,
+        memoryLimitBytes: memoryLimitOf(platform),
         ignoresCase: this.#options.ignoresCase,
         firstRecords: readFirstUsers(platform.fs, config.metadataLogDir),
         credentials: {

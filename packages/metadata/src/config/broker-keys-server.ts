@@ -218,6 +218,12 @@ admin.port int 9644 -1..65535 ro medium
 jackdaw.coordinator.max.bytes long -1 >=-1 ro medium
   Estimated memory for the groups, members, committed offsets and transactional ids that this broker coordinates. Requests that
   would add more are rejected. -1 is an eighth of the broker's memory.
+jackdaw.max.config.bytes long -1 >=-1 cluster low
+  Estimated memory for the configs of all topics, and separately for those of all groups, mirrors and metrics subscriptions.
+  The controller rejects changes that would add more. -1 is 1/32 of the controller's memory.
+jackdaw.max.replicas.per.broker int -1 >=-1 cluster medium
+  The controller rejects new partitions if brokers would host more replicas than this on average. -1 is one replica for each
+  64 KiB of the controller's memory, or for each 4 KiB if the controller is not a broker.
 jackdaw.max.request.elements int 200000 1000..4000000 ro medium
   Most array elements (topics, partitions, names) and tagged fields in one request. Each 64 bytes of a string count as one more.
 jackdaw.console string on {on,read-only,off} ro medium

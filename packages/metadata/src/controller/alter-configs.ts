@@ -17,6 +17,7 @@ import { configResourceTypes, type ConfigRecord } from '../records.ts';
 import { checkConfigChange, clearElrRecords, configKeyFor } from './alter-config-rules.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
 import { Decision } from './decision.ts';
+import { MetadataLimits } from './metadata-limits.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 type IncrementalResource = IncrementalAlterConfigsRequest['resources'][number];
@@ -73,13 +74,15 @@ function alterResources<R extends ConfigResource & { readonly configs: readonly 
     const key = configKey(resource.resourceType, resource.resourceName);
     counts.set(key, (counts.get(key) ?? 0) + 1);
   }
+  const limits = new MetadataLimits(image, decision.view, context.settings);
   const records: ConfigRecord[] = [];
   const responses = request.resources.map((resource) => {
     const { resourceType, resourceName } = resource;
     const isRepeated = counts.get(configKey(resourceType, resourceName)) !== 1;
-    const outcome = isRepeated
+    const changes = isRepeated
       ? apiError('INVALID_REQUEST', 'Each resource must appear at most once.')
       : alterOne(resource, means);
+    const outcome = Array.isArray(changes) ? (limits.addConfigs(changes) ?? changes) : changes;
     if (Array.isArray(outcome)) records.push(...outcome);
     return { ...(Array.isArray(outcome) ? noError : outcome), resourceType, resourceName };
   });

@@ -17,6 +17,7 @@ import {
   type Assignments,
   type PlacementContext,
 } from './new-partitions.ts';
+import { MetadataLimits } from './metadata-limits.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 type Response = CreatePartitionsResponseDraft;
@@ -28,6 +29,7 @@ export function createPartitions(
   context: ControllerContext,
 ): OperationResult<Response> {
   const decision = new Decision(image, context);
+  const limits = new MetadataLimits(image, decision.view, context.settings);
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const results: Response['results'][number][] = [];
@@ -36,7 +38,7 @@ export function createPartitions(
   }
   for (const topic of request.topics) {
     if (counts.get(topic.name) !== 1) continue;
-    const added = extendTopic(image, topic, { ...context, view: decision.view });
+    const added = extendTopic(image, topic, { ...context, view: decision.view, limits });
     if ('errorCode' in added) {
       results.push({ name: topic.name, ...added });
     } else {
@@ -56,7 +58,7 @@ export function failedCreatePartitions(error: ApiError, request: CreatePartition
 function extendTopic(
   image: MetadataImage,
   wanted: ExtendedTopic,
-  context: PlacementContext,
+  context: PlacementContext & { readonly limits: MetadataLimits },
 ): { records: MetadataRecord[] } | ApiError {
   const topic = image.topicByName(wanted.name);
   if (topic === null) return apiError('UNKNOWN_TOPIC_OR_PARTITION');
@@ -71,6 +73,8 @@ function extendTopic(
     return apiError('POLICY_VIOLATION', 'Excessively large number of partitions per request.');
   }
   const replicationFactor = topic.partitions.get(0)?.replicas.length ?? 1;
+  const limitError = context.limits.addReplicas(partitionCount * replicationFactor);
+  if (limitError !== null) return limitError;
   const chosen =
     wanted.assignments === null
       ? placePartitions(image, { partitionCount, replicationFactor }, context)

@@ -11,8 +11,8 @@ import type { NodeId } from '@jackdaw/base';
 import type { ConfigView } from '../config/config-view.ts';
 import { describeConfigs } from '../config/describe-configs.ts';
 import type { MetadataImage } from '../image.ts';
-import { configResourceTypes, type MetadataRecord } from '../records.ts';
-import { hasCollisionChars, internalTopics, invalidTopicName, unifyCollisionChars } from '../topic-name.ts';
+import { configResourceTypes, type ConfigRecord, type MetadataRecord } from '../records.ts';
+import { hasCollisionChars, internalTopics, invalidTopicName, isInternalTopic, unifyCollisionChars } from '../topic-name.ts';
 import { checkTopicConfigs } from './alter-config-rules.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import { Decision } from './decision.ts';
@@ -23,6 +23,7 @@ import {
   placePartitions,
   type Assignments,
 } from './new-partitions.ts';
+import { MetadataLimits } from './metadata-limits.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 type Response = CreateTopicsResponseDraft;
@@ -40,7 +41,8 @@ export function createTopics(
     const error = apiError('POLICY_VIOLATION', 'Excessively large number of partitions per request.');
     return decision.result(failedCreateTopics(error, request));
   }
-  const creation: Creation = { image, decision, context, newNames: new Map(), created: [], common: null };
+  const limits = new MetadataLimits(image, decision.view, context.settings);
+  const creation: Creation = { image, decision, context, limits, newNames: new Map(), created: [], common: null };
   const records: MetadataRecord[] = [];
   const topics: TopicResult[] = wanted.map((topic) => {
     const created = createOne(creation, topic);
@@ -61,6 +63,7 @@ interface Creation {
   readonly image: MetadataImage;
   readonly decision: Decision;
   readonly context: ControllerContext;
+  readonly limits: MetadataLimits;
   /** Topics that this request has created so far. */
   readonly created: string[];
   /** Those of them that can collide by `.` and `_`, by the form in which they do. */
@@ -75,19 +78,21 @@ function createOne(
   creation: Creation,
   topic: CreatableTopic,
 ): { records: readonly MetadataRecord[]; result: TopicResult } | ApiError {
-  const { image, context, decision } = creation;
+  const { image, context, decision, limits } = creation;
   const error = checkName(creation, topic.name) ?? checkConfigs(image, topic);
   if (error !== null) return error;
   const chosen = topic.assignments.length > 0 ? manualAssignments(image, topic) : automaticAssignments(creation, topic);
   if (!chosen.ok) return chosen.error;
+  const resource = { resourceType: configResourceTypes.topic, resourceName: topic.name };
+  const configs = Array.from(configsOf(topic), ([name, value]): ConfigRecord => ({ type: 'config', ...resource, name, value }));
+  const replicaCount = chosen.assignments.reduce((count, replicas) => count + replicas.length, 0);
+  // Groups and transactions must keep working on a full cluster, so internal topics are exempt.
+  const limitError = isInternalTopic(topic.name) ? null : (limits.addConfigs(configs) ?? limits.addReplicas(replicaCount));
+  if (limitError !== null) return limitError;
   creation.created.push(topic.name);
   if (hasCollisionChars(topic.name)) creation.newNames.set(unifyCollisionChars(topic.name), topic.name);
   const topicId = context.newUuid();
-  const records: MetadataRecord[] = [{ type: 'topic', name: topic.name, topicId }];
-  for (const [name, value] of configsOf(topic)) {
-    const resource = { resourceType: configResourceTypes.topic, resourceName: topic.name };
-    records.push({ type: 'config', ...resource, name, value });
-  }
+  const records: MetadataRecord[] = [{ type: 'topic', name: topic.name, topicId }, ...configs];
   for (const [partitionId, replicas] of chosen.assignments.entries()) {
     records.push(newPartitionRecord(image, replicas, { topicId, partitionId }));
   }

@@ -20,6 +20,7 @@ import type { AccessRecord, DelegationToken } from '../access/access-records.ts'
 import type { MetadataImage } from '../image.ts';
 import type { ApiError } from './api-error.ts';
 import { controllerConfigView } from './effective-config.ts';
+import { hasRoomForToken } from './metadata-limits.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 const noBytes = new Uint8Array(0);
@@ -51,6 +52,7 @@ export function createDelegationToken(
   const tokenId = context.newUuid();
   const renewers = request.renewers.map(({ principalType, principalName }) => `${principalType}:${principalName}`);
   const token = { owner, requester, renewers, issueTimestamp: nowMs, maxTimestamp, expirationTimestamp, tokenId };
+  if (!hasRoomForToken(image, token)) return refuse('POLICY_VIOLATION');
   const times = { issueTimestampMs: nowMs, expiryTimestampMs: expirationTimestamp, maxTimestampMs: maxTimestamp };
   return {
     records: [{ type: 'delegationToken', ...token }],

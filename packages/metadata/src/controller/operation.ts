@@ -20,6 +20,8 @@ export interface ControllerSettings {
    * below dynamic broker, cluster-wide and topic overrides, which are in the image.
    */
   readonly staticConfig: ConfigMap;
+  /** The controller's memory, from which the default limits on metadata are derived. Without it they are infinite. */
+  readonly memoryLimitBytes?: number;
   /** On the disk, directories of topics whose names differ by case only would be one. Default: no. */
   readonly ignoresCase?: boolean;
   /** Of a cluster that this controller is the first to lead: users that it was formatted with. */

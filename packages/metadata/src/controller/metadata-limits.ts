@@ -1,0 +1,116 @@
+/**
+ * Limits on the metadata that ordinary users can create: partitions, configs and delegation tokens.
+ *
+ * Every node keeps all metadata in memory and reloads it at startup, so without these limits one user could exhaust the memory
+ * of the whole cluster for good. They apply only to requests that add something. Existing metadata always loads.
+ */
+import type { DelegationToken } from '../access/access-records.ts';
+import type { ConfigView } from '../config/config-view.ts';
+import type { MetadataImage } from '../image.ts';
+import { configResourceTypes, type ConfigRecord } from '../records.ts';
+import { apiError, type ApiError } from './api-error.ts';
+import type { ControllerSettings } from './operation.ts';
+
+const replicasKey = 'jackdaw.max.replicas.per.broker';
+const configBytesKey = 'jackdaw.max.config.bytes';
+/** A replica takes 20 to 40 KB on its broker. */
+const memoryBytesPerReplica = 64 * 1024;
+/** A node without the broker role stores only metadata, so its memory says little about what the brokers can host. */
+const dedicatedControllerFactor = 16;
+/** The approximate overhead of one stored config or token, beyond its strings. */
+const entryOverheadBytes = 150;
+const maxTokenBytesPerUser = 4 * 1024 * 1024;
+
+/** Tracks what one request adds, and compares the totals with the limits. */
+export class MetadataLimits {
+  readonly #image: MetadataImage;
+  readonly #view: ConfigView;
+  readonly #memoryBytes: number;
+  /** Counted on first use. */
+  #replicas: number | null = null;
+  /** By resource type. Each type has its own total, so that group configs cannot block changes to topics. */
+  readonly #configBytes = new Map<number, number>();
+
+  constructor(image: MetadataImage, view: ConfigView, { memoryLimitBytes }: ControllerSettings) {
+    this.#image = image;
+    this.#view = view;
+    this.#memoryBytes = memoryLimitBytes ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Reserves room for new replicas, or returns the error for the request. */
+  addReplicas(count: number): ApiError | null {
+    const factor = this.#view.list('process.roles').includes('broker') ? 1 : dedicatedControllerFactor;
+    const perBroker = this.#limit(replicasKey, (this.#memoryBytes * factor) / memoryBytesPerReplica);
+    const brokers = this.#image.brokers.size;
+    this.#replicas ??= countReplicas(this.#image);
+    if (this.#replicas + count > perBroker * brokers) {
+      return apiError(
+        'POLICY_VIOLATION',
+        `The cluster has ${this.#replicas} replicas and cannot add ${count}: the limit is ${perBroker} for each of its ` +
+          `${brokers} broker(s). Delete topics, add brokers, or raise ${replicasKey}.`,
+      );
+    }
+    this.#replicas += count;
+    return null;
+  }
+
+  /** Reserves room for the config changes of one resource, or returns the error for the request. */
+  addConfigs(records: readonly ConfigRecord[]): ApiError | null {
+    const resourceType = records[0]?.resourceType;
+    // Broker configs are exempt, so that an operator can always raise the limit.
+    if (resourceType === undefined || resourceType === configResourceTypes.broker) return null;
+    let growth = 0;
+    for (const { resourceName, name, value } of records) {
+      const oldValue = this.#image.overridesOf(resourceType, resourceName).get(name);
+      if (value !== null) growth += configSize(resourceName, name, value);
+      if (oldValue !== undefined) growth -= configSize(resourceName, name, oldValue);
+    }
+    if (growth <= 0) return null;
+    const limit = this.#limit(configBytesKey, this.#memoryBytes / 32);
+    const used = this.#configBytes.get(resourceType) ?? countConfigBytes(this.#image, resourceType);
+    const fits = used + growth <= limit;
+    this.#configBytes.set(resourceType, fits ? used + growth : used);
+    if (fits) return null;
+    return apiError(
+      'POLICY_VIOLATION',
+      `Configs of this resource type take ${used} bytes, and ${growth} more would exceed the limit of ${limit}. ` +
+        `Delete unused configs, or raise ${configBytesKey}.`,
+    );
+  }
+
+  #limit(key: string, automatic: number): number {
+    const configured = this.#view.number(key);
+    return configured < 0 ? Math.floor(automatic) : configured;
+  }
+}
+
+type TokenPrincipals = Pick<DelegationToken, 'owner' | 'requester' | 'renewers'>;
+
+/** Whether the token's requester has room for it. Any authenticated user may create tokens, so this limit is per user. */
+export function hasRoomForToken(image: MetadataImage, token: TokenPrincipals): boolean {
+  let bytes = tokenSize(token);
+  for (const existing of image.access.tokens.values()) if (existing.requester === token.requester) bytes += tokenSize(existing);
+  return bytes <= maxTokenBytesPerUser;
+}
+
+function countReplicas(image: MetadataImage): number {
+  let count = 0;
+  for (const { partitions } of image.topicsById.values()) count += partitions.size * (partitions.get(0)?.replicas.length ?? 0);
+  return count;
+}
+
+function countConfigBytes(image: MetadataImage, type: number): number {
+  let bytes = 0;
+  for (const { resourceType, resourceName, overrides } of image.configs.values()) {
+    if (resourceType === type) for (const [name, value] of overrides) bytes += configSize(resourceName, name, value);
+  }
+  return bytes;
+}
+
+function configSize(resourceName: string, name: string, value: string): number {
+  return entryOverheadBytes + resourceName.length + name.length + value.length;
+}
+
+function tokenSize({ owner, requester, renewers }: TokenPrincipals): number {
+  return [owner, requester, ...renewers].reduce((bytes, principal) => bytes + entryOverheadBytes + principal.length, 0);
+}
