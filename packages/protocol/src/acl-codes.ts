@@ -1,8 +1,7 @@
 /**
- * The numbers of access control on Kafka's wire: operations, types of resources, patterns of names, permissions.
+ * The wire codes for ACL operations, resource types, pattern types and permissions.
  *
- * An entry of an access control list has them, and so have the filters that look for entries: ANY and MATCH are a filter's
- * only. The names are those that Kafka's tools take and show.
+ * ANY and MATCH are valid only in filters. The names are those that Kafka's tools use.
  */
 import { ErrorCode, type ErrorName } from './error-codes.ts';
 
@@ -45,12 +44,12 @@ export type AclResourceName = keyof typeof AclResource;
 export type AclPatternName = keyof typeof AclPattern;
 export type AclPermissionName = keyof typeof AclPermission;
 
-/** The one resource of type CLUSTER. */
+/** The name of the only resource of type CLUSTER. */
 export const clusterResourceName = 'kafka-cluster';
 
 const { CREATE, DELETE, ALTER, DESCRIBE, READ, WRITE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = AclOperation;
 
-/** The operations that a type of resource knows, ALL aside (`AclEntry.supportedOperations`). */
+/** The operations that each resource type supports, excluding ALL (Kafka's `AclEntry.supportedOperations`). */
 export const operationsOfResource: ReadonlyMap<number, readonly number[]> = new Map([
   [AclResource.TOPIC, [READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS]],
   [AclResource.GROUP, [READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS]],
@@ -63,7 +62,7 @@ export const operationsOfResource: ReadonlyMap<number, readonly number[]> = new 
   [AclResource.USER, [AclOperation.CREATE_TOKENS, AclOperation.DESCRIBE_TOKENS]],
 ]);
 
-/** A refusal, in Kafka's words: tools and people look for them. */
+/** An authorization error, with Kafka's exact message because tools match on it. */
 export interface AclRefusal {
   readonly errorCode: number;
   readonly errorMessage: string;
@@ -78,7 +77,7 @@ const refusals: ReadonlyMap<number, AclRefusal> = new Map([
 ]);
 const ofCluster = refusal('CLUSTER_AUTHORIZATION_FAILED', 'Cluster');
 
-/** What a client is told that may not do something with a resource of this type. */
+/** Returns the authorization error for a denied operation on this resource type. */
 export function refusalFor(resourceType: number): AclRefusal {
   return refusals.get(resourceType) ?? ofCluster;
 }

@@ -1,16 +1,16 @@
 /**
- * One API of Kafka as a value: key, name, the tables of its two messages, and the versions to speak. Each stands in the file of
- * its messages; `apis.ts` has them all.
+ * The definition of one Kafka API: its key, name, message schemas and supported versions. Each API is declared next to its
+ * messages, and `apis.ts` collects them.
  */
 import { assert } from '@jackdaw/base';
 import type { MessageSchema } from './schema.ts';
 
 interface ApiVersions {
-  /** Newest stable version, where the table knows a newer one. */
+  /** The latest stable version, if the schema also defines an unstable one. */
   readonly maxVersion?: number;
-  /** What an ApiVersions response states as the oldest version, if not the oldest of the table. */
+  /** The minimum version to advertise in ApiVersions, if it differs from the schema's. */
   readonly advertisedMinVersion?: number;
-  /** Refused on the Kafka port, because brokers say it to each other over gRPC. */
+  /** True for APIs that brokers exchange over gRPC, and that the Kafka port rejects. */
   readonly isBrokerOnly?: boolean;
 }
 
@@ -26,15 +26,15 @@ export interface Api<
   readonly name: Name;
   readonly request: MessageSchema<Request, RequestDraft>;
   readonly response: MessageSchema<Response, ResponseDraft>;
-  /** Oldest version that is served. */
+  /** The oldest supported version. */
   readonly minVersion: number;
-  /** Newest stable version; the tables may know a newer, unstable one. */
+  /** The latest stable version. The schemas may also define a newer, unstable one. */
   readonly maxVersion: number;
-  /** What an ApiVersions response states as the oldest version. */
+  /** The minimum version that ApiVersions advertises. */
   readonly advertisedMinVersion: number;
   /** First version with flexible headers and bodies, or null when there is none. */
   readonly flexibleFrom: number | null;
-  /** Whether it is refused on the Kafka port, because brokers say it to each other over gRPC. */
+  /** True for APIs that brokers exchange over gRPC, and that the Kafka port rejects. */
   readonly brokerOnly: boolean;
 }
 

@@ -1,8 +1,7 @@
 /**
- * Decodes and encodes message bodies: the way in for everyone outside this package.
+ * The public functions for encoding and decoding message bodies. `headers.ts` adds the frame size and header.
  *
- * A codec is compiled when a message and version are first seen, and kept; a broker that starts compiles nothing, and its
- * clients' versions cost some 50 microseconds each, once. Bodies have no frame size and no header: see `headers.ts`.
+ * The codec for a message version is compiled on first use, which takes about 50 microseconds, and then cached.
  */
 import { readerSource, writerSource } from './compile.ts';
 import { interpretRead, interpretWrite } from './interpret.ts';
@@ -16,7 +15,7 @@ type Read = (reader: Reader) => unknown;
 type Write = (writer: Writer, draft: unknown) => void;
 type WriteSteps = (writer: Writer, draft: unknown) => Iterable<void>;
 
-/** Compiled codecs by version. Bounded by the number of tables times versions. */
+/** One message's compiled codecs, indexed by version. */
 interface Compiled {
   readonly reads: Read[];
   readonly writes: Write[];
@@ -25,20 +24,19 @@ interface Compiled {
 
 const compiled = new WeakMap<MessageSchema, Compiled>();
 const noBytes = new Uint8Array(0);
-/** One is enough: encoding is synchronous, and the next message leaves the bytes of the last one alone. */
+/** A single writer can be shared, because encoding is synchronous and never overwrites bytes that it has returned. */
 const sharedWriter = new Writer();
 
 /**
- * The body of `version` that begins where `source` stands: at byte 0 of plain bytes, or at a reader's position, which
- * moves past the body. Byte fields are views of the source, not copies. As in Kafka, bytes behind the body are left
- * alone; see `decodeWhole`. Throws ProtocolError, and nothing else, when the bytes are no such body.
+ * Decodes a body from the start of a byte array, or from a reader's position, which then advances. Byte fields are views into
+ * the source. Trailing bytes are ignored, as in Kafka; see `decodeWhole`. Malformed input throws only ProtocolError.
  */
 export function decodeBody<B, D>(schema: MessageSchema<B, D>, version: number, source: Uint8Array | Reader): B {
   const reader = source instanceof Reader ? source : new Reader(source);
   return readOf(schema, version)(reader) as B;
 }
 
-/** As `decodeBody`, and refuses bytes behind the body. */
+/** Like `decodeBody`, but rejects trailing bytes. */
 export function decodeWhole<B, D>(schema: MessageSchema<B, D>, version: number, source: Uint8Array | Reader): B {
   const reader = source instanceof Reader ? source : new Reader(source);
   const body = readOf(schema, version)(reader) as B;
@@ -46,7 +44,7 @@ export function decodeWhole<B, D>(schema: MessageSchema<B, D>, version: number, 
   return body;
 }
 
-/** The bytes of a body. Fields that the version does not carry are dropped. Throws ProtocolError for what cannot be said. */
+/** Encodes a body, dropping fields that the version does not have. Throws ProtocolError for a value that cannot be encoded. */
 export function encodeBody<B, D>(schema: MessageSchema<B, D>, version: number, draft: D): Uint8Array {
   sharedWriter.reset();
   writeBody(schema, version, { writer: sharedWriter, draft });
@@ -54,8 +52,8 @@ export function encodeBody<B, D>(schema: MessageSchema<B, D>, version: number, d
 }
 
 /**
- * As `encodeBody`, with byte fields of 16 KiB and more by reference, for a gathering write. The other chunks are views of a
- * buffer that other messages share: send them, do not keep them.
+ * Like `encodeBody`, but returns chunks for a vectored write, in which byte fields of 16 KiB or more are not copied. The other
+ * chunks are views into a shared buffer, so do not retain them.
  */
 export function encodeChunks<B, D>(schema: MessageSchema<B, D>, version: number, draft: D): Uint8Array[] {
   sharedWriter.reset();
@@ -63,22 +61,22 @@ export function encodeChunks<B, D>(schema: MessageSchema<B, D>, version: number,
   return sharedWriter.takeChunks();
 }
 
-/** As many bytes as `encodeBody` gives. */
+/** Returns the encoded size of a body. */
 export function bodySize<B, D>(schema: MessageSchema<B, D>, version: number, draft: D): number {
   sharedWriter.reset();
   writeBody(schema, version, { writer: sharedWriter, draft });
   const { size } = sharedWriter;
-  // It must not hold on to what it has only measured.
+  // Release the writer's references to the message's byte fields.
   sharedWriter.reset();
   return size;
 }
 
-/** Appends a body to a writer, behind a header for instance. */
+/** Appends a body to a writer, for example after a header. */
 export function writeBody<B, D>(schema: MessageSchema<B, D>, version: number, to: { writer: Writer; draft: D }): void {
   writeOf(schema, version)(to.writer, to.draft);
 }
 
-/** As `writeBody`, with a stop wherever the writer has a piece to be taken. */
+/** Like `writeBody`, but yields whenever the writer has a chunk ready to send. */
 export function bodySteps(
   schema: MessageSchema,
   version: number,
@@ -139,7 +137,7 @@ function expectVersion({ name, versions }: MessageSchema, version: number): void
   throw new ProtocolError(`${name} has versions ${versions[0]} to ${versions[1]}, not ${version}`);
 }
 
-/** A function from source text; null where the host does not allow that. */
+/** Compiles source text into a function. Returns null if the runtime forbids code generation. */
 function toFunction(parameters: readonly string[], source: string): ((...values: unknown[]) => unknown) | null {
   try {
     return new Function(...parameters, source) as (...values: unknown[]) => unknown;

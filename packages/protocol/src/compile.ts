@@ -1,34 +1,33 @@
 /**
- * Turns (table, version) into the JavaScript of a reader and a writer, one function per struct and array.
+ * Generates the JavaScript source of a reader and a writer for one version of a message schema.
  *
- * The text reads as a patient person would write it: runs of fixed-size fields cost one bounds check, every struct is one
- * object literal with all its fields in table order (so all versions of a message share hidden classes), and defaults are
- * constants. Measured at the speed of hand-written codecs. Names in the text come from our own tables, never from a peer.
- * `codec.ts` compiles on first use; `interpret.ts` does the same slowly and is what this is tested against.
+ * The generated code is as fast as a hand-written codec. Consecutive fixed-size fields share one bounds check, and each struct
+ * is one object literal with all fields in schema order, so all versions share a hidden class. Every name in the source comes
+ * from our schemas, never from a peer. `interpret.ts` is the slow reference implementation that tests compare it with.
  */
 import type { PlannedField, WireVersion } from './plan.ts';
 import { defaultOf, fixedBytes, minimalBytes, planStruct, wireVersion } from './plan.ts';
 import type { MessageSchema, ScalarKind, Shape, StructShape } from './schema.ts';
 
-/** The functions of one codec, in the order in which they are emitted: callees first. */
+/** The generated functions of one codec, with callees before their callers. */
 interface Unit {
   readonly wire: WireVersion;
   readonly functions: string[];
-  /** Functions are generators that stop wherever the writer has a piece. */
+  /** True if the functions are generators that yield whenever the writer has a chunk ready. */
   readonly inSteps: boolean;
 }
 
-/** Shorter lists are written in one go. */
+/** Arrays up to this length are written without yielding. */
 const longListLength = 64;
 
-/** Body of a function of `(uuidFromBytes, noBytes)` that returns `(reader) => body`. */
+/** Returns the source of a function of `(uuidFromBytes, noBytes)` that returns `(reader) => body`. */
 export function readerSource(schema: MessageSchema, version: number): string {
   const unit: Unit = { wire: wireVersion(schema, version), functions: [], inSteps: false };
   const entry = emitStructReader(unit, schema.shape, 'body');
   return finish(unit, entry, `${schema.name}.v${version}.read`);
 }
 
-/** Body of a function that returns `(writer, draft) => void`; in steps, a generator that stops where the writer has a piece. */
+/** Returns the source of a function that returns `(writer, draft) => void`, or a generator function if `inSteps` is set. */
 export function writerSource(schema: MessageSchema, version: number, inSteps = false): string {
   const unit: Unit = { wire: wireVersion(schema, version), functions: [], inSteps };
   const entry = emitStructWriter(unit, schema.shape, 'body');
@@ -45,7 +44,7 @@ function emit({ functions, inSteps }: Unit, path: string, parameters: string, li
   return name;
 }
 
-/** A default as source text; arrays and structs are fresh at every evaluation. */
+/** Returns the source expression for a field's default. It creates a new array or struct on each evaluation. */
 function defaultText(field: Pick<PlannedField, 'shape' | 'defaultValue'>): string {
   const { shape, defaultValue } = field;
   if (defaultValue === undefined && shape.kind === 'bytes') return 'noBytes';
@@ -55,7 +54,7 @@ function defaultText(field: Pick<PlannedField, 'shape' | 'defaultValue'>): strin
   return JSON.stringify(defaultOf(field));
 }
 
-// Reading.
+// Reader generation.
 
 const readScalar: Readonly<Record<ScalarKind, (at: string) => string>> = {
   int8: (at) => `v.getInt8(${at})`,
@@ -90,7 +89,7 @@ function emitStructReader(unit: Unit, shape: StructShape, path: string): string 
   return emit(unit, path, 'r', lines);
 }
 
-/** The fields of fixed size from `start` on, up to the first of another kind. */
+/** Returns the consecutive fixed-size fields that begin at `start`. */
 function fixedRun(fields: readonly PlannedField[], start: number): PlannedField[] {
   let end = start;
   while (end < fields.length && fixedBytes((fields[end] as PlannedField).shape) !== null) end++;
@@ -150,7 +149,7 @@ function readExpression(unit: Unit, field: PlannedField, path: string): string {
   }
 }
 
-/** `string`, `nullableString`, `compactString` or `compactNullableString`; likewise for byte strings and counts. */
+/** Builds a reader or writer method name, such as `string` or `compactNullableString`. */
 function methodName({ wire }: Unit, nullable: boolean, base: string): string {
   const words = [wire.flexible ? 'compact' : '', nullable ? 'nullable' : '', base].filter((word) => word !== '');
   return words.map((word, i) => (i === 0 ? word : (word[0] ?? '').toUpperCase() + word.slice(1))).join('');
@@ -172,13 +171,13 @@ function emitArrayReader(unit: Unit, field: PlannedField, path: string): string 
   return emit(unit, `${path}_list`, 'r', lines);
 }
 
-/** The elements of an array, which are never null, as if they were a field. */
+/** Describes an array's elements as a field. Elements are never null. */
 function elementOf({ shape }: PlannedField): PlannedField {
   const element: Shape = shape.kind === 'array' ? shape.element : shape;
   return { name: 'element', shape: element, nullable: false, tag: null, defaultValue: undefined, optional: false };
 }
 
-// Writing.
+// Writer generation.
 
 const writeScalar: Readonly<Record<ScalarKind, (at: string, value: string) => string>> = {
   int8: (at, value) => `v.setInt8(${at}, ${value});`,
@@ -206,12 +205,12 @@ function emitStructWriter(unit: Unit, shape: StructShape, path: string): string 
     lines.push(writeStatement(unit, field, { value: `$${field.name}`, path: `${path}_${field.name}` }));
     i++;
   }
-  // The size of a tagged field stands before it, so that it is written in one go.
+  // A tagged field is prefixed with its size, so it must be written without yielding.
   if (unit.wire.flexible) lines.push(...writeTags({ ...unit, inSteps: false }, tagged, path));
   return emit(unit, path, 'w, draft', lines);
 }
 
-/** A tagged field that is left out stays undefined: it is not written at all. */
+/** Generates the code that reads a field from the draft. An omitted tagged field stays undefined and is not written. */
 function valueOfDraft(field: PlannedField): string {
   const { name } = field;
   if (!field.optional || field.tag !== null) return `const $${name} = draft.${name};`;
@@ -243,7 +242,7 @@ function writeTags(unit: Unit, tagged: readonly PlannedField[], path: string): s
   return lines;
 }
 
-/** An expression that says whether a tagged value must be written. A struct is compared field by field, as Kafka does. */
+/** Generates the condition for writing a tagged field. Structs are compared with their default field by field, as in Kafka. */
 function differsFromDefault({ shape, defaultValue }: Pick<PlannedField, 'shape' | 'defaultValue'>, value: string): string {
   const given = `${value} !== undefined`;
   if (defaultValue !== undefined) return `${given} && ${value} !== ${JSON.stringify(defaultValue)}`;
@@ -262,9 +261,9 @@ function differsFromDefault({ shape, defaultValue }: Pick<PlannedField, 'shape' 
 }
 
 interface Operand {
-  /** Expression of the value, side-effect free. */
+  /** A side-effect-free expression for the value. */
   readonly value: string;
-  /** Name for the functions that its writing needs. */
+  /** The name prefix for generated helper functions. */
   readonly path: string;
 }
 
