@@ -39,8 +39,8 @@ const cacheMaker = fileURLToPath(new URL('code-cache.mjs', import.meta.url));
  */
 const ownPlace = (outfile) => ({
   name: 'own place',
-  setup({ onLoad }) {
-    onLoad({ filter: /\.[cm]?js$/, namespace: 'file' }, ({ path }) => {
+  setup(builder) {
+    builder.onLoad({ filter: /\.[cm]?js$/, namespace: 'file' }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
       if (!/\bimport\.meta\.url\b|\b__dirname\b|\b__filename\b/.test(source)) return undefined;
       const at = JSON.stringify(relative(dirname(outfile), path));
@@ -59,13 +59,13 @@ const ownPlace = (outfile) => ({
  */
 const lateStringWidth = {
   name: 'string-width when it is asked',
-  setup({ onLoad, onResolve, resolve }) {
-    onResolve({ filter: /^string-width$/ }, async ({ path, importer, resolveDir, kind, pluginData }) => {
+  setup(builder) {
+    builder.onResolve({ filter: /^string-width$/ }, async ({ path, importer, resolveDir, kind, pluginData }) => {
       if (pluginData === 'real') return undefined;
-      const real = await resolve(path, { importer, resolveDir, kind, pluginData: 'real' });
+      const real = await builder.resolve(path, { importer, resolveDir, kind, pluginData: 'real' });
       return real.errors.length > 0 ? real : { path: real.path, namespace: 'late' };
     });
-    onLoad({ filter: /.*/, namespace: 'late' }, ({ path }) => ({
+    builder.onLoad({ filter: /.*/, namespace: 'late' }, ({ path }) => ({
       contents: `let real;
 export default (text, options) => (real ??= require(${JSON.stringify(path)}).default)(text, options);`,
       resolveDir: dirname(path),
@@ -80,8 +80,8 @@ export default (text, options) => (real ??= require(${JSON.stringify(path)}).def
  */
 const noReflection = {
   name: 'no reflection',
-  setup({ onLoad }) {
-    onLoad({ filter: /protobufjs[/\\]ext[/\\]descriptor([/\\]index)?\.js$/, namespace: 'file' }, ({ path }) => ({
+  setup(builder) {
+    builder.onLoad({ filter: /protobufjs[/\\]ext[/\\]descriptor([/\\]index)?\.js$/, namespace: 'file' }, ({ path }) => ({
       contents: `const { Root, Type, Enum } = require('protobufjs');
 const none = { $type: { toObject: () => ({}) }, file: [] };
 for (const kind of [Root, Type, Enum]) kind.prototype.toDescriptor = () => none;`,
@@ -98,12 +98,12 @@ for (const kind of [Root, Type, Enum]) kind.prototype.toDescriptor = () => none;
  */
 const nativeLevel = {
   name: 'native part of classic-level',
-  setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^\.\/binding$/ }, ({ importer }) =>
+  setup(builder) {
+    builder.onResolve({ filter: /^\.\/binding$/ }, ({ importer }) =>
       /[/\\]classic-level[/\\][^/\\]+$/.test(importer) ? { path: importer, namespace: 'binding' } : undefined,
     );
-    onResolve({ filter: /^classic-level\/binding\.js$/ }, ({ path }) => ({ path, external: true }));
-    onLoad({ filter: /.*/, namespace: 'binding' }, ({ path }) => ({
+    builder.onResolve({ filter: /^classic-level\/binding\.js$/ }, ({ path }) => ({ path, external: true }));
+    builder.onLoad({ filter: /.*/, namespace: 'binding' }, ({ path }) => ({
       contents: `let binding;
 try {
   binding = require('node-gyp-build')(__directoryOf('jackdaw.cjs'));
