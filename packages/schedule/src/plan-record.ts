@@ -4,6 +4,7 @@
 import { durationMs, utf8Decode } from '@jackdaw/base';
 import type { DecodedRecord, RecordHeader } from '@jackdaw/protocol';
 import type { PlannedRecord } from './notes.ts';
+import { parseTimestamp } from './timestamp.ts';
 
 /** Of one topic. */
 export type ScheduleSettings =
@@ -72,9 +73,8 @@ function dueAt(text: string): number | string {
     if (Number(text) >= minMillis) return Number(text);
     return `deliver-at is ${text}, which is before 1974: it takes milliseconds since 1970, not seconds`;
   }
-  const isTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d([.,]\d{1,9})?)?(Z|[+-]\d\d:?\d\d)$/.test(text);
-  const dueMs = isTime ? Date.parse(text.replace(',', '.').replace(/([+-]\d\d)(\d\d)$/, '$1:$2')) : NaN;
-  if (!Number.isNaN(dueMs)) return dueMs;
+  const dueMs = parseTimestamp(text);
+  if (dueMs !== null) return dueMs;
   return `deliver-at is '${shown(text)}', not milliseconds since 1970 or a time with its zone like 2030-01-31T08:00:00Z`;
 }
 
