@@ -24,7 +24,7 @@ export const shareAcknowledgeHandler = defineHandler({
     const { groupId, memberId, shareSessionEpoch: epoch, isRenewAck: mayRenew } = request;
     const isNamed = groupId !== null && memberId !== null && memberId !== '';
     if (!isNamed) return failed({ errorCode: ErrorCode.INVALID_REQUEST });
-    const session = shares.sessions.forAcknowledge({ groupId, memberId, epoch });
+    const session = shares.sessions.forAcknowledge({ groupId, memberId, epoch }, context.connection.owner);
     if (typeof session === 'number') return failed({ errorCode: session });
     const mayRead = readableTopics(broker, context);
     const results = await acknowledgeAll(shares, partitionsOf(request.topics), { session, mayRead, mayRenew });

@@ -26,6 +26,7 @@ export interface FetchPartition {
 
 interface Session {
   readonly id: number;
+  readonly owner: string;
   readonly usesTopicIds: boolean;
   /** Epoch of the next request; wraps from 2^31 − 1 to 1. */
   nextEpoch: number;
@@ -84,14 +85,15 @@ export class FetchSessions {
     return this.#sessions.get(sessionId)?.partitions.size ?? 0;
   }
 
-  /** `owner` is the user whose fair share a new session uses. */
+  /** `owner` is the requesting user. A new session uses its fair share, and does not exist for other users. */
   plan(request: FetchRequest, usesTopicIds: boolean, owner: string): FetchPlanResult {
     const { sessionId, sessionEpoch } = request;
+    const found = this.#sessions.get(sessionId);
+    const session = found?.owner === owner ? found : undefined;
     if (sessionEpoch === initialEpoch || sessionEpoch === finalEpoch) {
-      this.#remove(this.#sessions.get(sessionId));
+      this.#remove(session);
       return this.#planFull(request, usesTopicIds, owner);
     }
-    const session = this.#sessions.get(sessionId);
     if (session === undefined) return { error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND };
     if (session.nextEpoch !== sessionEpoch) return { error: ErrorCode.INVALID_FETCH_SESSION_EPOCH };
     if (session.usesTopicIds !== usesTopicIds) return { error: ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR };
@@ -141,7 +143,16 @@ export class FetchSessions {
     while (this.#sessions.has(id)) id = newId();
     const evict = (): void => this.#remove(session);
     const [slot, size] = [this.#slots.open(owner, evict), this.#partitions.open(owner, evict)];
-    const session: Session = { id, usesTopicIds, nextEpoch: 1, partitions, lastUsedMs: this.#clock.monotonicMs(), slot, size };
+    const session: Session = {
+      id,
+      owner,
+      usesTopicIds,
+      nextEpoch: 1,
+      partitions,
+      lastUsedMs: this.#clock.monotonicMs(),
+      slot,
+      size,
+    };
     this.#sessions.set(id, session);
     if (slot.tryGrow(1) && size.tryGrow(weight)) return session;
     this.#remove(session);

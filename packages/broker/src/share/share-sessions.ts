@@ -12,7 +12,7 @@ import type { TopicPartitionId } from './share-partitions.ts';
 /** The member's connection: the session ends with it. */
 export interface SessionConnection {
   readonly isClosed: boolean;
-  /** The user whose fair share the session uses. */
+  /** The user whose fair share the session uses. The session does not exist for other users. */
   readonly owner: string;
   addCloseListener(listener: () => void): void;
   removeCloseListener(listener: () => void): void;
@@ -90,7 +90,7 @@ export class ShareSessions {
   /** The session of a ShareFetch, begun or gone on with; or an error code. */
   forFetch(request: SessionRequest, change: SessionChange, connection: SessionConnection): ShareSession | number {
     if (request.epoch === firstEpoch) return this.#begin(request, change, connection);
-    const session = this.#advance(request);
+    const session = this.#advance(request, connection.owner);
     if (typeof session === 'number' || request.epoch === finalEpoch) return session;
     for (const place of change.added) {
       const key = keyOf(place);
@@ -105,14 +105,14 @@ export class ShareSessions {
   }
 
   /** The session of a request that cannot begin one; or an error code. */
-  forAcknowledge(request: SessionRequest): ShareSession | number {
-    return this.#advance(request);
+  forAcknowledge(request: SessionRequest, owner: string): ShareSession | number {
+    return this.#advance(request, owner);
   }
 
-  #advance({ groupId, memberId, epoch }: SessionRequest): KeptSession | number {
+  #advance({ groupId, memberId, epoch }: SessionRequest, owner: string): KeptSession | number {
     if (epoch === firstEpoch) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
     const session = this.#groups.get(groupId)?.get(memberId);
-    if (session === undefined) return ErrorCode.SHARE_SESSION_NOT_FOUND;
+    if (session?.connection.owner !== owner) return ErrorCode.SHARE_SESSION_NOT_FOUND;
     if (epoch === finalEpoch) return session;
     if (epoch !== session.nextEpoch) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
     session.nextEpoch = epoch === maxEpoch ? 1 : epoch + 1;
@@ -120,6 +120,9 @@ export class ShareSessions {
   }
 
   #begin({ groupId, memberId }: SessionRequest, { added }: SessionChange, connection: SessionConnection): ShareSession | number {
+    const existing = this.#groups.get(groupId)?.get(memberId);
+    // Another user may reuse the member id, but does not inherit its acquired records.
+    if (existing !== undefined && existing.connection.owner !== connection.owner) this.close(existing);
     // The member goes on with its records: it has only lost count.
     const former = this.#groups.get(groupId)?.get(memberId);
     if (former !== undefined) this.#remove(former);

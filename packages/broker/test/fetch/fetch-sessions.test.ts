@@ -98,3 +98,12 @@ test('the count of remembered partitions follows sessions that forget, end, are 
     error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
   });
 });
+
+test('another user can neither continue nor close a fetch session', () => {
+  const { sessions } = newSessions();
+  const { sessionId } = planned(sessions.plan(requestOf({ count: 1 }), false, 'bob'));
+  const next = requestOf({ sessionId, sessionEpoch: 1 });
+  assert.deepEqual(sessions.plan(next, false, 'alice'), { error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND });
+  for (const sessionEpoch of [0, -1]) sessions.plan(requestOf({ sessionId, sessionEpoch }), false, 'alice');
+  assert.equal(planned(sessions.plan(next, false, 'bob')).sessionId, sessionId);
+});

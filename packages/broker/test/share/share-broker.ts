@@ -48,7 +48,7 @@ class ManualTimers implements Timers {
 
 export class TestConnection {
   readonly listenerName = 'PLAINTEXT';
-  readonly owner = 'alice';
+  owner = 'alice';
   isClosed = false;
   readonly #listeners = new Set<() => void>();
 

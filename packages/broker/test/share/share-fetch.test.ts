@@ -24,6 +24,26 @@ describe('ShareFetch', () => {
     assert.deepEqual(await other.take({ maxRecords: 4 }), [[4, 7]]);
   });
 
+  it('does not let another user continue or close a session', async () => {
+    const { broker, one } = await twoMembers();
+    const stranger = broker.member('one');
+    stranger.connection.owner = 'bob';
+    for (const shareSessionEpoch of [one.epoch, -1]) {
+      assert.equal((await stranger.ask({ shareSessionEpoch })).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
+      assert.equal((await stranger.acknowledge([], shareSessionEpoch)).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
+    }
+    assert.deepEqual(await one.take({ maxRecords: 4 }), [[0, 3]]);
+  });
+
+  it('releases the acquired records when another user reuses a member id', async () => {
+    const { broker, one, other } = await twoMembers();
+    assert.deepEqual(await one.take(), [[0, 9]]);
+    const stranger = broker.member('one');
+    stranger.connection.owner = 'bob';
+    await stranger.ask({ topics: [] });
+    assert.deepEqual(await other.take(), [[0, 9]]);
+  });
+
   it('waits for records and answers when they come', async () => {
     const { broker, one, other } = await twoMembers();
     await one.take();
