@@ -15,7 +15,7 @@ import type { BrokerLog } from '../observability/broker-log.ts';
 import type { RecentRequests } from '../observability/recent-requests.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { RpcHandlers } from '../rpc/rpc-network.ts';
-import type { ListenerGuard } from '../security/listener-guard.ts';
+import { passwordSourcesOf } from '../security/http-login.ts';
 import { ListenerSettings } from '../security/listener-settings.ts';
 import { principalMapping } from '../security/principal-mapping.ts';
 import { ClientLinks } from './client-links.ts';
@@ -138,7 +138,8 @@ export class ConsoleCore {
     const rules = new ListenerSettings(view, 'admin').string('ssl.principal.mapping.rules') ?? 'DEFAULT';
     const logins = new ConsoleLogins({
       place: { listener: 'admin', mechanism: 'console' },
-      guards: () => saslGuards(listeners),
+      sources: passwordSourcesOf(view, services.config.listeners, 'admin'),
+      listeners,
       credentials: services.credentials,
       certificateNames: isClientAsked ? principalMapping(rules) : null,
       failureDelayMs: view.number('connection.failed.authentication.delay.ms'),
@@ -179,11 +180,6 @@ export class ConsoleCore {
       topics: topicCounters(services),
     });
   }
-}
-
-/** Those whose users may log in over HTTP. */
-export function saslGuards({ named }: ClientListeners): ListenerGuard[] {
-  return named.flatMap(({ listener: { guard } }) => (guard?.hasSasl === true ? [guard] : []));
 }
 
 function* topicCounters({ traffic }: BrokerServices): Generator<readonly [string, ReturnType<typeof countersIn>]> {

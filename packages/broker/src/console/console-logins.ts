@@ -1,5 +1,5 @@
 /**
- * Who may use the console of this broker: the users of its SASL listeners, and those of the metadata.
+ * Checks the passwords and client certificates of an HTTP port.
  *
  * A refusal is counted and logged like one on a Kafka port. It leaves after the same time whatever was wrong, so that nobody
  * learns which names there are.
@@ -7,7 +7,9 @@
 import { subjectOf } from '@jackdaw/client/security';
 import type { Clock, Timers } from '@jackdaw/base';
 import type { ConsoleUser } from '@jackdaw/console';
+import type { ClientListeners } from '../net/client-listeners.ts';
 import type { CredentialStore } from '../security/credentials.ts';
+import { passwordSourcesKey, type PasswordSources } from '../security/http-login.ts';
 import type { ListenerGuard, LoginLog } from '../security/listener-guard.ts';
 import { principalOfPassword } from '../security/password-login.ts';
 import { userPrincipal, type Principal } from '../security/principal.ts';
@@ -18,8 +20,8 @@ import { sleep } from '../time/sleep.ts';
 export interface ConsoleLoginsOptions {
   /** How the log names where somebody logs in. */
   readonly place: { readonly listener: string; readonly mechanism: string };
-  /** Of the listeners with SASL. */
-  readonly guards: () => readonly ListenerGuard[];
+  readonly sources: PasswordSources;
+  readonly listeners: Pick<ClientListeners, 'named'>;
   readonly credentials: CredentialStore;
   /** Null where no client certificate is asked for. */
   readonly certificateNames: PrincipalMapping | null;
@@ -54,7 +56,7 @@ export class ConsoleLogins {
     this.#checks++;
     try {
       const principal = isBusy ? null : await this.#principalOf(login);
-      const [guard] = this.#options.guards();
+      const [guard] = this.#guards();
       const report = { ...place, client: address, user };
       if (principal !== null) {
         if (guard !== undefined) guard.counts.accepted++;
@@ -62,7 +64,7 @@ export class ConsoleLogins {
         return { principal, address };
       }
       if (guard !== undefined) guard.counts.refused++;
-      log.onLoginRefused(report, isBusy ? `more than ${maxChecks} logins at once` : 'unknown user or wrong password');
+      log.onLoginRefused(report, isBusy ? `more than ${maxChecks} logins at once` : this.#refusalReason());
       await sleep(timers, Math.max(0, refusalMs + failureDelayMs - (clock.monotonicMs() - beganMs)));
       return null;
     } finally {
@@ -75,14 +77,26 @@ export class ConsoleLogins {
     return name === null ? null : { principal: userPrincipal(name), address };
   }
 
+  #guards(): ListenerGuard[] {
+    const { listeners, sources } = this.#options;
+    return listeners.named.flatMap(({ name, listener: { guard } }) =>
+      guard !== null && sources.listeners.includes(name) ? [guard] : [],
+    );
+  }
+
+  #refusalReason(): string {
+    const { listeners, storedMechanisms } = this.#options.sources;
+    const hasSources = listeners.length > 0 || storedMechanisms.length > 0;
+    return hasSources ? 'unknown user or wrong password' : `this port accepts no passwords; see ${passwordSourcesKey}`;
+  }
+
   async #principalOf(login: { readonly user: string; readonly password: string }): Promise<Principal | null> {
-    const { guards, credentials } = this.#options;
-    const all = guards().map(({ mechanisms }) => mechanisms);
-    const ofMetadata = (['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const).map(
+    const { sources, credentials } = this.#options;
+    const stored = sources.storedMechanisms.map(
       (mechanism) => [mechanism, { begin: () => scramExchange({ mechanism, credentials }) }] as const,
     );
     let principal: Principal | null = null;
-    for (const mechanisms of all.length === 0 ? [new Map(ofMetadata)] : all) {
+    for (const mechanisms of [...this.#guards().map((guard) => guard.mechanisms), new Map(stored)]) {
       const found = await principalOfPassword(mechanisms, login);
       principal ??= found;
     }

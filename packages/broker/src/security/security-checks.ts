@@ -4,7 +4,14 @@
  */
 import type { ConfigView } from '@jackdaw/metadata';
 import { certificateWarnings, isTrustedHere } from './certificate-rules.ts';
-import { isHttpLoginRequired, requiresCertificate } from './http-login.ts';
+import {
+  acceptsCertificates,
+  isHttpLoginRequired,
+  passwordSourcesKey,
+  passwordSourcesOf,
+  scramMechanisms,
+  type HttpPortName,
+} from './http-login.ts';
 import { expectOwnLogin, expectUsable, notTrustedHere } from './link-settings.ts';
 import { ListenerSettings } from './listener-settings.ts';
 import { principalMapping } from './principal-mapping.ts';
@@ -41,9 +48,9 @@ export function checkSecurity(view: ConfigView, network: NetworkConfig, complain
     tried(complaints, () => void certificates.check(new ListenerSettings(view, 'schema.registry'), null));
   }
   certificates.tell();
-  checkConsole(view, network, complaints);
-  checkRegistry(view, network, complaints);
-  checkCertificateLogins(view, network, complaints);
+  checkPasswordSources(view, network, complaints);
+  // The SASL settings cannot be read if they have errors.
+  if (complaints.errors.length === 0) checkHttpLogins(view, network, complaints);
   checkHalfSecured(view, network, complaints);
 }
 
@@ -103,43 +110,56 @@ function checkMapping(settings: ListenerSettings, complaints: Complaints): void 
   }
 }
 
-/** The console asks for the passwords of PLAIN and SCRAM. */
-function checkConsole(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
-  const isServed = view.number('admin.port') >= 0 && view.string('jackdaw.console') !== 'off';
-  const host = view.string('admin.host') ?? '';
-  if (
-    !isHttpLoginRequired(view, listeners) ||
-    !isServed ||
-    isLoopbackHost(host) ||
-    view.string('admin.security.protocol') === 'SSL'
-  )
-    return;
-  complaints.warn(
-    `admin.host=${host} serves the console to other machines without TLS: whoever can listen on the network reads ` +
-      'the passwords of its users; set admin.security.protocol=SSL, admin.host=127.0.0.1 or jackdaw.console=off',
-  );
+function checkPasswordSources(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
+  // A controller may share its config file with the brokers.
+  if (listeners.length === 0) return;
+  const known = [...listeners.filter(({ protocol }) => protocol.startsWith('SASL')).map(({ name }) => name), ...scramMechanisms];
+  for (const source of view.list(passwordSourcesKey)) {
+    if (known.includes(source.toUpperCase())) continue;
+    complaints.error(
+      passwordSourcesKey,
+      `${source} is neither a SASL listener nor a SCRAM mechanism; use some of ${known.join(', ')}`,
+    );
+  }
 }
 
-/** Programs send their passwords with each request. */
-function checkRegistry(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
-  const host = apiHostOf(view, listeners);
-  const isOpen = view.number('schema.registry.port') >= 0 && view.string('schema.registry.security.protocol') !== 'SSL';
-  if (!isOpen || !isHttpLoginRequired(view, listeners) || isLoopbackHost(host)) return;
-  complaints.warn(
-    'schema.registry.port is served to other machines without TLS: whoever can listen on the network reads the passwords of ' +
-      'its users; set schema.registry.security.protocol=SSL or schema.registry.host=127.0.0.1',
-  );
+/** Warns of an HTTP port on which nobody can log in, or on which passwords cross the network without TLS. */
+function checkHttpLogins(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
+  if (listeners.length === 0 || !isHttpLoginRequired(view, listeners)) return;
+  const isExposed = (port: HttpPortName, host: string): boolean =>
+    view.string(`${port}.security.protocol`) !== 'SSL' && !isLoopbackHost(host);
+  if (view.number('admin.port') >= 0 && view.string('jackdaw.console') !== 'off') {
+    const host = view.string('admin.host') ?? '';
+    if (!hasLogins(view, listeners, 'admin')) complaints.warn(noLoginsWarning('the console', 'admin'));
+    else if (isExposed('admin', host)) {
+      complaints.warn(
+        `admin.host=${host} serves the console to other machines without TLS: whoever can listen on the network reads ` +
+          'the passwords of its users; set admin.security.protocol=SSL, admin.host=127.0.0.1 or jackdaw.console=off',
+      );
+    }
+  }
+  if (view.number('schema.registry.port') < 0) return;
+  if (!hasLogins(view, listeners, 'schema.registry')) complaints.warn(noLoginsWarning('schema.registry.port', 'schema.registry'));
+  else if (isExposed('schema.registry', apiHostOf(view, listeners))) {
+    complaints.warn(
+      'schema.registry.port is served to other machines without TLS: whoever can listen on the network reads the passwords of ' +
+        'its users; set schema.registry.security.protocol=SSL or schema.registry.host=127.0.0.1',
+    );
+  }
 }
 
-/** Clients that log in with a certificate only would get 401 from an HTTP port that does not ask for one. */
-function checkCertificateLogins(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
-  if (view.number('schema.registry.port') < 0 || listeners.some(({ protocol }) => protocol.startsWith('SASL'))) return;
-  const listener = listeners.find(({ name, protocol }) => protocol === 'SSL' && requiresCertificate(view, name));
-  const isAsked = view.string('schema.registry.security.protocol') === 'SSL' && requiresCertificate(view, 'schema.registry');
-  if (listener === undefined || isAsked) return;
-  complaints.warn(
-    `listener ${listener.name} requires client certificates, so schema.registry.port requires a login, but it does not ask for ` +
-      'certificates; set schema.registry.security.protocol=SSL and listener.name.schema.registry.ssl.client.auth=required',
+function hasLogins(view: ConfigView, listeners: NetworkConfig['listeners'], port: HttpPortName): boolean {
+  const sources = passwordSourcesOf(view, listeners, port);
+  const mechanisms = sources.listeners.flatMap((name) => saslSettings(new ListenerSettings(view, name)));
+  const hasPasswords = sources.storedMechanisms.length > 0 || mechanisms.some(({ name }) => name !== 'OAUTHBEARER');
+  return hasPasswords || acceptsCertificates(view, port);
+}
+
+function noLoginsWarning(subject: string, port: HttpPortName): string {
+  return (
+    `${subject} requires a login, but accepts none: it does not ask for certificates, and no client listener accepts a ` +
+    `password alone; set ${port}.security.protocol=SSL and listener.name.${port}.ssl.client.auth=required, or name a SASL ` +
+    `listener or a SCRAM mechanism in ${passwordSourcesKey}`
   );
 }
 

@@ -5,7 +5,6 @@ import type { Gateway } from '@jackdaw/gateway';
 import { ownerOf } from '@jackdaw/http';
 import type { BrokerServices } from '../api/broker-services.ts';
 import type { ConsoleCore } from '../console/console-core.ts';
-import { saslGuards } from '../console/console-core.ts';
 import { hostNamesOf } from '../console/console-host.ts';
 import { ConsoleLogins } from '../console/console-logins.ts';
 import { HttpConnections } from '../net/http-connections.ts';
@@ -15,7 +14,7 @@ import type { WebStats } from '../observability/metric-sources.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { MetadataState } from '../quorum/metadata-state.ts';
 import { apiName, type HttpTls } from '../security/broker-security.ts';
-import { isHttpLoginRequired } from '../security/http-login.ts';
+import { isHttpLoginRequired, passwordSourcesOf } from '../security/http-login.ts';
 import { ListenerSettings } from '../security/listener-settings.ts';
 import { principalMapping } from '../security/principal-mapping.ts';
 import { Cors } from './cors.ts';
@@ -130,7 +129,8 @@ export class WebCore {
       hasUsers: isHttpLoginRequired(view, services.config.listeners),
       logins: new ConsoleLogins({
         place: { listener: apiName, mechanism: 'BASIC' },
-        guards: () => saslGuards(listeners),
+        sources: passwordSourcesOf(view, services.config.listeners, apiName),
+        listeners,
         credentials: services.credentials,
         certificateNames: tls?.isClientAsked === true ? principalMapping(rules) : null,
         failureDelayMs: view.number('connection.failed.authentication.delay.ms'),

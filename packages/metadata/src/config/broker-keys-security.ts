@@ -89,6 +89,9 @@ config.providers list '' - cluster low
   there without it. Clients cannot add any.
 admin.security.protocol string PLAINTEXT {PLAINTEXT,SSL} ro medium
   SSL serves /metrics and /health/* over HTTPS, with the certificates of listener.name.admin.ssl.* or ssl.*.
+jackdaw.http.password.sources list '' - ro medium
+  Whose passwords the console, the schema registry and the HTTP gateway accept: names of SASL listeners, and SCRAM-SHA-256 or
+  SCRAM-SHA-512 for the stored users. If empty, they accept the passwords that a client listener accepts.
 jackdaw.jaas.file string null - ro medium
   Login file in JAAS's format, with a context KafkaServer or <listener>.KafkaServer. KAFKA_OPTS sets it, too, with
   -Djava.security.auth.login.config=FILE.
