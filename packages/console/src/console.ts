@@ -20,6 +20,7 @@ import {
   setErrorHeaders,
   unavailable,
   UserClients,
+  UserProducers,
   writeJson,
   writeJsonText,
   type ClusterState,
@@ -44,6 +45,7 @@ import { Timeline } from './timeline/timeline.ts';
 const apiPrefix = '/api/v1';
 /** For the bodies, records and responses of all requests. */
 const maxConsoleBytes = 32 * 1024 * 1024;
+const deliveryTimeoutMs = 10_000;
 const named = { name: 'the console', remedy: 'set jackdaw.console.url to its public address' };
 
 /**
@@ -102,6 +104,7 @@ export class Console {
       overviews: new OverviewFeed({ host, changes, counts, stats }),
       sessions: new Sessions(host),
       clients: new UserClients(host, 'jackdaw-console'),
+      producers: new UserProducers({ deliveryTimeoutMs }),
       timeline: new Timeline({
         wallMs: () => host.clock.wallMs(),
         silentSince: (brokerId) => host.silentSince(brokerId),
@@ -132,8 +135,8 @@ export class Console {
     counts.onChange(change);
     const { users } = change.access;
     if (users.size > 0) {
-      sessions.endThoseOf(users);
       this.#scopes.abortUsers(users);
+      sessions.endThoseOf(users);
     }
     this.#parts.timeline.onChange(change, cluster);
     this.#parts.changes.tellChange(change);
@@ -169,8 +172,9 @@ export class Console {
 
   close(): void {
     this.#closed.abort();
-    const { clients, stats } = this.#parts;
+    const { clients, sessions, stats } = this.#parts;
     this.#scopes.abortAll(unavailable('the broker is stopping'));
+    sessions.close();
     clients.close();
     stats.close();
   }
@@ -210,7 +214,9 @@ export class Console {
     if (route.method !== 'GET') expectWrite(request, { ...this.#host.settings, ...(isRead && { isReadOnly: false }) });
     const found = this.#parts.sessions.userOf(request);
     if (found === null && route.isOpen !== true) throw new ApiError(401, 'LOGIN_REQUIRED', 'log in first: POST /api/v1/session');
-    const user = found ?? { principal: nobody, address: addressOf(request) };
+    const { principal, address } = found ?? { principal: nobody, address: addressOf(request) };
+    // A logout ends the current session, and must not be aborted with it.
+    const user: ConsoleUser = found === null || route.isOpen === true ? { principal, address } : found;
     onAuthenticated?.(ownerOf(user));
     await this.#scopes.run({ request, response }, user, async (scope) => {
       const body = route.method === 'GET' ? undefined : await readJson(scope);

@@ -57,6 +57,8 @@ export interface QuorumState {
 export interface ConsoleUser {
   readonly principal: { readonly type: string; readonly name: string; readonly isTokenAuthenticated: boolean };
   readonly address: string;
+  /** Aborted when the user's session ends. Absent for other kinds of login. */
+  readonly sessionEnded?: AbortSignal;
 }
 
 /** Numbers are Kafka's: AclOperation and AclResource. Nothing is logged. */

@@ -25,3 +25,4 @@ export { onClosed, ownerOf, RequestScopes, type Exchange, type RequestScope } fr
 export { decodedPart, findRoute, parametersIn, type Method, type RoutePattern } from './router.ts';
 export { StreamSlots } from './stream-slots.ts';
 export { UserClients, type ClientsHost, type HttpUser } from './user-clients.ts';
+export { UserProducers } from './user-producers.ts';

@@ -3,7 +3,7 @@
  *
  * A scope ends when the handler has returned and the response is closed, in either order, so a client that disconnects cannot
  * leave anything behind. A scope is aborted when the client disconnects, when another user reclaims its fair share of the
- * memory, and when the user is deleted or loses the ACL that the request needs.
+ * memory, when the user's session ends, and when the user is deleted or loses the ACL that the request needs.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { FairBudget, setRepeating, type Lease, type Timers } from '@jackdaw/base';
@@ -45,12 +45,16 @@ export class RequestScopes {
   async run<T>(exchange: Exchange, user: HttpUser, handle: (scope: RequestScope) => Promise<T>): Promise<T> {
     const scope = new RequestScope(exchange, ownerOf(user), { ...this.#options, budget: this.#budget });
     this.#open.set(scope, user.principal.name);
+    const onSessionEnded = (): void => scope.abort(sessionEnded);
+    if (user.sessionEnded?.aborted === true) onSessionEnded();
+    user.sessionEnded?.addEventListener('abort', onSessionEnded);
     try {
       scope.reserve(requestOverheadBytes);
       return await handle(scope);
     } finally {
       onClosed(exchange, () => {
         this.#open.delete(scope);
+        user.sessionEnded?.removeEventListener('abort', onSessionEnded);
         scope.close();
       });
     }
@@ -171,6 +175,7 @@ export class RequestScope {
   }
 }
 
+const sessionEnded = new ApiError(401, 'LOGIN_REQUIRED', 'the session has ended; log in again');
 const connectionClosed = new ApiError(503, 'CANCELLED', 'the client has closed the connection');
 
 /** The principal, or the client's address if it is not authenticated. */

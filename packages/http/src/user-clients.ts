@@ -9,6 +9,8 @@ import { Cluster, type BrokerSocket, type ClientOptions, type ClientPlatform } f
 export interface HttpUser {
   readonly principal: { readonly type: string; readonly name: string; readonly isTokenAuthenticated: boolean };
   readonly address: string;
+  /** Aborted when the user's console session ends. Absent for other kinds of login. */
+  readonly sessionEnded?: AbortSignal;
 }
 
 /** What clients need of the broker that the application runs in. */

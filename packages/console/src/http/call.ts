@@ -3,7 +3,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cluster } from '@jackdaw/client';
-import type { RequestScope, RoutePattern, UserClients } from '@jackdaw/http';
+import type { RequestScope, RoutePattern, UserClients, UserProducers } from '@jackdaw/http';
 import type { ClusterStats } from '../stats/cluster-stats.ts';
 import type { PartitionCounts } from '../stats/partition-counts.ts';
 import type { ConsoleHost, ConsoleUser } from '../host.ts';
@@ -20,6 +20,7 @@ export interface Parts {
   readonly host: ConsoleHost;
   readonly sessions: Sessions;
   readonly clients: UserClients;
+  readonly producers: UserProducers;
   readonly stats: ClusterStats;
   readonly counts: PartitionCounts;
   readonly timeline: Timeline;

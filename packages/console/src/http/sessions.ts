@@ -2,8 +2,10 @@
  * Who speaks: by the session of a login, by a client certificate, or nobody in particular where a cluster has no users.
  */
 import { createHash } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TLSSocket } from 'node:tls';
+import type { Timer } from '@jackdaw/base';
 import type { ConsoleHost, ConsoleUser } from '../host.ts';
 
 /** Logins that are open at once; the oldest ends when there is another. */
@@ -16,6 +18,9 @@ interface Session {
   readonly user: ConsoleUser;
   readonly beganMs: number;
   usedMs: number;
+  /** Aborts the session's open requests and streams, on both HTTP ports. */
+  readonly ended: AbortController;
+  expiryTimer: Timer;
 }
 
 export class Sessions {
@@ -55,20 +60,28 @@ export class Sessions {
     const now = this.#host.clock.monotonicMs();
     const token = Buffer.from(this.#host.random.bytes(tokenBytes)).toString('base64url');
     const oldest = this.#sessions.keys().next().value;
-    if (this.#sessions.size >= maxSessions && oldest !== undefined) this.#sessions.delete(oldest);
-    this.#sessions.set(token, { user, beganMs: now, usedMs: now });
+    if (this.#sessions.size >= maxSessions && oldest !== undefined) this.#end(oldest);
+    const ended = new AbortController();
+    // Each open request listens.
+    setMaxListeners(0, ended.signal);
+    const expiryTimer = this.#checkExpiryIn(token, idleMs);
+    this.#sessions.set(token, { user: { ...user, sessionEnded: ended.signal }, beganMs: now, usedMs: now, ended, expiryTimer });
     this.#setCookie(request, response, { value: token, maxAgeSeconds: lifetimeMs / 1_000 });
   }
 
   end(request: IncomingMessage, response: ServerResponse): void {
-    this.#sessions.delete(this.#tokenOf(request));
+    this.#end(this.#tokenOf(request));
     this.#setCookie(request, response, { value: '', maxAgeSeconds: 0 });
   }
 
   /** Users whose password has changed, or who are gone, log in again. */
   endThoseOf(names: ReadonlySet<string>): void {
     this.#passwordChanges++;
-    for (const [token, { user }] of this.#sessions) if (names.has(user.principal.name)) this.#sessions.delete(token);
+    for (const [token, { user }] of this.#sessions) if (names.has(user.principal.name)) this.#end(token);
+  }
+
+  close(): void {
+    for (const token of this.#sessions.keys()) this.#end(token);
   }
 
   userOfSession(request: IncomingMessage): ConsoleUser | null {
@@ -76,11 +89,32 @@ export class Sessions {
     const session = this.#sessions.get(token);
     if (session === undefined) return null;
     const now = this.#host.clock.monotonicMs();
-    this.#sessions.delete(token);
-    if (now - session.usedMs > idleMs || now - session.beganMs > lifetimeMs) return null;
+    if (now >= expiryOf(session)) {
+      this.#end(token);
+      return null;
+    }
     session.usedMs = now;
+    this.#sessions.delete(token);
     this.#sessions.set(token, session);
     return session.user;
+  }
+
+  #checkExpiryIn(token: string, delayMs: number): Timer {
+    return this.#host.scheduler.setTimer(delayMs, () => {
+      const session = this.#sessions.get(token);
+      if (session === undefined) return;
+      const remainingMs = expiryOf(session) - this.#host.clock.monotonicMs();
+      if (remainingMs > 0) session.expiryTimer = this.#checkExpiryIn(token, remainingMs);
+      else this.#end(token);
+    });
+  }
+
+  #end(token: string): void {
+    const session = this.#sessions.get(token);
+    if (session === undefined) return;
+    this.#sessions.delete(token);
+    session.expiryTimer.cancel();
+    session.ended.abort();
   }
 
   #tokenOf({ headers }: IncomingMessage): string {
@@ -106,6 +140,10 @@ export class Sessions {
     const attributes = `Path=/; HttpOnly; SameSite=Strict; Max-Age=${maxAgeSeconds}${secure}`;
     response.setHeader('set-cookie', `${this.#cookieName}=${value}; ${attributes}`);
   }
+}
+
+function expiryOf({ beganMs, usedMs }: Session): number {
+  return Math.min(usedMs + idleMs, beganMs + lifetimeMs);
 }
 
 const anonymous = { type: 'User', name: 'ANONYMOUS', isTokenAuthenticated: false };

@@ -2,7 +2,7 @@
  * Records of a topic: pages, a live tail, a download, and a new one.
  */
 import { Slices } from '@jackdaw/base';
-import { Producer, type ProducerRecord } from '@jackdaw/client';
+import type { ProducerRecord } from '@jackdaw/client';
 import { ApiError, badRequest, type Fields, fieldsOf, optionalWhole, textOf, wholeIn, writeJsonText } from '@jackdaw/http';
 import { isAnswered, type Call, type Route } from '../http/call.ts';
 import { download } from '../messages/download.ts';
@@ -96,7 +96,7 @@ function follow(call: Call): typeof isAnswered {
 }
 
 async function produce(call: Call): Promise<{ partition: number; offset: number }> {
-  const { ask, body, rights } = call;
+  const { ask, body, rights, producers } = call;
   const { name: topic, partitions } = topicOf(call, call.name);
   const fields = fieldsOf(body);
   const partition = optionalWhole(fields, 'partition', { min: 0, max: partitions.size - 1 });
@@ -108,17 +108,9 @@ async function produce(call: Call): Promise<{ partition: number; offset: number 
     headers: headersOf(fields['headers']),
     ...(partition !== undefined && { partition }),
   };
-  return await ask(async (cluster) => {
-    // Who may not write has no producer id either, and is to hear of the topic.
-    const idempotent = rights.on('TOPIC', topic, 'WRITE');
-    const producer = new Producer(cluster, { idempotent, deliveryTimeoutMs: cluster.options.deadlineMs });
-    try {
-      const { partition: written, offset } = await producer.send(record);
-      return { partition: written, offset };
-    } finally {
-      await producer.close();
-    }
-  });
+  const mayWrite = rights.on('TOPIC', topic, 'WRITE');
+  const delivery = await ask((cluster) => producers.send(cluster, record, { mayWrite }));
+  return { partition: delivery.partition, offset: delivery.offset };
 }
 
 /** `{ "text": … }`, `{ "base64": … }` or null. */

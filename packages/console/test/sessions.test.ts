@@ -1,0 +1,55 @@
+/** A session that expires aborts its signal, and with it its streams, without another request. */
+import assert from 'node:assert/strict';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { test, type TestContext } from 'node:test';
+import { Prng, type Timers } from '@jackdaw/base';
+import type { ConsoleHost } from '../src/host.ts';
+import { Sessions } from '../src/http/sessions.ts';
+
+const minuteMs = 60_000;
+
+function logIn(context: TestContext): { readonly use: () => AbortSignal | undefined } {
+  context.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  const scheduler: Timers = {
+    setTimer: (delayMs, callback) => {
+      const timeout = setTimeout(callback, delayMs);
+      return { cancel: () => clearTimeout(timeout) };
+    },
+  };
+  const clock = { monotonicMs: () => Date.now() };
+  const host: unknown = {
+    clock,
+    scheduler,
+    random: new Prng(1),
+    clusterId: () => 'id',
+    nodeId: 1,
+    settings: { publicUrl: null },
+  };
+  const sessions = new Sessions(host as ConsoleHost);
+  const request = { headers: {}, socket: {} } as IncomingMessage;
+  const response: unknown = { setHeader: (_name: string, cookie: string) => (request.headers.cookie = cookie) };
+  const principal = { type: 'User', name: 'alice', isTokenAuthenticated: false };
+  sessions.begin({ principal, address: '127.0.0.1' }, request, response as ServerResponse);
+  return { use: () => sessions.userOfSession(request)?.sessionEnded };
+}
+
+test('a session ends an hour after its last request', (context) => {
+  const { use } = logIn(context);
+  context.mock.timers.tick(30 * minuteMs);
+  const ended = use();
+  context.mock.timers.tick(59 * minuteMs);
+  assert.equal(ended?.aborted, false);
+  context.mock.timers.tick(minuteMs);
+  assert.equal(ended?.aborted, true);
+  assert.equal(use(), undefined);
+});
+
+test('a session in constant use ends after 12 hours', (context) => {
+  const { use } = logIn(context);
+  const ended = use();
+  for (let halfHours = 0; halfHours < 24; halfHours++) {
+    assert.equal(use()?.aborted, false);
+    context.mock.timers.tick(30 * minuteMs);
+  }
+  assert.equal(ended?.aborted, true);
+});

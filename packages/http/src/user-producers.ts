@@ -1,0 +1,27 @@
+/**
+ * One producer for each user, shared by all of the user's requests. Small records are batched, and a request needs no producer id
+ * of its own. Quotas depend on it too: a broker throttles a connection, so a new producer for each request would never wait.
+ */
+import { Producer, type Cluster, type Delivery, type ProducerOptions, type ProducerRecord } from '@jackdaw/client';
+
+export class UserProducers {
+  readonly #options: Omit<ProducerOptions, 'idempotent'>;
+  /** They end with their client, which closes its connections. */
+  readonly #idempotent = new WeakMap<Cluster, Producer>();
+  readonly #plain = new WeakMap<Cluster, Producer>();
+
+  constructor(options: Omit<ProducerOptions, 'idempotent'>) {
+    this.#options = options;
+  }
+
+  /** A user who may not write gets no producer id, and that error would not name the topic. So its record is sent without one. */
+  send(cluster: Cluster, record: ProducerRecord, { mayWrite }: { readonly mayWrite: boolean }): Promise<Delivery> {
+    const producers = mayWrite ? this.#idempotent : this.#plain;
+    let producer = producers.get(cluster);
+    if (producer === undefined) {
+      producer = new Producer(cluster, { ...this.#options, idempotent: mayWrite });
+      producers.set(cluster, producer);
+    }
+    return producer.send(record);
+  }
+}
