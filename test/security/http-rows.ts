@@ -2,7 +2,17 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
-import { apis, Cluster, commitOffsets, createPartitions, deleteUser, listTopics, listUsers, setPassword } from '@jackdaw/client';
+import {
+  alterQuotas,
+  apis,
+  Cluster,
+  commitOffsets,
+  createPartitions,
+  deleteUser,
+  listTopics,
+  listUsers,
+  setPassword,
+} from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { ApiClient } from '../console-api/api-client.ts';
 import { HttpClient, jsonRecords } from '../gateway/http-client.ts';
@@ -38,6 +48,39 @@ export const httpRows: Rows = {
     ].map(({ status }) => status);
     assert.deepEqual(statuses, [403, 403, 403, 403, 403]);
     assert.deepEqual(await cluster.values('blue.rest'), ['"before"']);
+  },
+
+  'Apply quotas to HTTP requests': async ({ cluster, admin, grant }) => {
+    await setPassword(admin.kafka, 'slow', { password: 'slow', mechanisms: ['SCRAM-SHA-512'], iterations: 4_096 });
+    assert.equal(await admin.createTopic('slow'), 'NONE');
+    assert.equal((await alterQuotas(admin.kafka, { user: 'slow' }, { producer_byte_rate: 1_000 })).error, undefined);
+    await grant(allow('slow', 'WRITE', 'TOPIC:slow'));
+    const slow = ApiClient.of(cluster);
+    assert.equal(await slow.logIn('slow', 'slow'), 200);
+    // The first record uses up the quota for much longer than the admin's records take.
+    await slow.send('POST', '/topics/slow/messages', { value: { text: 'x'.repeat(200_000) } });
+    slow.ask('/api/v1/topics/slow/messages', { method: 'POST', body: { value: { text: 'throttled' } } }).catch(() => undefined);
+    for (let i = 0; i < 10; i++) await admin.console.send('POST', '/topics/slow/messages', { value: { text: 'free' } });
+    assert.ok(!(await cluster.values('slow')).includes('throttled'));
+  },
+
+  'Keep a stream open with the cookie of a console session': async (tenants) => {
+    const { blue, cluster } = tenants;
+    await topicOfBlue(tenants, 'blue.logout');
+    const session = ApiClient.of(cluster);
+    assert.equal(await session.logIn('blue', passwordOf('blue')), 200);
+    const streams = [await session.events('/topics/blue.logout/tail'), await session.events('/events?topics=blue.logout')];
+    const gateway = HttpClient.of(cluster).events('/topics/blue.logout/events?from=earliest', { cookie: session.cookie });
+    assert.equal((await gateway.next()).value?.data.value, 'before');
+    const otherSession = await blue.console.events('/topics/blue.logout/tail');
+    await session.send('DELETE', '/session');
+    await cluster.waitFor('the end of the streams', () => Promise.resolve(streams.every(({ isOver }) => isOver)));
+    await cluster.waitFor('a record in the other session', async () => {
+      await blue.produce('blue.logout', '"after"');
+      return JSON.stringify(otherSession.events).includes('after');
+    });
+    assert.equal((await gateway.next()).done, true);
+    otherSession.close();
   },
 
   'Serve an event stream of the gateway': async (tenants) => {
@@ -122,6 +165,7 @@ export const httpRows: Rows = {
     assert.equal(await red.createTopic('red.watched'), 'NONE');
     assert.equal(await red.console.refusal('GET', '/overview'), '403 CLUSTER_AUTHORIZATION_FAILED');
     assert.match(cluster.logs(), /denied: User:red .* DESCRIBE on CLUSTER .*"api":"console"/);
+    assert.match(cluster.logs(), /denied: User:red .*kafka\.authorizer\.logger/);
     assert.equal(await red.console.refusal('POST', '/brokers/1/drain', {}), '403 CLUSTER_AUTHORIZATION_FAILED');
     await grant(read);
     await commitOffsets(red.kafka, 'red.lag', { offsets: [{ topic: 'blue.lag', partition: 0, offset: 0 }] });

@@ -78,6 +78,9 @@ export const schemaRows: Rows = {
     assert.deepEqual((await red.send('GET', '/contexts')).json, ['.', '.own']);
     const referrers = '/subjects/red.base/versions/1/referencedby';
     assert.deepEqual([(await red.send('GET', referrers)).json, (await blue.send('GET', referrers)).json], [[], [id]]);
+    const blocked = await red.send('DELETE', '/subjects/red.base');
+    assert.match(blocked.text, /42206.*lists only those that you may read/);
+    assert.doesNotMatch(blocked.text, /hidden/);
   },
 
   'Resolve a schema’s references': async (tenants) => {

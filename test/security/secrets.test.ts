@@ -63,18 +63,31 @@ before(async () => {
     'listener.name.sasl_ssl.ssl.truststore.password': 'canary-dynamic',
   };
   assert.equal(await admin.alter(broker, dynamic), 'NONE');
-  // Both mirrors fail to connect, so that their errors are in the log.
+  // The mirror fails to connect, so that its error is in the log.
   const source = { 'bootstrap.servers': cluster.bootstrapServers, 'security.protocol': 'SASL_SSL' };
   assert.equal(await admin.alter({ type: 'mirror', name: 'refused' }, { ...source, ...mirrorSecrets }), 'NONE');
-  const malformed = { ...source, 'sasl.jaas.config': jaas('"un"canary-quoted=') };
-  assert.equal(await admin.alter({ type: 'mirror', name: 'malformed' }, malformed), 'NONE');
   assert.equal(await admin.createTopic('copy', { 'mirror.name': 'refused', 'mirror.source.topic': 'orders' }), 'NONE');
   await settle();
-  await cluster.waitFor('the errors', () =>
-    Promise.resolve(/mirror refused: /.test(cluster.logs()) && /mirror malformed: /.test(cluster.logs())),
-  );
+  await cluster.waitFor('the errors', () => Promise.resolve(/mirror refused: /.test(cluster.logs())));
 });
 after(() => tenants.stop());
+
+test('a malformed JAAS config of a mirror is rejected without being quoted', async () => {
+  for (const value of [jaas('"un"canary-quoted='), 'canary-password-only']) {
+    const change = { key: 'sasl.jaas.config', operation: 'set', value } as const;
+    const { error } = await alterConfigs(tenants.admin.kafka, { type: 'mirror', name: 'refused' }, [change]);
+    assert.equal(error?.codeName, 'INVALID_CONFIG');
+    assert.match(error.message, /sasl\.jaas\.config is malformed: line 1/);
+    assert.doesNotMatch(error.message, /canary/);
+    assert.equal(
+      await tenants.admin.replace(64, 'malformed', {
+        'bootstrap.servers': tenants.cluster.bootstrapServers,
+        [change.key]: value,
+      }),
+      'INVALID_CONFIG',
+    );
+  }
+});
 
 test('a dynamic JAAS config is rejected, because it would not take effect', async () => {
   for (const name of ['sasl.jaas.config', 'listener.name.sasl_ssl.plain.sasl.jaas.config', 'sasl.enabled.mechanisms']) {

@@ -4,6 +4,7 @@
  * A mirror reads its source with its own login and changes this cluster with the broker's privileges. So a topic's `mirror.*`
  * configs need ALTER_CONFIGS on the cluster, like the mirror itself, and a mirror that copies ACLs needs what CreateAcls needs.
  */
+import { JaasError, parseJaasLine } from '@jackdaw/client/security';
 import { apiError, configResourceTypes, isMirrorConnectionKey, mirrorTokenUrlKey, type ApiError } from '@jackdaw/metadata';
 import { clusterResourceName } from '@jackdaw/protocol';
 import { disallowedUrl } from '../mirror/allowed-urls.ts';
@@ -15,6 +16,7 @@ export const alterClusterConfigs = to('ALTER_CONFIGS', 'CLUSTER');
 export const alterCluster = to('ALTER', 'CLUSTER');
 
 const aclSyncKey = 'acl.sync.enable';
+const jaasKey = 'sasl.jaas.config';
 
 interface Requester {
   readonly access: AccessGuard;
@@ -43,8 +45,19 @@ export function checkMirrorChange(
     const message = `${aclSyncKey}=true creates ACLs: enabling it or changing its source needs ALTER on the cluster.`;
     return apiError('CLUSTER_AUTHORIZATION_FAILED', message);
   }
-  const problem = disallowedUrl(given.get(mirrorTokenUrlKey) ?? '', broker.config.view);
+  const problem = disallowedUrl(given.get(mirrorTokenUrlKey) ?? '', broker.config.view) ?? jaasProblem(given.get(jaasKey) ?? '');
   return problem === null ? null : apiError('INVALID_CONFIG', problem);
+}
+
+/** The message does not quote the value, which holds a password. */
+function jaasProblem(text: string): string | null {
+  try {
+    if (text.trim() !== '') parseJaasLine(text);
+    return null;
+  } catch (error) {
+    if (!(error instanceof JaasError)) throw error;
+    return `${jaasKey} is malformed: ${error.message}. Its form is: <login module> required username="…" password="…";`;
+  }
 }
 
 /** `names` are the topic configs that a request sets or deletes. Null if the client may do so. */

@@ -56,7 +56,9 @@ export class Loggers {
 
   constructor(root: Logger) {
     this.#root = root;
-    this.#loggers = new Map(Object.values(loggerNames).map((name) => [name, root.child({})]));
+    // Audit lines carry their logger's name, so that a log collector can separate them from the rest.
+    const bindingsOf = (name: string): object => (name === loggerNames.authorizer ? { logger: name } : {});
+    this.#loggers = new Map(Object.values(loggerNames).map((name) => [name, root.child(bindingsOf(name))]));
     this.#apply();
   }
 

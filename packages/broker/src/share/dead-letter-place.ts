@@ -5,7 +5,7 @@
  * prefix that the cluster allows, and its own configuration must let them in. Rules of Kafka's `ShareGroupDLQStateManager`.
  */
 import type { NodeId } from '@jackdaw/base';
-import { configResourceTypes, type ConfigView, type MetadataImage } from '@jackdaw/metadata';
+import { configResourceTypes, scheduledTopicOf, type ConfigView, type MetadataImage } from '@jackdaw/metadata';
 
 export interface DeadLetterPlace {
   readonly topicId: string;
@@ -31,6 +31,8 @@ export function deadLetterPlace(
   const topic = image.topicByName(name);
   if (topic === null) return view.boolean(createsTopics) ? null : `it does not exist, and ${createsTopics} is false`;
   if (!isForDeadLetters(name, image)) return `its ${takesDeadLetters} is false`;
+  const scheduled = scheduledTopicOf(image.overridesOf(configResourceTypes.topic, name));
+  if (scheduled !== null) return `it is a ${scheduled.kind} topic, and a dead-letter topic must be an ordinary one`;
   const partition = sourcePartition % topic.partitions.size;
   return { topicId: topic.id, partition, leader: topic.partitions.get(partition)?.leader ?? -1 };
 }

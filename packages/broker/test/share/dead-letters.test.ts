@@ -88,6 +88,22 @@ describe('dead letters', () => {
     }
   });
 
+  it('wait with a clear reason if the topic is a schedule or retry topic', async () => {
+    for (const [name, value, reason] of [
+      ['jackdaw.schedule.enable', 'true', /is a schedule topic/],
+      ['jackdaw.retry.to', 'jobs', /is a retry topic/],
+    ] as const) {
+      const { broker, member } = await opened();
+      broker.image.replay({ type: 'config', resourceType: 2, resourceName: 'dlq.jobs', name, value });
+      await member.acknowledge([{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: reject }]);
+      await settled();
+      broker.timers.advance(100);
+      await settled();
+      assert.match(broker.office.reasons[0] ?? '', reason);
+      assert.deepEqual(broker.office.requests, []);
+    }
+  });
+
   it('are written by the next leader when the one before it has not', async () => {
     const { broker, member } = await opened();
     broker.office.errorCodes.push(ErrorCode.NOT_LEADER_OR_FOLLOWER);

@@ -3,9 +3,9 @@
  * Jackdaw-specific resource type.
  */
 import { grouped } from '@jackdaw/base';
-import { apis } from '@jackdaw/protocol';
+import { apis, ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
-import { expectSuccess } from '../errors.ts';
+import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
 import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
 import { describeConfigs } from './configs.ts';
@@ -25,6 +25,7 @@ export interface MirroredPartition extends TopicPartition {
 }
 
 const mirrorResource = 64;
+const denied = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 
 export async function listMirrors(cluster: Cluster): Promise<string[]> {
   const draft = { resourceTypes: [mirrorResource] };
@@ -70,12 +71,28 @@ export interface MirroredTopic {
   readonly partitionCount: number;
 }
 
-/** Lists a mirror's topics, or those of all mirrors if `mirror` is null. */
-export async function mirroredTopics(cluster: Cluster, mirror: string | null): Promise<MirroredTopic[]> {
-  const topics = await listTopics(cluster);
+/**
+ * Lists a mirror's topics, or those of all mirrors if `mirror` is null. `only` restricts the list to these names.
+ * Rejects with TOPIC_AUTHORIZATION_FAILED rather than omit a mirrored topic that the user may not describe.
+ */
+export async function mirroredTopics(
+  cluster: Cluster,
+  mirror: string | null,
+  only?: readonly string[],
+): Promise<MirroredTopic[]> {
+  const wanted = only === undefined ? null : new Set(only);
+  const isWanted = (name: string): boolean => wanted?.has(name) ?? true;
+  const topics = (await listTopics(cluster)).filter(({ name }) => isWanted(name));
   const resources = topics.map(({ name }) => ({ type: 'topic' as const, name }));
   const configs = await describeConfigs(cluster, resources, { keys: ['mirror.name', 'mirror.topic.state'] });
+  // Brokers report the progress of every mirrored topic, whatever the user's ACLs on it.
   const progress = grouped(await mirroredPartitions(cluster), (one) => one.topic);
+  const listed = new Set(topics.map(({ name }) => name));
+  const unlisted = [...progress.keys()].filter((name) => isWanted(name) && !listed.has(name));
+  expectNoneDenied([
+    ...(await deniedAmong(cluster, unlisted)),
+    ...configs.filter(({ name, error }) => progress.has(name) && error?.code === denied).map(({ name }) => name),
+  ]);
   return topics.flatMap(({ name: topic, partitions }, i) => {
     const valueOf = (key: string): string => configs[i]?.entries.find(({ name }) => name === key)?.value ?? '';
     const owner = valueOf('mirror.name');
@@ -92,6 +109,20 @@ export async function mirroredTopics(cluster: Cluster, mirror: string | null): P
       },
     ];
   });
+}
+
+/** A topic can also be missing from a listing because it has just been created or deleted. */
+async function deniedAmong(cluster: Cluster, names: readonly string[]): Promise<string[]> {
+  if (names.length === 0) return [];
+  const draft = { topics: names.map((name) => ({ name, topicId: zeroUuid })), allowAutoTopicCreation: false };
+  const { topics } = await cluster.retrying(() => cluster.callAny(apis.metadata, draft), { what: 'describe mirrored topics' });
+  return topics.flatMap(({ name, errorCode }) => (errorCode === denied && name !== null ? [name] : []));
+}
+
+function expectNoneDenied(names: readonly string[]): void {
+  if (names.length === 0) return;
+  const shown = names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '');
+  throw new KafkaError(denied, `you need DESCRIBE and DESCRIBE_CONFIGS on every mirrored topic, and lack them on ${shown}`);
 }
 
 /** Returns the mirror's lag in offsets, or null until it is known for every partition. */

@@ -43,12 +43,11 @@ interface CopiedTopic {
   readonly state: string;
 }
 
-/** Those that the user may see. */
-function copiedTopics({ host, rights }: Pick<Call, 'host' | 'rights'>): CopiedTopic[] {
+function copiedTopics({ host }: Pick<Call, 'host'>): CopiedTopic[] {
   const copied: CopiedTopic[] = [];
   for (const { resourceType, resourceName: topic, overrides } of host.cluster().configs.values()) {
     const mirror = resourceType === resources.topic ? overrides.get('mirror.name') : undefined;
-    if (mirror === undefined || mirror === '' || !rights.on('TOPIC', topic, 'DESCRIBE')) continue;
+    if (mirror === undefined || mirror === '') continue;
     copied.push({ topic, mirror, state: overrides.get('mirror.topic.state') ?? 'mirroring' });
   }
   return copied;
@@ -71,7 +70,7 @@ function allMirrors({ host }: Pick<Call, 'host'>, copied: readonly CopiedTopic[]
 
 async function mirrorsOf(call: Call): Promise<Mirrors> {
   call.rights.expectOnCluster('DESCRIBE_CONFIGS');
-  const copied = copiedTopics(call);
+  const copied = copiedTopics(call).filter(({ topic }) => call.rights.on('TOPIC', topic, 'DESCRIBE'));
   const mirrors = allMirrors(call, copied);
   const progress =
     copied.length === 0 ? new Map<string, MirroredPartition[]>() : await call.ask((one) => progressOf(one, copied, call));
@@ -128,9 +127,14 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
     throw badRequest('topics must be a list of names; without it, all topics of the mirror are promoted');
   }
   const { name: mirror, isPaused } = mirrorOf(call);
-  const copied = copiedTopics(call)
+  const all = copiedTopics(call)
     .filter((one) => one.mirror === mirror)
     .map(({ topic }) => topic);
+  const copied = all.filter((topic) => call.rights.on('TOPIC', topic, 'DESCRIBE'));
+  if (named === null && copied.length < all.length) {
+    const problem = `you may not describe ${all.length - copied.length} of the topics of mirror ${mirror}`;
+    throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `${problem}; get DESCRIBE on them, or name the topics to promote`);
+  }
   const other = named?.find((name) => !copied.includes(name));
   if (other !== undefined) throw notFound(`mirror ${mirror} does not copy a topic ${other}`);
   if (copied.length === 0) throw notFound(`mirror ${mirror} copies no topic now`);

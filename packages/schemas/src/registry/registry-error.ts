@@ -73,6 +73,8 @@ export const registryErrors = {
   referenceExists: (subject: string, version: number) =>
     new RegistryError(
       errorCodes.referenceExists,
-      `One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=${subject},version=${version}}.`,
+      `One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=${subject},version=${version}}. ` +
+        'Delete the schemas that refer to it first. referencedby?deleted=true lists only those that you may read; ' +
+        'a user with READ on _schemas sees all of them.',
     ),
 };

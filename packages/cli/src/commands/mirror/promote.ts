@@ -32,8 +32,9 @@ export const command = defineCommand({
   run: async (args, context) => {
     const cluster = await context.connect();
     await expectMirror(cluster, args.name);
-    const copied = await mirroredTopics(cluster, args.name);
-    const topics = chosen(copied, args.topics ?? [], args.name);
+    const named = args.topics ?? [];
+    const copied = await mirroredTopics(cluster, args.name, named.length === 0 ? undefined : named);
+    const topics = chosen(copied, named, args.name);
     if (args.now) await confirmLoss(context, topics);
     else await expectRunning(cluster, args.name);
     const outcomes = await Promise.all(topics.map(({ topic }) => end(cluster, topic, args.now ? 'promoting' : 'finishing')));
@@ -83,7 +84,7 @@ async function whenOpen(
 ): Promise<void> {
   let toldMs = performance.now();
   for (;;) {
-    const left = (await mirroredTopics(cluster, mirror)).filter(({ topic }) => topics.includes(topic));
+    const left = await mirroredTopics(cluster, mirror, topics);
     if (left.length === 0) return;
     if (performance.now() - toldMs > remindMs) {
       toldMs = performance.now();
