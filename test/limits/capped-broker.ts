@@ -84,6 +84,11 @@ export class CappedBroker {
     return Number(this.#readProc(`task/${this.process.pid}/schedstat`).split(' ')[0]) / 1e6;
   }
 
+  /** Bytes that the process has read from files and sockets. */
+  get readBytes(): number {
+    return Number(/^rchar: (\d+)$/m.exec(this.#readProc('io'))?.[1]);
+  }
+
   /** Opens a connection that {@link stop} closes. It is authenticated if the broker has users. */
   async open(user = 'admin'): Promise<RawConnection> {
     const connection = await RawConnection.open(this.port);

@@ -103,6 +103,31 @@ limitTest('300 consumers that do not read batches of 8 MiB', async (broker) => {
   assert.ok(((await fetch(alice, { topic: 'large', offset: 0 })).records?.length ?? 0) > 8 * mebibyte);
 });
 
+limitTest('the fetches of 300 consumers that have disconnected are not read', async (broker) => {
+  await broker.createTopic('large', { configs: { 'max.message.bytes': String(60 * mebibyte) } });
+  const alice = await broker.open('alice');
+  assert.equal((await produce(alice, { topic: 'large', records: batchOf(50 * mebibyte) })).errorCode, 0);
+  const connections = await flood(broker, 300, frameOf(apis.fetch, 12, wideFetch('large', 1)));
+  const beforeBytes = broker.readBytes;
+  for (const connection of connections) connection.close();
+  await broker.expectServing('alice');
+  const readBatches = Math.round((broker.readBytes - beforeBytes) / (50 * mebibyte));
+  assert.ok(readBatches < 30, `the batch was read ${readBatches} times`);
+});
+
+limitTest('idle consumers delay neither the producers nor the other consumers of the same user', async (broker) => {
+  await broker.createTopic('empty');
+  const forgottenTopicsData = Array.from({ length: 9_990 }, () => ({ topic: '', partitions: [] }));
+  await flood(broker, 50, frameOf(apis.fetch, 12, { ...wideFetch('empty', 1), forgottenTopicsData }));
+  const connection = await broker.open('flood');
+  const records = batchOf(1);
+  const topicData = [{ name: 'steady', partitionData: Array.from({ length: 5_000 }, () => ({ index: 0, records })) }];
+  const produced = await connection.request({ ...apis.produce, version: 9, body: { acks: 1, timeoutMs: 10_000, topicData } });
+  assert.equal(produced.responses[0]?.partitionResponses.at(-1)?.errorCode, ErrorCode.NONE);
+  const fetched = await connection.request({ ...apis.fetch, version: 12, body: wideFetch('steady', 5_000) });
+  assert.equal(fetched.responses[0]?.partitions[0]?.highWatermark, 5_000);
+});
+
 limitTest('100 connections that pipeline requests with small responses and never read', async (broker) => {
   const resources = [{ resourceType: 2, resourceName: 'steady', configurationKeys: null }];
   const frame = frameOf(apis.describeConfigs, 4, { resources, includeSynonyms: true, includeDocumentation: true });

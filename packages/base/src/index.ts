@@ -18,6 +18,7 @@ export { FairBudget, type Lease } from './fair-budget.ts';
 export { grouped } from './grouped.ts';
 export { Prng, type Randomness } from './prng.ts';
 export { buggify, setProbes, sometimes, type Probes } from './probes.ts';
+export { RoundRobinQueue } from './round-robin-queue.ts';
 export { Slices, type EventLoop } from './slices.ts';
 export { floorIndex } from './sorted-search.ts';
 export { beginWork, during, endWork, setTurnWatch, settleWork, type TurnWatch, type Work } from './turns.ts';

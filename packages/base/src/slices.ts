@@ -14,6 +14,7 @@
  */
 import type { Clock, Scheduler } from './clock.ts';
 import { buggify } from './probes.ts';
+import { RoundRobinQueue } from './round-robin-queue.ts';
 import { resumeWork, settleWork } from './turns.ts';
 
 /** The length of a slice. It leaves room for other work within the goal of 20 ms per event-loop turn. */
@@ -25,9 +26,16 @@ export interface EventLoop {
   readonly scheduler: Pick<Scheduler, 'defer'>;
 }
 
+export interface SliceOptions {
+  readonly isUrgent?: boolean;
+  readonly owner?: string | undefined;
+}
+
 export class Slices {
   /** Urgent tasks get every second turn, so that leader changes are not queued behind large listings or disk work. */
   readonly isUrgent: boolean;
+  /** Tasks with the same owner, such as the requests of one user, share one place in the round-robin order. */
+  readonly owner: string | undefined;
   readonly #work: string;
   readonly #loop: EventLoop;
   #sliceStartMs: number;
@@ -38,8 +46,9 @@ export class Slices {
    * Starts the first slice immediately. That slice is shorter if another task has already run in this turn. `work` is the
    * task's name in stall reports.
    */
-  constructor(work: string, loop: EventLoop, { isUrgent = false } = {}) {
+  constructor(work: string, loop: EventLoop, { isUrgent = false, owner }: SliceOptions = {}) {
     this.isUrgent = isUrgent;
+    this.owner = owner;
     this.#work = work;
     this.#loop = loop;
     this.#sliceStartMs = loop.clock.monotonicMs();
@@ -83,17 +92,14 @@ function queueOf(scheduler: EventLoop['scheduler']): SliceQueue {
   return queue;
 }
 
-/** The callbacks waiting for a slice, grouped by task, in round-robin order. */
-type Waiting = Map<Slices, (() => void)[]>;
-
 /**
  * Starts one slice per event-loop turn. Tasks are served round-robin regardless of how many slices each has queued, so creating
  * thousands of directories does not delay other tasks.
  */
 class SliceQueue {
   readonly #scheduler: EventLoop['scheduler'];
-  readonly #urgent: Waiting = new Map();
-  readonly #others: Waiting = new Map();
+  readonly #urgent = new RoundRobinQueue<Slices | string, () => void>();
+  readonly #others = new RoundRobinQueue<Slices | string, () => void>();
   #isScheduled = false;
   #wasUrgent = false;
   #endMs = Number.NEGATIVE_INFINITY;
@@ -116,10 +122,7 @@ class SliceQueue {
   }
 
   add(slices: Slices, begin: () => void): void {
-    const waiting = slices.isUrgent ? this.#urgent : this.#others;
-    const callbacks = waiting.get(slices);
-    if (callbacks === undefined) waiting.set(slices, [begin]);
-    else callbacks.push(begin);
+    (slices.isUrgent ? this.#urgent : this.#others).push(slices.owner ?? slices, begin);
     this.#scheduleNext();
   }
 
@@ -129,19 +132,9 @@ class SliceQueue {
     this.#scheduler.defer(() => {
       this.#isScheduled = false;
       this.#wasUrgent = this.#others.size === 0 || (this.#urgent.size > 0 && !this.#wasUrgent);
-      const begin = takeNext(this.#wasUrgent ? this.#urgent : this.#others);
+      const begin = (this.#wasUrgent ? this.#urgent : this.#others).shift();
       this.#scheduleNext();
       begin?.();
     });
   }
-}
-
-function takeNext(waiting: Waiting): (() => void) | undefined {
-  for (const [slices, callbacks] of waiting) {
-    const begin = callbacks.shift();
-    waiting.delete(slices);
-    if (callbacks.length > 0) waiting.set(slices, callbacks);
-    return begin;
-  }
-  return undefined;
 }

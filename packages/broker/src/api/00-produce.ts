@@ -97,6 +97,7 @@ export async function produceForBroker(
 ): Promise<ProduceResponseDraft> {
   const connection = {
     listenerName: '',
+    owner: '',
     isClosed: false,
     addCloseListener: () => undefined,
     removeCloseListener: () => undefined,
@@ -110,7 +111,7 @@ interface ProduceContext extends SchedulingClient {
   readonly version: number;
   readonly isBroker?: true;
   readonly connection: SchedulingClient['connection'] &
-    Pick<Connection, 'listenerName' | 'isClosed' | 'addCloseListener' | 'removeCloseListener'>;
+    Pick<Connection, 'listenerName' | 'owner' | 'isClosed' | 'addCloseListener' | 'removeCloseListener'>;
 }
 
 function handleProduce(
@@ -118,7 +119,7 @@ function handleProduce(
   request: ProduceRequest,
   context: ProduceContext,
 ): Answer<ProduceResponseDraft> | Promise<Answer<ProduceResponseDraft>> {
-  const work = new ProduceWork(broker.codecs, broker.produceQueues);
+  const work = new ProduceWork(broker.codecs, broker.produceQueues, context.connection.owner);
   const progress = { isDeferring: broker.produceQueues.isBusy(context.connection), recordErrors: 0 };
   const append: TopicAppend = { request, context, work, progress, deferred: [], waiting: [], firstBatches: [] };
   const outcomes = request.topicData.map((topic) => appendTopic(broker, topic, append));

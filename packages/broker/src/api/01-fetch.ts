@@ -65,7 +65,8 @@ function handleFetch(
 }
 
 async function fetchUntilEnough(broker: BrokerServices, fetch: Fetch): Promise<FetchResponseDraft> {
-  const deadline = broker.clock.monotonicMs() + Math.max(0, fetch.request.maxWaitMs);
+  const maxWaitMs = broker.admission.limitFetchWait(fetch.request.maxWaitMs);
+  const deadline = broker.clock.monotonicMs() + Math.max(0, maxWaitMs);
   // Nobody may wait for more than an answer can hold (Kafka's KafkaApis).
   const minBytes = Math.min(fetch.request.minBytes, maxAnswerBytes(broker, fetch));
   for (;;) {
@@ -97,8 +98,8 @@ function readWithinMemory(broker: BrokerServices, fetch: Fetch): Promise<Read[]>
   let askedBytes = 0;
   for (const { maxBytes } of partitions) askedBytes += Math.max(0, maxBytes);
   const wantedBytes = Math.min(maxAnswerBytes(broker, fetch), askedBytes);
-  const { owner } = fetch.context.connection;
-  return withinMemory(broker, { owner, wantedBytes, partitions }, (maxBytes) => readAll(broker, fetch, maxBytes));
+  const { connection } = fetch.context;
+  return withinMemory(broker, { connection, wantedBytes, partitions }, (maxBytes) => readAll(broker, fetch, maxBytes));
 }
 
 async function readAll(broker: BrokerServices, { plan, request, context }: Fetch, maxBytes: number): Promise<Read[]> {
@@ -110,7 +111,7 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
   let leftBytes = maxBytes;
   let hasData = false;
   const reads: Read[] = [];
-  const slices = slicesFor(broker, plan.partitions);
+  const slices = slicesFor(broker, context, plan.partitions);
   for (const wanted of plan.partitions) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     const result = mayRead(wanted)
@@ -125,8 +126,8 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
 }
 
 /** Few partitions, as in almost every fetch, are done sooner than a clock is read. */
-function slicesFor(broker: BrokerServices, { length }: readonly unknown[]): Slices | null {
-  return length < 100 ? null : new Slices('Fetch', broker);
+function slicesFor(broker: BrokerServices, { connection }: RequestContext, { length }: readonly unknown[]): Slices | null {
+  return length < 100 ? null : new Slices('Fetch', broker, { owner: connection.owner });
 }
 
 /** Asked again for each read: a consumer that waits for records may lose its right to them meanwhile. */
@@ -184,7 +185,7 @@ function somethingChanged(broker: BrokerServices, { reads, leftMs, withDelayed, 
 
 async function toResponse(broker: BrokerServices, fetch: Fetch, reads: readonly Read[]): Promise<FetchResponseDraft> {
   const { context, plan } = fetch;
-  const slices = slicesFor(broker, reads);
+  const slices = slicesFor(broker, context, reads);
   const image = broker.image();
   const newLeaders = new Set<number>();
   const topics = new Map<string, { topic: string; topicId: string; partitions: PartitionResponse[] }>();

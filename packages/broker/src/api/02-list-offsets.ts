@@ -52,10 +52,10 @@ export const listOffsetsHandler = defineHandler({
       'topics',
       naming(to('DESCRIBE', 'TOPIC'), ({ name }) => name),
     ),
-  handle: (broker, request, { version, access }) =>
+  handle: (broker, request, { version, access, connection: { owner } }) =>
     request.replicaId >= 0
       ? closeConnection
-      : listOffsets(broker, request, { version, delayedReader: request.withDelayed ? access : null }),
+      : listOffsets(broker, request, { version, owner, delayedReader: request.withDelayed ? access : null }),
   refuse: (request, { errorCode }) => ({
     topics: request.topics.map(({ name, partitions }) => ({
       name,
@@ -68,7 +68,7 @@ export const listOffsetsHandler = defineHandler({
 export async function listOffsets(
   broker: BrokerServices,
   request: ListOffsetsRequest,
-  { version, delayedReader }: Pick<Asked, 'version' | 'delayedReader'>,
+  { version, delayedReader, owner }: Pick<Asked, 'version' | 'delayedReader'> & { readonly owner?: string },
 ): Promise<ListOffsetsResponseDraft> {
   const asked = {
     version,
@@ -76,7 +76,7 @@ export async function listOffsets(
     isDuplicate: duplicatesOf(request),
     isCommittedOnly: request.isolationLevel === readCommitted,
   };
-  const slices = new Slices('ListOffsets', broker);
+  const slices = new Slices('ListOffsets', broker, { owner });
   const searches: Promise<unknown>[] = [];
   const topics: { name: string; partitions: Result[] }[] = [];
   for (const { name, partitions } of request.topics) {

@@ -30,7 +30,8 @@ export const offsetFetchHandler = defineHandler({
     const { requireStable } = request;
     const groups = offsetFetchGroupsOf(request, context.version);
     const answers: GroupAnswer[] = [];
-    const slices = groups.length > maxConcurrentGroups ? new Slices('OffsetFetch', broker) : null;
+    const { owner } = context.connection;
+    const slices = groups.length > maxConcurrentGroups ? new Slices('OffsetFetch', broker, { owner }) : null;
     for (let start = 0; start < groups.length; start += maxConcurrentGroups) {
       if (slices?.isOver === true) await new Promise<void>(slices.next);
       const some = groups.slice(start, start + maxConcurrentGroups);

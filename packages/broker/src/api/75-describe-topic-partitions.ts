@@ -28,7 +28,7 @@ export const describeTopicPartitionsHandler = defineHandler({
     if (names === null || !isCursorValid) return failedAll(request, ErrorCode.INVALID_REQUEST);
     const limit = broker.config.view.number('max.request.partition.size.limit');
     const isForAll = request.topics.length === 0;
-    const slices = new Slices(apis.describeTopicPartitions.name, broker);
+    const slices = new Slices(apis.describeTopicPartitions.name, broker, { owner: connection.owner });
     const { seen, hidden } = access.isOpen ? { seen: names, hidden: [] } : await divide(names, { access, isForAll, slices });
     const answer = await page(broker, seen, {
       access,

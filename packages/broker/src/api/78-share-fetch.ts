@@ -71,7 +71,8 @@ async function fetchFor(
   broker: BrokerServices,
   { request, session, context }: { request: ShareFetchRequest; session: ShareSession; context: RequestContext },
 ): Promise<ShareAnswer> {
-  const { maxWaitMs, minBytes, maxBytes, maxRecords, batchSize } = request;
+  const { minBytes, maxBytes, maxRecords, batchSize } = request;
+  const maxWaitMs = broker.admission.limitFetchWait(request.maxWaitMs);
   const { budget, connection } = context;
   const answer = await fetchRecords(broker, broker.shares.partitions, {
     ...{ session, connection, maxWaitMs, minBytes, maxRecords, batchSize },

@@ -37,7 +37,7 @@ export const describeShareGroupOffsetsHandler = defineHandler({
     ),
   handle: async (broker, request, context) => {
     const asked = withoutRepeatedListings(request.groups);
-    const slices = new Slices('DescribeShareGroupOffsets', broker);
+    const slices = new Slices('DescribeShareGroupOffsets', broker, { owner: context.connection.owner });
     const groups: Group[] = [];
     for (let start = 0; start < asked.length && !context.connection.isClosed; start += maxConcurrentGroups) {
       if (slices.isOver) await new Promise<void>(slices.next);

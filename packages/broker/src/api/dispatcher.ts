@@ -186,7 +186,7 @@ export class Dispatcher implements ConnectionHandler {
       const call = (): void => this.#call(handler, body, { context, slot: admitted, frameBytes: frame.length });
       // Only writes have to begin before the connection's next request, and most of them is bytes that nobody decodes.
       if (frame.length < longRequestBytes || header.apiKey === ApiKey.Produce) call();
-      else new Slices(definition.name, this.#broker).next(call);
+      else new Slices(definition.name, this.#broker, { owner: connection.owner }).next(call);
     } finally {
       endWork(outer);
     }
@@ -314,15 +314,15 @@ export class Dispatcher implements ConnectionHandler {
     else {
       const frame = { schema: handler.response, header: context.header, body: answer };
       const chunks = encodeShortResponseFrame(frame);
-      if (chunks === null) return this.#answerInSlices(frame, slot);
+      if (chunks === null) return this.#answerInSlices(frame, slot, context.connection.owner);
       slot.send(chunks);
     }
     return null;
   }
 
   /** Gives the milliseconds that it took. */
-  async #answerInSlices(frame: ResponseFrame<unknown, unknown>, slot: ResponseSlot): Promise<number> {
-    const slices = new Slices(apiName(frame.header.apiKey), this.#broker);
+  async #answerInSlices(frame: ResponseFrame<unknown, unknown>, slot: ResponseSlot, owner: string): Promise<number> {
+    const slices = new Slices(apiName(frame.header.apiKey), this.#broker, { owner });
     const isFetch = frame.header.apiKey === ApiKey.Fetch || frame.header.apiKey === ApiKey.ShareFetch;
     const steps = responseFrameSteps(frame, isFetch ? Infinity : maxResponseBytes);
     let step = steps.next();

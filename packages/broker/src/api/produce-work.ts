@@ -62,8 +62,8 @@ class TaskQueue {
 /** What the Produce requests of one broker share. */
 export class ProduceQueues {
   readonly platform: EventLoop & Pick<Platform, 'decompressGzip'>;
-  /** Only one large batch is in memory at a time. */
-  readonly largeBatches = new TaskQueue();
+  readonly #largeBatches = new TaskQueue();
+  readonly #largeBatchesByOwner = new Map<string, TaskQueue>();
   readonly #byConnection = new WeakMap<object, TaskQueue>();
 
   constructor(platform: ProduceQueues['platform']) {
@@ -73,6 +73,17 @@ export class ProduceQueues {
   /** Whether an earlier request of the connection is still appending. */
   isBusy(connection: object): boolean {
     return this.#byConnection.get(connection)?.isIdle === false;
+  }
+
+  /** Only one large batch is in memory at a time. Users take turns, because each has at most one in the shared queue. */
+  async withLargeBatch(owner: string, task: () => Promise<void>): Promise<void> {
+    const queue = this.#largeBatchesByOwner.get(owner) ?? new TaskQueue();
+    this.#largeBatchesByOwner.set(owner, queue);
+    try {
+      await queue.run(() => this.#largeBatches.run(task));
+    } finally {
+      if (queue.isIdle) this.#largeBatchesByOwner.delete(owner);
+    }
   }
 
   inOrder<T>(connection: object, task: () => Promise<T>): Promise<T> {
@@ -86,6 +97,7 @@ export class ProduceQueues {
 export class ProduceWork implements Codecs {
   readonly #codecs: Codecs;
   readonly #queues: ProduceQueues;
+  readonly #owner: string;
   #slices: Slices | null = null;
   #turnBytes = 0;
   #decompressedBytes = 0;
@@ -93,7 +105,8 @@ export class ProduceWork implements Codecs {
   /** Returns the current batch's records, or throws the error of decompressing them. */
   #current: { readonly bytes: Uint8Array; readonly result: () => Uint8Array } | null = null;
 
-  constructor(codecs: Codecs, queues: ProduceQueues) {
+  constructor(codecs: Codecs, queues: ProduceQueues, owner: string) {
+    this.#owner = owner;
     this.#codecs = codecs;
     this.#queues = queues;
   }
@@ -115,7 +128,7 @@ export class ProduceWork implements Codecs {
   }
 
   async nextTurn(): Promise<void> {
-    this.#slices ??= new Slices('Produce', this.#queues.platform);
+    this.#slices ??= new Slices('Produce', this.#queues.platform, { owner: this.#owner });
     await new Promise<void>(this.#slices.next);
     this.#turnBytes = 0;
   }
@@ -126,7 +139,9 @@ export class ProduceWork implements Codecs {
       if (records.length >= batchHeaderBytes) uncompressedRecords(records, this, { maxDecompressedBytes });
     } catch (error) {
       // Validation finds every other error again, and reports it to the producer.
-      if (error instanceof LargeBatchError) return this.#queues.largeBatches.run(() => this.#useLargeBatch(error.input, use));
+      if (error instanceof LargeBatchError) {
+        return this.#queues.withLargeBatch(this.#owner, () => this.#useLargeBatch(error.input, use));
+      }
     }
     return use();
   }

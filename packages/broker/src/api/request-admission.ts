@@ -31,10 +31,12 @@ export interface RequestAdmissionOptions {
   readonly responseMemory: ResponseMemory;
 }
 
+/** Listings and fetches have their own pools, so that neither administrative tools nor idle consumers can delay producers. */
+type PoolName = 'listings' | 'fetches' | 'others';
+
 export interface RequestCost {
   readonly elements: number;
-  /** Listings have a pool of their own, so that administrative tools cannot delay producers and consumers. */
-  readonly isListing: boolean;
+  readonly pool: PoolName;
 }
 
 export interface Admission {
@@ -47,8 +49,10 @@ export interface Admission {
 const unreservedElements = 100;
 /** A request of this size may have a large response, so it also waits while the memory for responses is full. */
 const largeResponseElements = 2_000;
-/** The pool has one element for each so many bytes of the broker's memory. */
+/** The pools of fetches and of other requests each have one element for each so many bytes of the broker's memory. */
 const memoryBytesPerElement = 4_096;
+/** The longest that a fetch waits for records while its pool is busy. It is the default of `fetch.max.wait.ms`. */
+const busyFetchWaitMs = 500;
 const maxConcurrentListings = 8;
 const configsPerResource = 40;
 
@@ -74,17 +78,27 @@ const listingApis: ReadonlySet<number> = new Set([
 export class RequestAdmission {
   readonly maxElements: number;
   readonly #options: RequestAdmissionOptions;
-  readonly #requests: BackpressurePool;
-  readonly #listings: BackpressurePool;
+  readonly #capacity: number;
+  readonly #pools: Readonly<Record<PoolName, BackpressurePool>>;
   #clusterSize = { appliedIndex: -1, elements: 0 };
 
   constructor(options: RequestAdmissionOptions) {
     const { maxElements, memoryLimitBytes, clock, scheduler } = options;
     this.maxElements = maxElements;
     this.#options = options;
-    const capacity = Math.max(2 * maxElements, Math.floor(memoryLimitBytes / memoryBytesPerElement));
-    this.#requests = new BackpressurePool({ capacity, description: 'the memory for decoded requests', clock, scheduler });
-    this.#listings = new BackpressurePool({ capacity: maxElements, description: 'the memory for listings', clock, scheduler });
+    const capacity = Math.max(Math.ceil(1.5 * maxElements), Math.floor(memoryLimitBytes / memoryBytesPerElement));
+    this.#capacity = capacity;
+    this.#pools = {
+      listings: new BackpressurePool({ capacity: maxElements, description: 'the memory for listings', clock, scheduler }),
+      fetches: new BackpressurePool({ capacity, description: 'the memory for fetch requests', clock, scheduler }),
+      others: new BackpressurePool({ capacity, description: 'the memory for decoded requests', clock, scheduler }),
+    };
+  }
+
+  /** Shortens a long poll that would leave no room for the largest request. The consumer just fetches again. */
+  limitFetchWait(maxWaitMs: number): number {
+    const isBusy = this.#pools.fetches.used > this.#capacity - this.maxElements;
+    return isBusy ? Math.min(maxWaitMs, busyFetchWaitMs) : maxWaitMs;
   }
 
   /** Null for a request that is too small to count. */
@@ -93,13 +107,15 @@ export class RequestAdmission {
     const isListing = listingApis.has(apiKey) || (apiKey === ApiKey.OffsetFetch && wantsAllOffsets(body as OffsetFetchRequest));
     const implied = isListing ? Math.floor(this.maxElements / maxConcurrentListings) : this.#impliedElements(header, body);
     const elements = Math.min(this.maxElements, Math.max(decodedElements, implied));
-    return elements > unreservedElements ? { elements, isListing } : null;
+    if (elements <= unreservedElements) return null;
+    const isFetch = apiKey === ApiKey.Fetch || apiKey === ApiKey.ShareFetch;
+    return { elements, pool: isListing ? 'listings' : isFetch ? 'fetches' : 'others' };
   }
 
-  admit(connection: Connection, { elements, isListing }: RequestCost): Admission {
+  admit(connection: Connection, { elements, pool }: RequestCost): Admission {
     const { responseMemory } = this.#options;
     let onGranted: (() => void) | null = null;
-    const reservation = (isListing ? this.#listings : this.#requests).open(connection, () => onGranted?.());
+    const reservation = this.#pools[pool].open(connection, () => onGranted?.());
     const isReserved = reservation.resize(elements);
     const isResponseBlocked = (): boolean => elements >= largeResponseElements && responseMemory.isFull;
     if (isReserved && !isResponseBlocked()) return { whenAdmitted: null, release: () => reservation.release() };
@@ -109,7 +125,7 @@ export class RequestAdmission {
         connection.removeCloseListener(onClosed);
         resolve(true);
       };
-      onGranted = () => (isResponseBlocked() ? void responseMemory.whenAvailable(connection.owner).then(start) : start());
+      onGranted = () => (isResponseBlocked() ? void responseMemory.whenAvailable(connection).then(start) : start());
       connection.addCloseListener(onClosed);
       if (isReserved) onGranted();
     });

@@ -1,24 +1,28 @@
 /**
  * Runs the reads of one fetch within the broker's memory for responses.
  */
+import type { WaitingClient } from '../net/response-memory.ts';
 import { topicNameOf } from '../replica/topic-lookup.ts';
 import type { ReadingBroker } from './reading-broker.ts';
 
 export interface PlannedRead {
-  /** The user whose fair share the response uses. */
-  readonly owner: string;
+  readonly connection: WaitingClient & { readonly isClosed: boolean };
   readonly wantedBytes: number;
   readonly partitions: Iterable<{ readonly topic?: string; readonly topicId: string }>;
 }
 
-/** `read` gets the most bytes that it may read. Once it has finished, the connection counts the response instead. */
+/**
+ * `read` gets the most bytes that it may read. Once it has finished, the connection counts the response instead. Nothing is read
+ * for a closed connection.
+ */
 export async function withinMemory<T>(
   broker: ReadingBroker,
-  { owner, wantedBytes, partitions }: PlannedRead,
-  read: (maxBytes: number) => Promise<T>,
-): Promise<T> {
+  { connection, wantedBytes, partitions }: PlannedRead,
+  read: (maxBytes: number) => Promise<T[]>,
+): Promise<T[]> {
   const { responseMemory } = broker;
-  if (responseMemory.isFull) await responseMemory.whenAvailable(owner);
+  if (responseMemory.isFull) await responseMemory.whenAvailable(connection);
+  if (connection.isClosed) return [];
   const granted = responseMemory.grant(wantedBytes);
   // The first batch is read whole, whatever was granted (KIP-74).
   const overdraft = Math.max(0, largestBatchBytes(broker, partitions) - granted);

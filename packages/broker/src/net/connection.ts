@@ -302,7 +302,7 @@ export class Connection {
     if (this.#isWaitingForTurn) return false;
     // Most of a write is records, which are not decoded.
     const isLong = !mayOverlap && frame.length >= longRequestBytes;
-    this.#isWaitingForTurn = this.#limits.turns?.mayBegin(this.#clock.monotonicMs(), this.#startInTurn, isLong) === false;
+    this.#isWaitingForTurn = this.#limits.turns?.mayBegin(this.owner, this.#startInTurn, isLong) === false;
     return !this.#isWaitingForTurn;
   }
 

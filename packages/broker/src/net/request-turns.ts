@@ -4,17 +4,18 @@
  *
  * Nobody can see where a turn ends without paying for it in each. So connections pass freely for a few milliseconds since the
  * last turn that is known, and after that wait for the next one: microseconds, when nobody else is there.
+ * Waiting connections are served round-robin by user, so a user gains nothing by opening more of them.
  */
-import type { EventLoop } from '@jackdaw/base';
+import { RoundRobinQueue, type EventLoop } from '@jackdaw/base';
 
 /** What is begun in one turn. Reading the sockets of those who wait comes on top. */
 const budgetMs = 8;
 
 export class RequestTurns {
   readonly #loop: EventLoop;
-  #waiting: (() => void)[] = [];
+  readonly #waiting = new RoundRobinQueue<string, () => void>();
   /** Requests that may take a whole turn. One begins in each turn, so a small request never waits behind many of them. */
-  readonly #waitingLong: (() => void)[] = [];
+  readonly #waitingLong = new RoundRobinQueue<string, () => void>();
   #isPlanned = false;
   #beganMs = 0;
 
@@ -23,15 +24,15 @@ export class RequestTurns {
   }
 
   /** Whether requests may begin now. If not, `resume` is called when they may. */
-  mayBegin(nowMs: number, resume: () => void, isLong = false): boolean {
-    if (!isLong && this.#waiting.length === 0 && nowMs - this.#beganMs < budgetMs) return true;
-    (isLong ? this.#waitingLong : this.#waiting).push(resume);
+  mayBegin(owner: string, resume: () => void, isLong = false): boolean {
+    if (!isLong && this.#waiting.size === 0 && this.#loop.clock.monotonicMs() - this.#beganMs < budgetMs) return true;
+    (isLong ? this.#waitingLong : this.#waiting).push(owner, resume);
     this.#plan();
     return false;
   }
 
   #plan(): void {
-    if (this.#isPlanned || this.#waiting.length + this.#waitingLong.length === 0) return;
+    if (this.#isPlanned || this.#waiting.size + this.#waitingLong.size === 0) return;
     this.#isPlanned = true;
     this.#loop.scheduler.defer(this.#onTurn);
   }
@@ -39,13 +40,10 @@ export class RequestTurns {
   readonly #onTurn = (): void => {
     const { clock } = this.#loop;
     this.#beganMs = clock.monotonicMs();
-    const waiting = this.#waiting;
-    let resumed = 0;
     try {
-      while (resumed < waiting.length && clock.monotonicMs() - this.#beganMs < budgetMs) waiting[resumed++]?.();
+      while (this.#waiting.size > 0 && clock.monotonicMs() - this.#beganMs < budgetMs) this.#waiting.shift()?.();
       this.#waitingLong.shift()?.();
     } finally {
-      this.#waiting = resumed === waiting.length ? [] : waiting.slice(resumed);
       this.#isPlanned = false;
       this.#plan();
     }

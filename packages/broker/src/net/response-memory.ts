@@ -5,7 +5,7 @@
  * until the socket has taken it. Grants shrink as the memory fills. When it is full, requests with large responses wait, and
  * connections that do not read their responses are closed, beginning with the user who holds the most.
  */
-import type { Clock, Scheduler } from '@jackdaw/base';
+import { RoundRobinQueue, type Clock, type Scheduler } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
 import type { PoolClient } from './backpressure-pool.ts';
 
@@ -16,6 +16,13 @@ const slowReaderMs = 5_000;
 const contendedSlowReaderMs = 500;
 /** Responses that were already being built can exceed the limit. Beyond this factor, connections are closed without a delay. */
 const overdraftFactor = 1.25;
+
+/** A connection whose request waits for memory. */
+export interface WaitingClient {
+  readonly owner: string;
+  addCloseListener(listener: () => void): void;
+  removeCloseListener(listener: () => void): void;
+}
 
 interface Backlog {
   readonly owner: string;
@@ -29,7 +36,7 @@ export class ResponseMemory {
   readonly #loop: { readonly clock: Clock; readonly scheduler: Scheduler };
   readonly #maxBytes: number;
   readonly #backlogs = new Map<PoolClient, Backlog>();
-  #waiting: { readonly owner: string; readonly resume: () => void }[] = [];
+  readonly #waiting = new RoundRobinQueue<string, () => void>();
   #usedBytes = 0;
   #isEvictionPlanned = false;
   #isResumePlanned = false;
@@ -47,10 +54,17 @@ export class ResponseMemory {
     return this.#usedBytes >= this.#maxBytes;
   }
 
-  /** Resolves when the memory is not full. Users who hold the least go first. */
-  whenAvailable(owner: string): Promise<void> {
-    return new Promise((resume) => {
-      this.#waiting.push({ owner, resume });
+  /** Resolves when the memory is not full, or the connection has closed. Users who hold the least go first. */
+  whenAvailable(client: WaitingClient): Promise<void> {
+    const { owner } = client;
+    return new Promise((resolve) => {
+      const resume = (): void => {
+        this.#waiting.remove(owner, resume);
+        client.removeCloseListener(resume);
+        resolve();
+      };
+      this.#waiting.push(owner, resume);
+      client.addCloseListener(resume);
       this.#planResume();
       this.#planEviction();
     });
@@ -97,15 +111,14 @@ export class ResponseMemory {
 
   /** Resumes one request in each turn, so that it has taken its grant before the next one is considered. */
   #planResume(): void {
-    if (this.#waiting.length === 0 || this.isFull || this.#isResumePlanned) return;
+    if (this.#waiting.size === 0 || this.isFull || this.#isResumePlanned) return;
     this.#isResumePlanned = true;
     this.#loop.scheduler.defer(() => {
       this.#isResumePlanned = false;
-      if (this.isFull) return this.#planEviction();
+      if (this.isFull || this.#waiting.size === 0) return this.#planEviction();
       const held = this.#bytesByOwner();
-      const next = this.#waiting.reduce((a, b) => ((held.get(b.owner) ?? 0) < (held.get(a.owner) ?? 0) ? b : a));
-      this.#waiting = this.#waiting.filter((waiting) => waiting !== next);
-      next.resume();
+      const next = this.#waiting.keys().reduce((a, b) => ((held.get(b) ?? 0) < (held.get(a) ?? 0) ? b : a));
+      this.#waiting.shiftKey(next)?.();
       return this.#planResume();
     });
   }
@@ -121,8 +134,8 @@ export class ResponseMemory {
     const nowMs = this.#loop.clock.monotonicMs();
     const held = this.#bytesByOwner();
     const heldBy = (owner: string): number => held.get(owner) ?? 0;
-    const leastOfWaiting = this.#waiting.reduce((least, { owner }) => Math.min(least, heldBy(owner)), Infinity);
-    const fairShare = this.#maxBytes / new Set([...held.keys(), ...this.#waiting.map(({ owner }) => owner)]).size;
+    const leastOfWaiting = this.#waiting.keys().reduce((least, owner) => Math.min(least, heldBy(owner)), Infinity);
+    const fairShare = this.#maxBytes / new Set([...held.keys(), ...this.#waiting.keys()]).size;
     const backlogBytes = [...held.values()].reduce((sum, bytes) => sum + bytes, 0);
     let freedBytes = 0;
     for (const [client, backlog] of [...this.#backlogs].sort(([, a], [, b]) => heldBy(b.owner) - heldBy(a.owner))) {

@@ -108,7 +108,7 @@ function readWithinMemory(broker: FetchingBroker, partitions: SharePartitions, w
   const { session, connection } = wish;
   const mostBytes = Math.min(wish.maxBytes, broker.config.view.number('fetch.max.bytes'));
   const wantedBytes = Math.min(mostBytes, maxReadBytes * session.partitions.size);
-  const planned = { owner: connection.owner, wantedBytes, partitions: session.partitions.values() };
+  const planned = { connection, wantedBytes, partitions: session.partitions.values() };
   return withinMemory(broker, planned, (maxBytes) => readAll(broker, partitions, { wish, maxBytes }));
 }
 
@@ -122,7 +122,7 @@ async function readAll(
   let leftBytes = maxBytes;
   let leftRecords = wish.maxRecords;
   const reads: Read[] = [];
-  const slices = session.partitions.size < 100 ? null : new Slices('ShareFetch', broker);
+  const slices = session.partitions.size < 100 ? null : new Slices('ShareFetch', broker, { owner: wish.connection.owner });
   for (const place of session.partitions.values()) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     if (leftRecords <= 0 || !session.isOpen) break;

@@ -15,7 +15,7 @@ test('of twenty requests that come at once, each turn begins what takes 8 ms, in
       clock.advance(1);
       if (id === 7) throw new Error('this one fails');
     };
-    if (turns.mayBegin(clock.monotonicMs(), begin)) begin();
+    if (turns.mayBegin('alice', begin)) begin();
   };
   for (let id = 0; id < 20; id++) request(id);
   const inTurn: number[] = [];
@@ -33,4 +33,20 @@ test('of twenty requests that come at once, each turn begins what takes 8 ms, in
   );
   request(20);
   assert.equal(begun.at(-1), 20, 'with time left, at once');
+});
+
+test('a user with one connection does not wait behind the many connections of another user', () => {
+  const clock = new ManualClock(1_000);
+  const deferred: (() => void)[] = [];
+  const turns = new RequestTurns({ clock, scheduler: { defer: (callback) => void deferred.push(callback) } });
+  const begun: string[] = [];
+  for (const owner of [...Array.from({ length: 100 }, () => 'alice'), 'bob']) {
+    turns.mayBegin(owner, () => {
+      begun.push(owner);
+      clock.advance(10);
+    });
+  }
+  while (deferred.length > 0) deferred.shift()?.();
+  assert.equal(begun.length, 101);
+  assert.equal(begun.indexOf('bob'), 1);
 });

@@ -108,6 +108,7 @@ export class ShareBroker {
       ...{ ...common, nodeId: 1, shares, lifecycle: { isOutOfTouch: false }, responseMemory: new ResponseMemory(systemPlatform) },
       config: { view: { number: () => 55 << 20 } },
       topicConfigs: { of: () => ({ maxMessageBytes: 1 << 20 }) },
+      admission: { limitFetchWait: (maxWaitMs: number) => maxWaitMs },
       readAhead: new ReadAhead(timers),
       traffic: { of: () => ({ fetchRequests: 0, bytesOut: 0 }) },
     };

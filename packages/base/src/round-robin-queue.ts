@@ -1,0 +1,46 @@
+/** A queue that serves its keys in turn, however many items each has queued. The items of one key keep their order. */
+export class RoundRobinQueue<K, T> {
+  /** In the order in which the keys are served. No array is empty. */
+  readonly #byKey = new Map<K, T[]>();
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The keys that have items, starting with the one that is served next. */
+  keys(): K[] {
+    return [...this.#byKey.keys()];
+  }
+
+  push(key: K, item: T): void {
+    const items = this.#byKey.get(key);
+    if (items === undefined) this.#byKey.set(key, [item]);
+    else items.push(item);
+    this.#size++;
+  }
+
+  shift(): T | undefined {
+    for (const key of this.#byKey.keys()) return this.shiftKey(key);
+    return undefined;
+  }
+
+  /** Takes the oldest item of `key`, and moves the key to the end of the order. */
+  shiftKey(key: K): T | undefined {
+    const items = this.#byKey.get(key);
+    if (items === undefined) return undefined;
+    this.#byKey.delete(key);
+    if (items.length > 1) this.#byKey.set(key, items);
+    this.#size--;
+    return items.shift();
+  }
+
+  remove(key: K, item: T): void {
+    const items = this.#byKey.get(key) ?? [];
+    const index = items.indexOf(item);
+    if (index < 0) return;
+    items.splice(index, 1);
+    if (items.length === 0) this.#byKey.delete(key);
+    this.#size--;
+  }
+}
