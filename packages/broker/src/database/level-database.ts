@@ -14,6 +14,7 @@ import { DiskReserve } from './disk-reserve.ts';
 import { checkLevelLogs } from './level-logs.ts';
 import { expectSoundTables } from './level-tables.ts';
 import { makeDirectoryPrivate } from './private-directory.ts';
+import { SyncMarkWriter } from './sync-mark.ts';
 
 const lockWaitMs = 3_000;
 const lockRetryMs = 50;
@@ -38,6 +39,7 @@ export async function openLevelDatabase(directory: string, onDamagedFile?: (dama
       await db.batch([...operations], { sync: isSynced }).catch((again: unknown) => Promise.reject(failed(directory, again)));
     }
   };
+  const mark = new SyncMarkWriter(directory);
   let last: Promise<void> = Promise.resolve();
   return {
     get: (key) => db.get(key).catch((error: unknown) => Promise.reject(failed(directory, error))),
@@ -48,11 +50,12 @@ export async function openLevelDatabase(directory: string, onDamagedFile?: (dama
     // One after the other, so that none comes while the database is opened again.
     write: (operations, isSynced) => {
       const written = last.then(() => write(operations, isSynced));
-      last = written.catch(() => undefined);
+      last = written.then(() => (isSynced && operations.length > 0 ? mark.advance() : undefined)).catch(() => undefined);
       return written;
     },
     close: async () => {
       await last;
+      await mark.close();
       await reserve.stop();
       await db.close();
     },

@@ -4,6 +4,7 @@
  * LevelDB skips a damaged log record together with the rest of its block, and then deletes the log. The node would forget votes
  * and committed metadata without a word (E2). So one flipped bit is corrected here, and worse damage stops the node while the
  * files are still intact. A wrong correction is unlikely, and every value has a second checksum (`sealed-database.ts`).
+ * A torn write is accepted only beyond the length that is known to have been synced (`sync-mark.ts`).
  *
  * Format (LevelDB's log_format): blocks of 32 KiB that hold records. A record is a masked CRC-32C (4 bytes), a length (2), a type
  * (1) and the data; the CRC covers type and data.
@@ -12,6 +13,7 @@ import { closeSync, fdatasyncSync, openSync, readdirSync, readFileSync, writeSyn
 import { join } from 'node:path';
 import { findFlippedBit, hasUnwrittenSector, singleBitVariants, StorageError, type DamagedFile } from '@jackdaw/log';
 import { crc32c } from '@jackdaw/protocol';
+import { logFileName, newestLogNumber, readSyncMark, syncMarkFile, type SyncMark } from './sync-mark.ts';
 
 const blockBytes = 32 << 10;
 const headerBytes = 7;
@@ -22,8 +24,18 @@ const crcMaskDelta = 0xa282ead8;
 /** Throws StorageError: `corrupt` with the file and the position, or `io`. */
 export function checkLevelLogs(directory: string, onDamagedFile?: (damage: DamagedFile) => void): void {
   try {
-    for (const name of readdirSync(directory)) {
-      if (/^(\d+\.log|MANIFEST-\d+)$/.test(name)) checkLog(directory, join(directory, name), onDamagedFile);
+    const mark = readSyncMark(directory);
+    const names = readdirSync(directory);
+    if (mark !== null) checkFilesExist(directory, names, mark);
+    for (const name of names) {
+      if (!/^(\d+\.log|MANIFEST-\d+)$/.test(name)) continue;
+      const path = join(directory, name);
+      const intactBytes = checkLog(directory, path, onDamagedFile);
+      if (mark !== null && name === logFileName(mark.logNumber) && intactBytes < mark.syncedBytes)
+        throw lostSyncedData(
+          directory,
+          `${path}: ${mark.syncedBytes} bytes were synced, but only the first ${intactBytes} are intact`,
+        );
     }
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;
@@ -39,12 +51,29 @@ export function unmaskCrc(masked: number): number {
   return ((rotated >>> 17) | (rotated << 15)) >>> 0;
 }
 
-function checkLog(directory: string, path: string, onDamagedFile?: (damage: DamagedFile) => void): void {
+/** LevelDB would carry on without its log, and without `CURRENT` it would create an empty database and delete the tables. */
+function checkFilesExist(directory: string, names: readonly string[], { logNumber }: SyncMark): void {
+  if (!names.includes('CURRENT')) throw lostSyncedData(directory, `${join(directory, 'CURRENT')} is missing`);
+  // LevelDB deletes a log only after it has created a newer one.
+  if (newestLogNumber(names) < logNumber)
+    throw lostSyncedData(directory, `${join(directory, logFileName(logNumber))} is missing`);
+}
+
+function lostSyncedData(directory: string, problem: string): StorageError {
+  const lastResort =
+    `If no other voter has the metadata, restore a backup, or remove ${join(directory, syncMarkFile)} ` +
+    'to start without the lost changes (keep a copy of the directory)';
+  return new StorageError('corrupt', directory, `the quorum's database is damaged: ${problem}. ${lastResort}`);
+}
+
+/** Returns the length of the log up to its first torn record. */
+function checkLog(directory: string, path: string, onDamagedFile?: (damage: DamagedFile) => void): number {
   const log = readFileSync(path);
-  for (let start = 0; start + headerBytes <= log.length; start = nextRecord(log, start)) {
+  let start = 0;
+  for (; start + headerBytes <= log.length; start = nextRecord(log, start)) {
     if (isValid(log, start)) continue;
     const bit = flippedBit(log, start);
-    if (bit === null && isTornWrite(log, start)) return;
+    if (bit === null && isTornWrite(log, start)) break;
     if (bit === null) {
       const message = `the quorum's database is damaged: ${path}: its record at ${start} is not what was written`;
       throw new StorageError('corrupt', directory, message);
@@ -58,6 +87,7 @@ function checkLog(directory: string, path: string, onDamagedFile?: (damage: Dama
       consequence: 'the bit is corrected, and nothing is lost',
     });
   }
+  return start;
 }
 
 function endOfRecord(log: Buffer, start: number): number {

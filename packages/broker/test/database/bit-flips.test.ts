@@ -12,6 +12,7 @@ import { sealedDatabase } from '../../src/database/sealed-database.ts';
 const flipsPerFile = Number(process.env['FLIPS'] ?? 6);
 const correctedFiles = /^(\d+\.log|MANIFEST-\d+)$/;
 const checkedFiles = /^(\d+\.ldb|CURRENT)$/;
+const markFile = 'sync-mark';
 const unreadFiles = /^(LOCK|LOG|LOG\.old|reserved-space)$/;
 const keys = Array.from({ length: 20 }, (_, i) => `key-${String(i).padStart(2, '0')}`);
 
@@ -24,10 +25,11 @@ function temporaryDirectory(context: TestContext): string {
 }
 
 /** Half of the keys are in a table, and half in the write-ahead log. LevelDB leaves the same files after a stop and a crash. */
-async function writtenFiles(directory: string): Promise<Files> {
+async function writtenFiles(directory: string, syncedKeys = 0): Promise<Files> {
   for (const half of [keys.slice(0, 10), keys.slice(10)]) {
     const db = sealedDatabase(await openLevelDatabase(directory));
-    for (const key of half) await db.write([{ type: 'put', key, value: Buffer.from(key.repeat(20)) }], false);
+    for (const key of half)
+      await db.write([{ type: 'put', key, value: Buffer.from(key.repeat(20)) }], keys.indexOf(key) < syncedKeys);
     await db.close();
   }
   const names = readdirSync(directory).filter((name) => !unreadFiles.test(name));
@@ -61,11 +63,11 @@ function xor(position: number, mask: number): (bytes: Buffer) => Buffer {
 
 test('E2: a flipped bit in the database is corrected or stops the node, and never drops a key', async (context) => {
   const directory = temporaryDirectory(context);
-  const files = await writtenFiles(directory);
+  const files = await writtenFiles(directory, keys.length);
   const prng = new Prng(1);
   const outcomes = { corrected: 0, refused: 0, harmless: 0 };
   for (const [name, { length }] of files) {
-    assert.ok(correctedFiles.test(name) || checkedFiles.test(name), `${name} is a new kind of file`);
+    assert.ok(correctedFiles.test(name) || checkedFiles.test(name) || name === markFile, `${name} is a new kind of file`);
     for (let i = 0; i < flipsPerFile; i++) {
       // The first record's checksum and length are always among them.
       const position = i < 2 ? 1 + 4 * i : prng.below(length);
@@ -91,4 +93,74 @@ test('E2: worse damage to the write-ahead log stops the node, and a torn end doe
     changed(files, name, (bytes) => bytes.fill(0, length - (length % 512))),
   );
   assert.ok(unwritten !== 'refused' && unwritten.found.length > 10 && unwritten.reports === 0);
+});
+
+function without(files: Files, name: string): Files {
+  return new Map([...files].filter(([other]) => other !== name));
+}
+
+function logIn(files: Files): [name: string, bytes: Buffer] {
+  return [...files].find(([name]) => name.endsWith('.log')) ?? assert.fail();
+}
+
+test('a zeroed sector, a truncation or a missing file stops the node if it affects synced writes', async (context) => {
+  const directory = temporaryDirectory(context);
+  const files = await writtenFiles(directory, keys.length);
+  const [name, { length }] = logIn(files);
+  for (let at = 0; at < length; at += 512) {
+    const zeroed = changed(files, name, (bytes) => bytes.fill(0, at, Math.min(at + 512, length)));
+    assert.equal(await openWith(directory, zeroed), 'refused', `zeros at ${at}`);
+    assert.deepEqual(readFileSync(join(directory, name)), zeroed.get(name), 'the log is left as it was found');
+  }
+  // Half of the length is a record boundary.
+  for (const end of [0, 3, length / 2, length - 1]) {
+    const cut = changed(files, name, (bytes) => bytes.subarray(0, end));
+    assert.equal(await openWith(directory, cut), 'refused', `cut at ${end}`);
+  }
+  for (const missing of [name, 'CURRENT']) assert.equal(await openWith(directory, without(files, missing)), 'refused', missing);
+  const halved = changed(files, name, (bytes) => bytes.subarray(0, length / 2));
+  assert.deepEqual(await openWith(directory, without(halved, markFile)), { found: keys.slice(0, 15), reports: 0 });
+});
+
+test('a crash may tear the writes after the last sync, and the sync mark itself', async (context) => {
+  const directory = temporaryDirectory(context);
+  const files = await writtenFiles(directory, 15);
+  const [name, { length }] = logIn(files);
+  const synced = length / 2;
+  const crashes = [
+    changed(files, name, (bytes) => bytes.subarray(0, synced)),
+    changed(files, name, (bytes) => bytes.subarray(0, synced + 100)),
+    changed(files, name, (bytes) => bytes.fill(0, synced)),
+    // Later sectors reached the disk, and this one did not.
+    changed(files, name, (bytes) => bytes.fill(0, synced, synced + 512 - (synced % 512))),
+  ];
+  for (const crashed of crashes) assert.deepEqual(await openWith(directory, crashed), { found: keys.slice(0, 15), reports: 0 });
+  for (const tear of [(bytes: Buffer) => bytes.fill(0), (bytes: Buffer) => bytes.subarray(0, 0)])
+    assert.deepEqual(await openWith(directory, changed(files, markFile, tear)), { found: keys, reports: 0 });
+});
+
+test('the sync mark follows LevelDB to a new log, and a mark for a deleted log is harmless', async (context) => {
+  const directory = temporaryDirectory(context);
+  const db = sealedDatabase(await openLevelDatabase(directory));
+  // More than LevelDB's write buffer of 4 MiB.
+  for (const key of keys) await db.write([{ type: 'put', key, value: Buffer.alloc(300_000, 1) }], true);
+  await db.close();
+  const names = readdirSync(directory).filter((name) => !unreadFiles.test(name));
+  const files = new Map(names.map((name) => [name, readFileSync(join(directory, name))]));
+  const newest =
+    names
+      .filter((name) => name.endsWith('.log'))
+      .toSorted()
+      .at(-1) ?? assert.fail();
+  assert.notEqual(newest, '000003.log');
+  assert.equal(
+    await openWith(
+      directory,
+      changed(files, newest, (bytes) => bytes.subarray(0, -1)),
+    ),
+    'refused',
+  );
+  assert.deepEqual(await openWith(directory, files), { found: keys, reports: 0 });
+  assert.ok(!readdirSync(directory).includes(newest));
+  await (await openLevelDatabase(directory)).close();
 });
