@@ -118,7 +118,12 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   onController(event: ControllerEvent): void {
     const { type, ...fields } = event;
     const line = type.replaceAll('-', ' ');
-    if (event.type === 'leader-elected' && event.unclean)
+    if (event.type === 'leader-elected' && event.onlyReplica === true) {
+      // The controller knows only that the broker may have lost records, not in which logs.
+      const warning = `broker ${event.leader} leads its unreplicated partitions again; check its log for lost records`;
+      this.warnSometimes({ brokerId: event.leader }, warning, 'controller');
+      this.#controllerBursts.tell('info', fields, line);
+    } else if (event.type === 'leader-elected' && event.unclean)
       this.#loggers.of('controller').error(fields, `unclean ${line}: committed records may be lost`);
     else if (event.type === 'broker-fenced' || event.type === 'log-dirs-offline')
       this.#loggers.of('controller').warn(fields, line);

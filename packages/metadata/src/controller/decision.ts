@@ -136,7 +136,9 @@ export class Decision {
     const { before, after, unclean, ...name } = change;
     if (after.leader !== before.leader) {
       const { leader, leaderEpoch } = after;
-      this.events.push({ type: 'leader-elected', ...name, leader, previousLeader: before.leader, leaderEpoch, unclean });
+      const isSameCopy = before.replicas.length === 1 && before.directories[0] === after.directories[0];
+      const kind = unclean && isSameCopy ? { unclean, onlyReplica: true as const } : { unclean };
+      this.events.push({ type: 'leader-elected', ...name, leader, previousLeader: before.leader, leaderEpoch, ...kind });
     }
     const isrs = { isr: after.isr, previousIsr: before.isr };
     if (before.isr.some((id) => !after.isr.includes(id))) this.events.push({ type: 'isr-shrunk', ...name, ...isrs });

@@ -42,6 +42,8 @@ export type ControllerEvent =
       readonly leaderEpoch: number;
       /** Committed records may be lost; counted and logged apart (A23). */
       readonly unclean: boolean;
+      /** Set for an unclean election of a partition's only replica, unless it gets a new directory. It discards nothing. */
+      readonly onlyReplica?: true;
     })
   | (PartitionName & {
       readonly type: 'isr-shrunk' | 'isr-expanded';

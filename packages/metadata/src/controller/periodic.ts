@@ -52,7 +52,8 @@ export function* fenceStaleBrokers(image: MetadataImage, context: ControllerCont
  */
 export function* electOwedLeaders(image: MetadataImage, context: ControllerContext): Generator<OperationResult<null>, void> {
   const owed: ManyChanges = {
-    matches: ({ leader, isr, elr }) => leader === noLeader && [...isr, ...elr].some((id) => image.isActiveBroker(id)),
+    // Not only the ISR and ELR: the last known leader, or any replica if unclean elections are enabled, may be electable too.
+    matches: ({ leader, replicas }) => leader === noLeader && replicas.some((id) => image.isActiveBroker(id)),
     change: (decision, [topic, partitionId]) => {
       const elected = decision.changePartition(topic, partitionId, {});
       if (elected !== null) sometimes('controller: leader elected that a former controller owed');

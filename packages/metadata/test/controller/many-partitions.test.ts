@@ -151,3 +151,37 @@ test('all preferred leaders are elected in parts, and the answer names those tha
   );
   assert.equal(results.length, many);
 });
+
+for (const replicas of [[1], [1, 2]]) {
+  test(`a last known leader that may have lost records leads all its partitions again, with replicas ${replicas.join()}`, () => {
+    const cluster = TestController.withBrokers([1, 2]);
+    cluster.createTopic(
+      't',
+      Array.from({ length: many }, () => replicas),
+    );
+    cluster.heartbeat(2, { wantFence: true });
+    cluster.heartbeat(1, { wantFence: true });
+    cluster.nowMs = 60_000;
+    cluster.register(1, { incarnationId: testUuid('I', 99) });
+    assert.deepEqual(cluster.image.topicByName('t')?.partitions.get(many - 1)?.elr, []);
+    const events = [...cluster.heartbeat(1).events, ...cluster.tick().events];
+    assert.deepEqual(leadersOf(cluster), [1]);
+    const elections = events.filter((event) => event.type === 'leader-elected');
+    assert.equal(elections.length, many);
+    assert.ok(elections.every(({ unclean, onlyReplica = false }) => unclean && onlyReplica === (replicas.length === 1)));
+  });
+}
+
+test('a broker that returns out of sync leads all partitions that allow unclean elections', () => {
+  const cluster = TestController.withBrokers([1, 2]);
+  cluster.createTopic(
+    't',
+    Array.from({ length: many }, () => [1, 2]),
+    [['unclean.leader.election.enable', 'true']],
+  );
+  cluster.heartbeat(2, { wantFence: true });
+  cluster.heartbeat(1, { wantFence: true });
+  cluster.heartbeat(2);
+  cluster.tick();
+  assert.deepEqual(leadersOf(cluster), [2]);
+});
