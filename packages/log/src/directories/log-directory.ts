@@ -69,7 +69,7 @@ const withoutCheckpoint = {
     'it is ignored; the leaders supply the log start offsets, and in an only copy deleted records may reappear',
   [highWatermarkFile]: 'it is ignored, and replication establishes the high watermarks again',
   [compactedOffsetFile]: 'it is ignored, and compaction starts from the first segment',
-  [dueOffsetFile]: 'it is ignored, and the due offsets are computed again',
+  [dueOffsetFile]: 'it is ignored; the leaders supply the due offsets, and an only copy computes them from the current delay',
 } as const;
 
 /** Logs in a checkpoint. */
@@ -174,9 +174,17 @@ export class LogDirectory {
     });
   }
 
-  /** Whether damage may have cost any of its logs records, or the knowledge of which records were deleted. */
+  /** Whether damage may have cost any of its logs records, or the knowledge of which records were deleted or are due. */
   get hasLostState(): boolean {
-    return this.journaled.isDamaged || this.damagedCheckpoints.has(logStartOffsetFile);
+    return (
+      this.journaled.isDamaged || this.damagedCheckpoints.has(logStartOffsetFile) || this.damagedCheckpoints.has(dueOffsetFile)
+    );
+  }
+
+  /** Replaces the damaged checkpoints that are not written periodically, so that the next start does not report them again. */
+  async resetDamagedCheckpoints(): Promise<void> {
+    if (this.damagedCheckpoints.has(dueOffsetFile)) await this.checkpointDueOffsets(new Map());
+    if (this.damagedCheckpoints.has(compactedOffsetFile)) await this.#guarded(() => this.#compactedWriter.write(() => new Map()));
   }
 
   #loadOrFormat(): { clusterId: string; directoryId: string } {

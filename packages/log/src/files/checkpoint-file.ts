@@ -63,14 +63,15 @@ export function encodeCheckpoint(lines: readonly string[]): Uint8Array {
   return utf8Encode([String(currentVersion), String(lines.length), ...lines, ''].join('\n'));
 }
 
-/** The entries' fields, or null when the file is absent or not a whole checkpoint of `fieldsPerLine` fields. */
+/**
+ * The entries' fields, or null when the file is absent or not a whole checkpoint of `fieldsPerLine` fields. An empty file is not
+ * a checkpoint: every release writes the header, and syncs it before the file gets its name.
+ */
 export function readCheckpoint(fs: Fs, path: string, fieldsPerLine: number): string[][] | null {
   const bytes = readSmallFile(fs, path);
   if (bytes === null) return null;
   const lines = utf8Decode(bytes).split('\n');
   if (lines.at(-1) === '') lines.pop();
-  // Kafka creates its checkpoints empty before it first writes them.
-  if (lines.length === 0) return [];
   // An empty line is a number to the language.
   if (lines[0]?.trim() !== String(currentVersion) || lines[1]?.trim() !== String(lines.length - 2)) return null;
   const entries = lines.slice(2).map((line) => line.trim().split(/\s+/));

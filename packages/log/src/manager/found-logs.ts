@@ -92,6 +92,7 @@ export class FoundLogs {
   async restore(directory: LogDirectory): Promise<void> {
     try {
       if (directory.hasLostState) this.#options.onDamage?.();
+      if (directory.damagedCheckpoints.size > 0) await directory.resetDamagedCheckpoints();
       await restoreLogs(directory, this.#options);
       if (!directory.isOffline) directory.beginJournal();
     } catch (error) {
