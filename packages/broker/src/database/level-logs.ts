@@ -13,34 +13,43 @@ import { closeSync, fdatasyncSync, openSync, readdirSync, readFileSync, writeSyn
 import { join } from 'node:path';
 import { findFlippedBit, hasUnwrittenSector, singleBitVariants, StorageError, type DamagedFile } from '@jackdaw/log';
 import { crc32c } from '@jackdaw/protocol';
+import { parseManifest, type Manifest } from './level-manifest.ts';
 import { logFileName, newestLogNumber, readSyncMark, syncMarkFile, type SyncMark } from './sync-mark.ts';
 
 const blockBytes = 32 << 10;
 const headerBytes = 7;
 const lengthPosition = 4;
 const typePosition = 6;
+const fullRecord = 1;
+const lastFragment = 4;
 const crcMaskDelta = 0xa282ead8;
 
-/** Throws StorageError: `corrupt` with the file and the position, or `io`. */
-export function checkLevelLogs(directory: string, onDamagedFile?: (damage: DamagedFile) => void): void {
+/** Returns the current manifest, if there is one. Throws StorageError: `corrupt` with the file and the position, or `io`. */
+export function checkLevelLogs(directory: string, onDamagedFile?: (damage: DamagedFile) => void): Manifest | null {
   try {
     const mark = readSyncMark(directory);
     const names = readdirSync(directory);
     if (mark !== null) checkFilesExist(directory, names, mark);
+    const current = names.includes('CURRENT') ? readFileSync(join(directory, 'CURRENT'), 'utf8').trim() : null;
+    let manifest: Manifest | null = null;
     for (const name of names) {
       if (!/^(\d+\.log|MANIFEST-\d+)$/.test(name)) continue;
       const path = join(directory, name);
-      const intactBytes = checkLog(directory, path, onDamagedFile);
+      const intact = checkLog(directory, path, onDamagedFile);
+      const intactBytes = intact.length;
+      if (name === current) manifest = parseManifest(recordsOf(intact));
       if (mark !== null && name === logFileName(mark.logNumber) && intactBytes < mark.syncedBytes)
         throw lostSyncedData(
           directory,
           `${path}: ${mark.syncedBytes} bytes were synced, but only the first ${intactBytes} are intact`,
         );
     }
+    if (mark !== null && manifest !== null) checkOldestLog(directory, names, manifest);
+    return manifest;
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;
     // A missing file, or a database that another process is using, is for LevelDB to report.
-    if (error.code === 'ENOENT' || error.code === 'EBUSY') return;
+    if (error.code === 'ENOENT' || error.code === 'EBUSY') return null;
     throw new StorageError('io', directory, `cannot open the quorum's database in ${directory}: ${error.message}`, error);
   }
 }
@@ -59,6 +68,12 @@ function checkFilesExist(directory: string, names: readonly string[], { logNumbe
     throw lostSyncedData(directory, `${join(directory, logFileName(logNumber))} is missing`);
 }
 
+/** If the manifest has lost its last records, it names a log that was deleted, and LevelDB would drop that log's table. */
+function checkOldestLog(directory: string, names: readonly string[], { logNumber }: Manifest): void {
+  if (logNumber === 0 || names.includes(logFileName(logNumber)) || newestLogNumber(names) < logNumber) return;
+  throw lostSyncedData(directory, `the manifest refers to ${join(directory, logFileName(logNumber))}, which is missing`);
+}
+
 function lostSyncedData(directory: string, problem: string): StorageError {
   const lastResort =
     `If no other voter has the metadata, restore a backup, or remove ${join(directory, syncMarkFile)} ` +
@@ -66,8 +81,8 @@ function lostSyncedData(directory: string, problem: string): StorageError {
   return new StorageError('corrupt', directory, `the quorum's database is damaged: ${problem}. ${lastResort}`);
 }
 
-/** Returns the length of the log up to its first torn record. */
-function checkLog(directory: string, path: string, onDamagedFile?: (damage: DamagedFile) => void): number {
+/** Returns the log up to its first torn record. */
+function checkLog(directory: string, path: string, onDamagedFile?: (damage: DamagedFile) => void): Buffer {
   const log = readFileSync(path);
   let start = 0;
   for (; start + headerBytes <= log.length; start = nextRecord(log, start)) {
@@ -87,7 +102,21 @@ function checkLog(directory: string, path: string, onDamagedFile?: (damage: Dama
       consequence: 'the bit is corrected, and nothing is lost',
     });
   }
-  return start;
+  return log.subarray(0, start);
+}
+
+/** The data of the complete records in a checked log. A record that spans blocks is stored in fragments. */
+function recordsOf(log: Buffer): Buffer[] {
+  const records: Buffer[] = [];
+  let fragments: Buffer[] = [];
+  for (let start = 0; start + headerBytes <= log.length; start = nextRecord(log, start)) {
+    fragments.push(log.subarray(start + headerBytes, endOfRecord(log, start)));
+    const type = log.readUInt8(start + typePosition);
+    if (type !== fullRecord && type !== lastFragment) continue;
+    records.push(Buffer.concat(fragments));
+    fragments = [];
+  }
+  return records;
 }
 
 function endOfRecord(log: Buffer, start: number): number {

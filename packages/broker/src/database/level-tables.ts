@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { StorageError } from '@jackdaw/log';
 import { crc32c } from '@jackdaw/protocol';
 import { unmaskCrc } from './level-logs.ts';
+import { varintAt } from './varint.ts';
 
 const footerBytes = 48;
 const magic = 0xdb4775248b80fb57n;
@@ -26,22 +27,21 @@ interface Place {
 }
 
 /**
- * Throws StorageError: `corrupt`, which names the table and the place in it, or `io` when one cannot be read. `listing` is
- * LevelDB's own of the tables that it goes by (property `leveldb.sstables`): a crash leaves others that are torn, and one is
- * perhaps being made in this moment.
+ * Checks the live tables, given as sizes by file number. Must run before LevelDB opens the database: it may start a compaction
+ * at once, and aborts the process on some damaged blocks. Throws StorageError: `corrupt` with the file and position, or `io`.
  */
-export function expectSoundTables(directory: string, listing: string): void {
-  for (const [, number = '', size] of listing.matchAll(/^ *(\d+):(\d+)\[/gm)) {
-    const file = join(directory, `${number.padStart(6, '0')}.ldb`);
+export function expectSoundTables(directory: string, tables: ReadonlyMap<number, number>): void {
+  for (const [number, size] of tables) {
+    const file = join(directory, `${String(number).padStart(6, '0')}.ldb`);
     const table = contentOf(directory, file);
     if (table === undefined) continue;
-    const problem = table.length === Number(size) ? problemOf(table) : `it has ${table.length} bytes and not ${size}`;
+    const problem = table.length === size ? problemOf(table) : `it has ${table.length} bytes and not ${size}`;
     if (problem !== undefined)
       throw new StorageError('corrupt', directory, `the quorum's database is damaged: ${file}: ${problem}`);
   }
 }
 
-/** Undefined when it is gone: merged into another one since it was listed. One that was missing is LevelDB's own to tell. */
+/** Returns undefined for a missing table, which LevelDB reports itself. */
 function contentOf(directory: string, file: string): Uint8Array | undefined {
   try {
     return readFileSync(file);
@@ -100,15 +100,4 @@ function placeAt(table: Uint8Array, at: number): { place: Place; next: number } 
   const offset = varintAt(table, at);
   const size = offset && varintAt(table, offset.next);
   return size && { place: { offset: offset.value, size: size.value }, next: size.next };
-}
-
-/** Undefined beyond the end and for what is longer than any place in a file. */
-function varintAt(table: Uint8Array, start: number): { value: number; next: number } | undefined {
-  let value = 0;
-  for (let at = start, factor = 1; at < table.length && factor < 2 ** 49; at++, factor *= 128) {
-    const byte = table[at] as number;
-    value += (byte & 0x7f) * factor;
-    if (byte < 0x80) return { value, next: at + 1 };
-  }
-  return undefined;
 }

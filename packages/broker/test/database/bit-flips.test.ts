@@ -4,9 +4,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '@jackdaw/base';
 import { StorageError } from '@jackdaw/log';
 import { openLevelDatabase } from '../../src/database/level-database.ts';
+import { checkLevelLogs } from '../../src/database/level-logs.ts';
 import { sealedDatabase } from '../../src/database/sealed-database.ts';
 
 const flipsPerFile = Number(process.env['FLIPS'] ?? 6);
@@ -32,6 +34,10 @@ async function writtenFiles(directory: string, syncedKeys = 0): Promise<Files> {
       await db.write([{ type: 'put', key, value: Buffer.from(key.repeat(20)) }], keys.indexOf(key) < syncedKeys);
     await db.close();
   }
+  return filesIn(directory);
+}
+
+function filesIn(directory: string): Files {
   const names = readdirSync(directory).filter((name) => !unreadFiles.test(name));
   return new Map(names.map((name) => [name, readFileSync(join(directory, name))]));
 }
@@ -145,8 +151,8 @@ test('the sync mark follows LevelDB to a new log, and a mark for a deleted log i
   // More than LevelDB's write buffer of 4 MiB.
   for (const key of keys) await db.write([{ type: 'put', key, value: Buffer.alloc(300_000, 1) }], true);
   await db.close();
-  const names = readdirSync(directory).filter((name) => !unreadFiles.test(name));
-  const files = new Map(names.map((name) => [name, readFileSync(join(directory, name))]));
+  const files = filesIn(directory);
+  const names = [...files.keys()];
   const newest =
     names
       .filter((name) => name.endsWith('.log'))
@@ -163,4 +169,54 @@ test('the sync mark follows LevelDB to a new log, and a mark for a deleted log i
   assert.deepEqual(await openWith(directory, files), { found: keys, reports: 0 });
   assert.ok(!readdirSync(directory).includes(newest));
   await (await openLevelDatabase(directory)).close();
+});
+
+test('a damaged table is found before LevelDB can compact it, and only live tables are checked', async (context) => {
+  const directory = temporaryDirectory(context);
+  const namesOf = (suffix: string): string[] => readdirSync(directory).filter((name) => name.endsWith(suffix));
+  const writeAll = async (): Promise<void> => {
+    const db = sealedDatabase(await openLevelDatabase(directory));
+    await db.write(
+      keys.map((key) => ({ type: 'put', key, value: Buffer.alloc(100, 1) })),
+      true,
+    );
+    await db.close();
+  };
+  // Each start turns the log into a table, and the fourth table starts a compaction.
+  for (let i = 0; i < 4; i++) await writeAll();
+  const tables = namesOf('.ldb');
+  assert.deepEqual(
+    [...(checkLevelLogs(directory)?.tables.keys() ?? [])].toSorted((a, b) => a - b),
+    tables.map((name) => Number.parseInt(name, 10)),
+  );
+  const files = filesIn(directory);
+  for (const table of tables) {
+    assert.equal(
+      await openWith(
+        directory,
+        changed(files, table, (bytes) => bytes.fill(0, 0, 512)),
+      ),
+      'refused',
+    );
+    assert.deepEqual(namesOf('.ldb'), tables);
+  }
+  const withTornTable = new Map([...files, ['000099.ldb', Buffer.alloc(700)]]);
+  assert.deepEqual(await openWith(directory, withTornTable), { found: keys, reports: 0 });
+  for (let i = 0; i < 6; i++) await writeAll();
+});
+
+test('a manifest that has lost its newest table stops the node', async (context) => {
+  const directory = temporaryDirectory(context);
+  const db = sealedDatabase(await openLevelDatabase(directory));
+  const before = filesIn(directory);
+  for (const key of keys) await db.write([{ type: 'put', key, value: Buffer.alloc(300_000, 1) }], true);
+  const [firstLog] = logIn(before);
+  const deadline = performance.now() + 30_000;
+  while (readdirSync(directory).includes(firstLog)) {
+    assert.ok(performance.now() < deadline, 'the first log was not turned into a table');
+    await sleep(10);
+  }
+  await db.close();
+  const oldManifest = [...before].filter(([name]) => name.startsWith('MANIFEST'));
+  assert.equal(await openWith(directory, new Map([...filesIn(directory), ...oldManifest])), 'refused');
 });

@@ -140,7 +140,7 @@ test('a table that cannot be read is a failing disk, with its file', (context) =
   // What cannot be read as a file, whoever asks.
   mkdirSync(join(directory, '000005.ldb'));
   assert.throws(
-    () => expectSoundTables(directory, '--- level 0 ---\n 5:100[a .. b]\n'),
+    () => expectSoundTables(directory, new Map([[5, 100]])),
     (error) => error instanceof StorageError && error.kind === 'io' && error.message.includes('000005.ldb'),
   );
 });
