@@ -107,7 +107,9 @@ async function start({ hasRegistry }: { readonly hasRegistry: boolean }): Promis
   await Promise.all(brokers.map((broker) => broker.stop('SIGTERM')));
   const isProfiled = hasRegistry && values.profile !== undefined;
   brokers = nodes.map((node) => {
-    const settings = hasRegistry ? [`schema.registry.port=${registryPortOf(node.nodeId)}`] : [];
+    const settings = hasRegistry
+      ? [`schema.registry.port=${registryPortOf(node.nodeId)}`, `schema.registry.max.bytes=${2 ** 30}`]
+      : [];
     const command = jackdaw.command(node, { nodes, voters: nodes.length, settings, hasProbe: false, isProfiled });
     const flags = isProfiled
       ? ['--cpu-prof', `--cpu-prof-dir=${values.profile}`, `--cpu-prof-name=${node.nodeId}.cpuprofile`]

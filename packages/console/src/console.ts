@@ -45,6 +45,8 @@ import { Timeline } from './timeline/timeline.ts';
 const apiPrefix = '/api/v1';
 /** For the bodies, records and responses of all requests. */
 const maxConsoleBytes = 32 * 1024 * 1024;
+/** For memory. Shorter than the time that the admin port allows for receiving a request. */
+const maxConsoleWaitMs = 6_000;
 const deliveryTimeoutMs = 10_000;
 const named = { name: 'the console', remedy: 'set jackdaw.console.url to its public address' };
 
@@ -91,7 +93,12 @@ export class Console {
   constructor(host: ConsoleHost, { pages = pagesDirectory }: ConsoleOptions = {}) {
     this.#host = host;
     this.#pages = new Pages(pages);
-    this.#scopes = new RequestScopes({ name: 'the console', maxBytes: maxConsoleBytes, timers: host.scheduler });
+    this.#scopes = new RequestScopes({
+      name: 'the console',
+      maxBytes: maxConsoleBytes,
+      maxWaitMs: maxConsoleWaitMs,
+      timers: host.scheduler,
+    });
     const changes = new ChangeFeed();
     const counts = new PartitionCounts(host);
     const stats = new ClusterStats({

@@ -8,6 +8,8 @@ import type { RequestScope } from './request-scope.ts';
 
 /** From the end of the headers to the last byte of the body. */
 export const bodyTimeoutMs = 30_000;
+/** What a body without a Content-Length is admitted with. */
+const assumedChunkedBytes = 256 * 1024;
 
 /** Rejects with an `ApiError`. The client may then still be sending the rest. */
 export async function readBody(scope: RequestScope, maxBytes: number): Promise<Buffer> {
@@ -15,6 +17,8 @@ export async function readBody(scope: RequestScope, maxBytes: number): Promise<B
   expectIdentityEncoding(request);
   const declaredBytes = Number(request.headers['content-length'] ?? maxBytes);
   if (declaredBytes > maxBytes) throw tooLarge(maxBytes);
+  const isChunked = request.headers['transfer-encoding'] !== undefined;
+  await scope.admit(isChunked ? Math.min(maxBytes, assumedChunkedBytes) : Number(request.headers['content-length'] ?? 0));
   const body = new BodyBuffer(scope, declaredBytes);
   const timer = timers.setTimer(bodyTimeoutMs, () =>
     scope.abort(new ApiError(408, 'REQUEST_TIMED_OUT', `the body did not arrive within ${bodyTimeoutMs / 1_000} s`)),

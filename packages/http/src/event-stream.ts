@@ -46,17 +46,24 @@ export function openEventStream(scope: RequestScope): EventStream {
   return { sendText, send: (event, data) => sendText(event, JSON.stringify(data)), end };
 }
 
+/** The caller of `writeAndDrain` holds the text while its bytes wait for the socket. */
+export function writeCostOf(text: string): number {
+  return text.length + Buffer.byteLength(text);
+}
+
 /** Resolves when the client can take more. Rejects if there is no memory for the text, or the scope is aborted. */
 export async function writeAndDrain(scope: RequestScope, text: string): Promise<void> {
   const { response, signal } = scope;
-  // The caller holds the text while its bytes wait for the socket.
-  const size = text.length + Buffer.byteLength(text);
-  scope.reserve(size);
+  const size = writeCostOf(text);
+  await scope.reserveSoon(size);
+  signal.throwIfAborted();
   if (!response.writableEnded && !response.write(Buffer.from(text))) {
+    const onRead = scope.watchUnread();
     await new Promise<void>((resolve) => {
       const settle = (): void => {
         response.off('drain', settle);
         signal.removeEventListener('abort', settle);
+        onRead();
         resolve();
       };
       response.on('drain', settle);

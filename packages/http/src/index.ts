@@ -3,7 +3,7 @@
  */
 export { BodyBuffer, bodyTimeoutMs, chunksOf, expectIdentityEncoding, readBody } from './body.ts';
 export type { BrokerState, ClusterState, PartitionState, TopicState } from './cluster-state.ts';
-export { openEventStream, writeAndDrain, type EventStream } from './event-stream.ts';
+export { openEventStream, writeAndDrain, writeCostOf, type EventStream } from './event-stream.ts';
 export {
   fieldsOf,
   isOn,

@@ -20,7 +20,7 @@ export async function readJson(scope: RequestScope, maxBytes = maxJsonBodyBytes)
   if (values > maxJsonValues) {
     throw badRequest(`the body has ${values} JSON values, and ${maxJsonValues} are allowed; send less in each request`);
   }
-  scope.reserve(bytes.length + values * bytesPerValue);
+  await scope.reserveSoon(bytes.length + values * bytesPerValue);
   try {
     return JSON.parse(bytes.toString()) as unknown;
   } catch {

@@ -7,6 +7,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { FairBudget, setRepeating, type Lease, type Timers } from '@jackdaw/base';
+import { MemoryQueue } from './memory-queue.ts';
 import { ApiError, unavailable } from './problem.ts';
 import type { HttpUser } from './user-clients.ts';
 
@@ -20,6 +21,16 @@ export interface RequestScopesOptions {
   readonly name: string;
   readonly maxBytes: number;
   readonly timers: Timers;
+  /** How long a request waits for memory. */
+  readonly maxWaitMs?: number;
+}
+
+/** What the requests of one application share. */
+interface Shared extends RequestScopesOptions {
+  readonly budget: FairBudget;
+  readonly queue: MemoryQueue;
+  /** By owner: requests whose client has not read what was written for `stalledMs`. */
+  readonly stalled: Map<string, Set<RequestScope>>;
 }
 
 /** Charged for every request. Covers its headers, its objects and a small response. */
@@ -27,29 +38,32 @@ const requestOverheadBytes = 16 * 1024;
 /** How long the client of an aborted request has to read the rest of the response before the connection is closed. */
 const abortGraceMs = 2_000;
 const authorizationCheckMs = 1_000;
-const maxMemoryWaitMs = 2_000;
-const memoryRetryMs = 20;
+const maxMemoryWaitMs = 20_000;
+const stalledMs = 5_000;
+/** New work is admitted up to this fraction of the memory. The rest lets admitted requests finish. */
+const admissionFraction = 5 / 8;
+/** A user who holds less than this fraction is admitted whatever the others hold. */
+const lightUserFraction = 1 / 4;
 
 export class RequestScopes {
-  readonly #options: RequestScopesOptions;
-  readonly #budget: FairBudget;
+  readonly #shared: Shared;
   /** The open scopes, with the names of their users. */
   readonly #open = new Map<RequestScope, string>();
 
   constructor(options: RequestScopesOptions) {
-    this.#options = options;
-    this.#budget = new FairBudget(options.maxBytes);
+    const queue = new MemoryQueue(options.timers, options.maxWaitMs ?? maxMemoryWaitMs);
+    this.#shared = { ...options, budget: new FairBudget(options.maxBytes), queue, stalled: new Map() };
   }
 
   /** Runs `handle` in a new scope. Rejects with status 503 if there is no memory for another request. */
   async run<T>(exchange: Exchange, user: HttpUser, handle: (scope: RequestScope) => Promise<T>): Promise<T> {
-    const scope = new RequestScope(exchange, ownerOf(user), { ...this.#options, budget: this.#budget });
+    const scope = new RequestScope(exchange, ownerOf(user), this.#shared);
     this.#open.set(scope, user.principal.name);
     const onSessionEnded = (): void => scope.abort(sessionEnded);
     if (user.sessionEnded?.aborted === true) onSessionEnded();
     user.sessionEnded?.addEventListener('abort', onSessionEnded);
     try {
-      scope.reserve(requestOverheadBytes);
+      if (!scope.tryReserve(requestOverheadBytes)) await scope.reserveSoon(requestOverheadBytes);
       return await handle(scope);
     } finally {
       onClosed(exchange, () => {
@@ -77,18 +91,18 @@ export class RequestScope {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly timers: Timers;
-  readonly #name: string;
-  readonly #budget: FairBudget;
+  readonly #shared: Shared;
   readonly #lease: Lease;
   readonly #aborted = new AbortController();
+  /** The part of the lease that was reserved ahead and is not used yet. */
+  #aheadBytes = 0;
 
-  constructor(exchange: Exchange, owner: string, options: RequestScopesOptions & { readonly budget: FairBudget }) {
+  constructor(exchange: Exchange, owner: string, options: Shared) {
     this.owner = owner;
     this.request = exchange.request;
     this.response = exchange.response;
     this.timers = options.timers;
-    this.#name = options.name;
-    this.#budget = options.budget;
+    this.#shared = options;
     this.#lease = options.budget.open(owner, () => this.abort(this.#outOfMemory('another user needs its share')));
     onClosed(exchange, () => this.#aborted.abort(connectionClosed));
   }
@@ -99,7 +113,9 @@ export class RequestScope {
   }
 
   tryReserve(bytes: number): boolean {
-    return !this.signal.aborted && this.#lease.tryGrow(bytes);
+    if (this.signal.aborted || !this.#lease.tryGrow(Math.max(0, bytes - this.#aheadBytes))) return false;
+    this.#aheadBytes = Math.max(0, this.#aheadBytes - bytes);
+    return true;
   }
 
   /** Throws status 503 if the memory is not available, or the reason why the scope was aborted. */
@@ -109,13 +125,48 @@ export class RequestScope {
     throw this.#outOfMemory(`this request needs ${bytes} more`);
   }
 
-  /** Like `reserve`, but waits briefly, so that a burst of reads is queued instead of rejected. */
+  /** Like `reserve`, but waits for the memory, so that a burst is queued instead of rejected. */
   async reserveSoon(bytes: number): Promise<void> {
-    for (let waitedMs = 0; waitedMs < maxMemoryWaitMs && !this.signal.aborted; waitedMs += memoryRetryMs) {
-      if (this.tryReserve(bytes)) return;
-      await new Promise<void>((resolve) => void this.timers.setTimer(memoryRetryMs, resolve));
-    }
-    this.reserve(bytes);
+    await this.#waitFor(bytes, () => this.tryReserve(bytes));
+  }
+
+  /** Sets aside exactly this much for the following reservations. Zero returns what they have not used. */
+  tryReserveAhead(bytes: number): boolean {
+    const missing = bytes - this.#aheadBytes;
+    if (missing <= 0) this.release(-missing);
+    else if (this.signal.aborted || !this.#lease.tryGrow(missing)) return false;
+    this.#aheadBytes = bytes;
+    return true;
+  }
+
+  /** Waits once for all that a step needs. Requests that each waited with a part of it could block each other. */
+  async reserveAhead(bytes: number): Promise<void> {
+    await this.#waitFor(bytes, () => this.tryReserveAhead(bytes));
+  }
+
+  /** `reserveAhead` for the first step of a request. It leaves room for the later steps of those in progress. */
+  async admit(bytes: number): Promise<void> {
+    const { budget } = this.#shared;
+    const hasRoom = (): boolean =>
+      bytes <= requestOverheadBytes ||
+      budget.used + bytes <= budget.capacity * admissionFraction ||
+      budget.usedBy(this.owner) + bytes <= budget.capacity * lightUserFraction;
+    await this.#waitFor(bytes, () => hasRoom() && this.tryReserveAhead(bytes));
+  }
+
+  /**
+   * Call when output waits for the client, and call the result once it was read. If that takes long and another request of the
+   * same user needs memory, the connection is closed.
+   */
+  watchUnread(): () => void {
+    const { stalled } = this.#shared;
+    const timer = this.timers.setTimer(stalledMs, () => {
+      stalled.set(this.owner, (stalled.get(this.owner) ?? new Set<RequestScope>()).add(this));
+    });
+    return () => {
+      timer.cancel();
+      this.#clearStalled();
+    };
   }
 
   release(bytes: number): void {
@@ -127,6 +178,8 @@ export class RequestScope {
    * read it. Without memory, a read fails with status 503. The result of a write is always sent, because the write has happened.
    */
   reserveResponse(bytes: number): void {
+    this.#aheadBytes = 0;
+    if (bytes > requestOverheadBytes) onClosed(this, this.watchUnread());
     const missing = Math.max(bytes, requestOverheadBytes) - this.#lease.amount;
     if (missing <= 0) this.release(-missing);
     else if (this.request.method === 'GET' || this.request.method === 'HEAD') this.reserve(missing);
@@ -162,16 +215,40 @@ export class RequestScope {
     this.#lease.release();
   }
 
+  async #waitFor(bytes: number, tryReserve: () => boolean): Promise<void> {
+    const isDone = (): boolean => {
+      if (this.signal.aborted || tryReserve()) return true;
+      this.#closeOneStalled();
+      return false;
+    };
+    const isInTime = isDone() || (await this.#shared.queue.wait(isDone));
+    this.signal.throwIfAborted();
+    if (!isInTime) throw this.#outOfMemory(`this request has waited too long for ${bytes} more`);
+  }
+
+  #closeOneStalled(): void {
+    const [oldest] = this.#shared.stalled.get(this.owner) ?? [];
+    if (oldest === undefined) return;
+    oldest.#clearStalled();
+    oldest.response.destroy();
+  }
+
+  #clearStalled(): void {
+    const { stalled } = this.#shared;
+    const scopes = stalled.get(this.owner);
+    if (scopes?.delete(this) === true && scopes.size === 0) stalled.delete(this.owner);
+  }
+
   #closeConnectionSoon(): void {
     const timer = this.timers.setTimer(abortGraceMs, () => this.response.destroy());
     onClosed(this, () => timer.cancel());
   }
 
   #outOfMemory(detail: string): ApiError {
-    const { capacity } = this.#budget;
-    const usage = `${this.#budget.usedBy(this.owner)} of them for ${this.owner}`;
+    const { name, budget } = this.#shared;
+    const usage = `${budget.usedBy(this.owner)} of them for ${this.owner}`;
     const remedy = 'retry, send fewer or smaller requests at a time, or use another broker';
-    return unavailable(`${this.#name} has ${capacity} bytes of memory for requests, ${usage}, and ${detail}; ${remedy}`);
+    return unavailable(`${name} has ${budget.capacity} bytes of memory for requests, ${usage}, and ${detail}; ${remedy}`);
   }
 }
 

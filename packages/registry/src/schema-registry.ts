@@ -101,7 +101,7 @@ export class SchemaRegistry {
         const hasBody = method === 'POST' || method === 'PUT';
         if (hasBody) expectJson(request);
         const asked = { method: method === 'HEAD' ? 'GET' : method, url, body: hasBody ? await readJson(scope) : undefined };
-        const answer = await this.#answer(asked, caller, { mayForward: true });
+        const answer = await this.#answerWithin(scope, asked, caller);
         scope.reserveResponse(Buffer.byteLength(answer.text));
         writeAnswer(request, response, answer);
       });
@@ -181,6 +181,19 @@ export class SchemaRegistry {
     const { id, message = '' } = JSON.parse(answer.text) as { readonly id?: number; readonly message?: string };
     if (answer.status === 200 && id !== undefined) return id;
     throw new ApiError(answer.status, 'SCHEMA_REFUSED', message);
+  }
+
+  /** A read whose response does not fit is repeated once there is memory, so that it holds nothing while it waits. */
+  async #answerWithin(scope: RequestScope, request: RegistryRequest, caller: Caller): Promise<RegistryAnswer> {
+    const answer = (): Promise<RegistryAnswer> => this.#answer(request, caller, { mayForward: true });
+    if (request.method !== 'GET') return answer();
+    const answerOrSize = await answer().then((first) => {
+      const bytes = Buffer.byteLength(first.text);
+      return scope.tryReserveAhead(bytes) ? first : bytes;
+    });
+    if (typeof answerOrSize !== 'number') return answerOrSize;
+    await scope.reserveAhead(answerOrSize);
+    return answer();
   }
 
   async #answer(

@@ -15,6 +15,7 @@ import { RecentlyFencedBrokers } from '../api/recently-fenced-brokers.ts';
 import { TopicCreation } from '../api/topic-creation.ts';
 import type { BrokerServices } from '../api/broker-services.ts';
 import { maxShareSessions, shareGroupConfigOf } from '../groups/share-groups.ts';
+import { memoryLimitOf } from '../platform/platform.ts';
 import { ScheduleService } from '../schedule/schedule-service.ts';
 import { to } from '../security/access-guard.ts';
 import { takesDeadLetters } from '../share/dead-letter-place.ts';
@@ -263,6 +264,7 @@ export class NodeParts {
     const { core, peers, replica } = this;
     const { config, platform, timers, log } = this.environment;
     return new RegistryService({
+      memoryLimitBytes: memoryLimitOf(platform),
       ...{ nodeId: config.nodeId, config, clock: platform.clock, scheduler: platform.scheduler, timers, peers },
       ...{
         replicas: replica.replicas,

@@ -25,11 +25,15 @@ export interface RegistryServiceOptions extends EventLoop, SchemaTopicOptions {
   readonly timers: Timers;
   readonly image: () => MetadataImage;
   readonly codecs: Codecs;
+  readonly memoryLimitBytes: number;
   readonly access: () => AccessControl;
   readonly groups: GroupService;
   readonly peers: PeerClient;
   readonly onError: (error: unknown) => void;
 }
+
+/** Schemas stay on the heap, which grows to a multiple of its live data between garbage collections. */
+const memoryPerRegistryByte = 16;
 
 export class RegistryService {
   readonly #options: RegistryServiceOptions;
@@ -87,11 +91,12 @@ export class RegistryService {
 
   async #load(): Promise<SchemaRegistry> {
     const { newRegistry } = await import('./registry-host.ts');
-    const { config } = this.#options;
+    const { config, memoryLimitBytes } = this.#options;
+    const configuredBytes = config.view.number('schema.registry.max.bytes');
     this.#loaded = newRegistry({
       ...this.#options,
       topic: this.#topic,
-      maxSizeBytes: config.view.number('schema.registry.max.bytes'),
+      maxSizeBytes: configuredBytes < 0 ? Math.floor(memoryLimitBytes / memoryPerRegistryByte) : configuredBytes,
       others: new OtherRegistry({ ...this.#options, groupId: config.view.string('schema.registry.group.id') ?? '' }),
       onClose: (close) => {
         this.#close = close;

@@ -5,6 +5,7 @@ import { Slices } from '@jackdaw/base';
 import {
   commitOffsets,
   KafkaError,
+  sleepUnlessAborted,
   type Cluster,
   type ConsumedRecord,
   type OffsetToCommit,
@@ -14,7 +15,7 @@ import { ownerOf, type HttpUser, type RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
 import type { DataFormat } from '../records/data-formats.ts';
-import type { PrefetchBuffer, PrefetchBuffers } from '../records/prefetch-buffers.ts';
+import { isPrefetchFull, type PrefetchBuffer, type PrefetchBuffers } from '../records/prefetch-buffers.ts';
 import { retainedBytesOf } from '../records/record-decoder.ts';
 import { memberOf, readerOf, type RecordSource, type SourceOptions } from './record-source.ts';
 
@@ -49,6 +50,8 @@ export interface InstanceContext {
 
 /** After this time at the latest, a member of a group notices that its client has hung up. */
 const pollMs = 1_000;
+/** Before a read fetches again what there was no memory for. */
+const memoryBackoffMs = 100;
 /** Between two searches for new topics that fit a pattern. */
 const patternMs = 5_000;
 /** `max_bytes` counts only keys and values. This also counts headers and objects, so it limits a read of empty records. */
@@ -172,13 +175,21 @@ export class ConsumerInstance {
         this.#expectOpen();
         const restMs = endMs - this.#host.clock.monotonicMs();
         if (restMs < 0) break;
-        const records = await source.poll(Math.min(restMs, pollMs));
-        this.#buffer.onDelivered(records);
+        const records = await source.poll(Math.min(restMs, pollMs)).catch(async (error: unknown) => {
+          if (!isPrefetchFull(error) || this.#host.clock.monotonicMs() + memoryBackoffMs >= endMs) throw error;
+          await sleepUnlessAborted(this.#host.scheduler, memoryBackoffMs, signal).catch(() => undefined);
+          return null;
+        });
+        if (records === null) continue;
         const fitting = records.slice(0, countWithin(records, maxBytes - bytes, taken.length === 0));
-        this.giveBack(records.slice(fitting.length));
         taken.push(...fitting);
         const fittingBytes = fitting.reduce((sum, record) => sum + retainedBytesOf(record), 0);
-        scope.reserve(fittingBytes);
+        try {
+          await scope.reserveSoon(fittingBytes);
+        } finally {
+          this.#buffer.onDelivered(records);
+          this.giveBack(records.slice(fitting.length));
+        }
         retainedBytes += fittingBytes;
         bytes += fitting.reduce((sum, record) => sum + sizeOf(record), 0);
         if (fitting.length < records.length) break;

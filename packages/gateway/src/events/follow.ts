@@ -2,7 +2,8 @@
  * `GET /topics/T/events`: the records of a topic as server-sent events, as they come.
  *
  * The id of each event is the position of the stream in all partitions, so brokers keep no state: after a broken connection, a
- * client continues at any broker with `Last-Event-ID` or `?last-event-id=`. Nothing is fetched while the client does not read.
+ * client continues at any broker with `Last-Event-ID` or `?last-event-id=`. While the client does not read, nothing is
+ * fetched, and what was fetched ahead is dropped if another reader needs the memory.
  */
 import { Slices } from '@jackdaw/base';
 import {
@@ -16,11 +17,11 @@ import {
   type Cluster,
   type ConsumedRecord,
 } from '@jackdaw/client';
-import { ApiError, writeAndDrain, type TopicState } from '@jackdaw/http';
+import { ApiError, writeAndDrain, writeCostOf, type TopicState } from '@jackdaw/http';
 import { expectTopicAcl } from '../http/authorization.ts';
 import { isAnswered, type Call, type Route } from '../http/call.ts';
 import { refusalOf } from '../http/rest-error.ts';
-import { isPrefetchFull } from '../records/prefetch-buffers.ts';
+import { isPrefetchFull, type RecordPosition } from '../records/prefetch-buffers.ts';
 import { topicOf } from '../topics/find-topic.ts';
 import { eventQueryOf, type EventQuery } from './event-query.ts';
 import { eventText } from './event-text.ts';
@@ -28,7 +29,7 @@ import { positionText } from './positions.ts';
 
 /** Many proxies close connections that are idle for half a minute, and pages notice by the silence that a machine is gone. */
 const heartbeatMs = 10_000;
-/** Fetched from each broker at a time, and held while the client does not read. A larger batch comes whole. */
+/** Fetched from each broker at a time, and held until the client reads it. A larger batch comes whole. */
 const maxBytes = 256 * 1024;
 const maxPartitionBytes = 64 * 1024;
 const maxWaitMs = 2_000;
@@ -88,6 +89,9 @@ class Following {
   readonly #query: EventQuery;
   /** The next offset for the client, by partition. */
   readonly #offsets = new Map<number, number>();
+  /** Polled records that are not events yet, the next one last. */
+  #pending: ConsumedRecord[] = [];
+  #isWriting = false;
 
   constructor(call: Call, cluster: Cluster, { topic, query }: { readonly topic: TopicState; readonly query: EventQuery }) {
     this.#call = call;
@@ -103,9 +107,9 @@ class Following {
     const { isolationLevel } = this.#query;
     await this.#findStarts(this.#query.after === null ? this.#query.from : 'earliest');
     const limits = { maxBytes, maxPartitionBytes, maxWaitMs };
-    const buffer = prefetch.open({ owner: scope.owner, isIdle: () => false, onEvicted: (reason) => scope.abort(reason) });
+    const buffer = prefetch.open({ owner: scope.owner, isIdle: () => this.#isWriting, onEvicted: () => this.#rewind(consumer) });
     const { decode } = buffer;
-    const consumer = new Consumer(this.#cluster, { ...limits, isolationLevel, autoOffsetReset: 'earliest', decode });
+    const consumer: Consumer = new Consumer(this.#cluster, { ...limits, isolationLevel, autoOffsetReset: 'earliest', decode });
     const stop = (): void => consumer.interrupt();
     signal.addEventListener('abort', stop);
     try {
@@ -118,10 +122,15 @@ class Following {
           await this.#findStarts('earliest');
           this.#assign(consumer);
         }
-        const records = await this.#poll(consumer);
-        if (records.length === 0) await this.#writePosition();
-        else await this.#tell(records);
-        buffer.onDelivered(records);
+        const polled = await this.#poll(consumer);
+        if (polled.length === 0) await this.#writePosition();
+        const missingBytes = await this.#writePending();
+        buffer.onDelivered(polled);
+        if (missingBytes === 0) continue;
+        // The stream holds nothing while it waits, and then fetches the records again.
+        buffer.clear();
+        this.#rewind(consumer);
+        await scope.reserveAhead(missingBytes);
       }
     } finally {
       signal.removeEventListener('abort', stop);
@@ -130,11 +139,14 @@ class Following {
     }
   }
 
-  async #poll(consumer: Consumer): Promise<ConsumedRecord[]> {
+  /** Returns only positions, because a reference to a record would keep its whole fetch in memory after an eviction. */
+  async #poll(consumer: Consumer): Promise<RecordPosition[]> {
     const { host, signal } = this.#call;
     for (let retries = 0; ; retries++) {
       try {
-        return await consumer.poll(heartbeatMs);
+        const records = await consumer.poll(heartbeatMs);
+        this.#pending = records.toReversed();
+        return records.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
       } catch (error) {
         if (!isPrefetchFull(error) || retries >= maxMemoryRetries) throw error;
       }
@@ -179,25 +191,47 @@ class Following {
 
   #assign(consumer: Consumer): void {
     const { name: topic } = this.#topic;
-    consumer.assign(this.#partitions.map((partition) => ({ topic, partition, start: this.#offsets.get(partition) ?? 0 })));
+    const known = this.#partitions.filter((partition) => this.#offsets.has(partition));
+    consumer.assign(known.map((partition) => ({ topic, partition, start: this.#offsets.get(partition) ?? 0 })));
   }
 
-  async #tell(records: readonly ConsumedRecord[]): Promise<void> {
-    const { host, schemas, signal } = this.#call;
-    expectTopicAcl(this.#call, 'READ', this.#topic.name);
+  /** Drops what was fetched. The next poll continues after the last event. */
+  #rewind(consumer: Consumer): void {
+    this.#pending = [];
+    this.#assign(consumer);
+  }
+
+  /** Returns 0, or the memory that the next write needs if it is not available. */
+  async #writePending(): Promise<number> {
+    const { host, scope } = this.#call;
+    if (this.#pending.length > 0) expectTopicAcl(this.#call, 'READ', this.#topic.name);
     const slices = new Slices('records as events', host);
-    const formats = { key: this.#query.key, value: this.#query.value, schemas };
+    while (this.#pending.length > 0) {
+      const before = [...this.#offsets];
+      const text = await this.#nextEvents(slices);
+      const cost = writeCostOf(text);
+      if (!scope.tryReserveAhead(cost)) {
+        for (const [partition, offset] of before) this.#offsets.set(partition, offset);
+        return cost;
+      }
+      await this.#write(text);
+    }
+    return 0;
+  }
+
+  async #nextEvents(slices: Slices): Promise<string> {
+    const { schemas, signal } = this.#call;
+    const formats = { key: this.#query.key, value: this.#query.value, schemas, slices };
     let text = '';
-    for (const record of records) {
+    while (text.length < maxWriteLength) {
       if (slices.isOver) await new Promise<void>(slices.next);
       signal.throwIfAborted();
+      const record = this.#pending.pop();
+      if (record === undefined) break;
       this.#offsets.set(record.partition, record.offset + 1);
-      text += await eventText(record, this.#position, { ...formats, slices });
-      if (text.length < maxWriteLength) continue;
-      await this.#write(text);
-      text = '';
+      text += await eventText(record, this.#position, formats);
     }
-    if (text !== '') await this.#write(text);
+    return text;
   }
 
   /** An event, because a browser tells its page nothing of comments. */
@@ -206,6 +240,8 @@ class Following {
   }
 
   async #write(text: string): Promise<void> {
+    this.#isWriting = true;
     await writeAndDrain(this.#call.scope, text);
+    this.#isWriting = false;
   }
 }

@@ -10,7 +10,7 @@ import { sentFormat } from '../http/media-types.ts';
 import { refusalOf, restCodes, statusOf } from '../http/rest-error.ts';
 import { noPartition, partitionIn, writablePartitions } from '../topics/find-topic.ts';
 import { sendCostOf } from './producers.ts';
-import { recordRequestOf } from './record-request.ts';
+import { produceCostOf, recordRequestOf } from './record-request.ts';
 import { writersFor, type RecordWriters } from './record-schemas.ts';
 
 interface Place {
@@ -32,7 +32,9 @@ async function produce(call: Call): Promise<Answer> {
   const { partition: wanted } = call.parameters;
   const partition = wanted === undefined ? null : partitionIn(wanted, count);
   const slices = new Slices('records sent over HTTP', call.host);
+  await call.scope.reserveAhead(produceCostOf(body.length));
   const request = await recordRequestOf(body, slices, call.scope);
+  call.scope.tryReserveAhead(produceCostOf(body.length, request.records.length));
   const writers = await writersFor(call, format, request);
   const encoded: ProducerRecord[] = [];
   for (const record of request.records) {
@@ -41,9 +43,11 @@ async function produce(call: Call): Promise<Answer> {
     if (place !== null && place >= count) throw noPartition(String(place), count);
     const key = record.key === null ? null : await writers.key.write(record.key, slices);
     const value = record.value === null ? null : await writers.value.write(record.value, slices);
-    call.scope.reserve(sendCostOf((key?.length ?? 0) + (value?.length ?? 0)));
+    const cost = sendCostOf((key?.length ?? 0) + (value?.length ?? 0));
+    if (!call.scope.tryReserve(cost)) await call.scope.reserveSoon(cost);
     encoded.push({ topic: call.parameters['topic'] ?? '', key, value, ...(place !== null && { partition: place }) });
   }
+  call.scope.tryReserveAhead(0);
   // Nothing is written unless all records are valid.
   return answerOf(await call.ask((cluster) => send(call, cluster, { encoded, slices })), writers);
 }

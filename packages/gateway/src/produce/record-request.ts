@@ -5,6 +5,7 @@ import type { Slices } from '@jackdaw/base';
 import type { RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { JsonCursor, textIn } from '../json/json-cursor.ts';
+import { sendCostOf } from './producers.ts';
 
 export interface RecordRequest {
   readonly records: readonly RequestedRecord[];
@@ -24,6 +25,11 @@ const maxRequestRecords = 10_000;
 /** The objects that point into the body. */
 const parsedRecordBytes = 256;
 const schemaFields = new Set(['key_schema', 'key_schema_id', 'value_schema', 'value_schema_id']);
+
+/** The memory for parsing a body of this size and sending its records. The number of records is not known before parsing. */
+export function produceCostOf(bodyBytes: number, records = Math.min(maxRequestRecords, Math.ceil(bodyBytes / 3))): number {
+  return bodyBytes + records * sendCostOf(parsedRecordBytes);
+}
 
 export async function recordRequestOf(
   bytes: Buffer,

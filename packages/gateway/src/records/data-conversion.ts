@@ -64,6 +64,7 @@ export class DataConverter {
         to === 'write'
           ? codec.encode(parseExactJson(utf8Text(bytes) ?? ''))
           : Buffer.from(limitedJsonText(codec.decode(bytes), effort));
+      if (to === 'write') expectReadable(codec, converted, effort);
       return { bytes: converted, problem: '', isOfSchema: false };
     } catch (error) {
       if (error instanceof NotQuickError) return null;
@@ -86,6 +87,20 @@ export class DataConverter {
       this.#cachedLength -= length;
     }
     return entry.codec;
+  }
+}
+
+/** A record that exceeds the limits for reading would stop every HTTP consumer of its partition. */
+function expectReadable(codec: DataCodec, record: Uint8Array, effort: Effort): void {
+  if (effort === 'quick' && record.length > maxQuickBytes) throw new NotQuickError();
+  try {
+    if (record.length > maxConvertedBytes) {
+      throw new InvalidDataError(`it has ${record.length} bytes, and ${maxConvertedBytes} are converted`);
+    }
+    limitedJsonText(codec.decode(record), effort);
+  } catch (error) {
+    if (!(error instanceof InvalidDataError)) throw error;
+    throw new InvalidDataError(`the record could not be read over HTTP: ${error.message}; split it, or use a Kafka client`);
   }
 }
 

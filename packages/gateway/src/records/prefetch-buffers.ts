@@ -16,11 +16,13 @@ const maxReaderBytes = 2 * 1024 * 1024;
 
 export interface PrefetchReader {
   readonly owner: string;
-  /** True while no client waits for records, so the buffer is only a cache. */
+  /** True while the client does not ask for records or does not read them, so the buffer is only a cache. */
   readonly isIdle: () => boolean;
   /** Must drop the records that the consumer holds. The buffer is already empty. */
-  readonly onEvicted: (reason: ApiError) => void;
+  readonly onEvicted: () => void;
 }
+
+export type RecordPosition = Pick<ConsumedRecord, 'topic' | 'partition' | 'offset'>;
 
 interface Pool {
   readonly budget: FairBudget;
@@ -83,7 +85,7 @@ export class PrefetchBuffer {
   };
 
   /** Takes the result of a poll. An empty result means that the consumer holds nothing. */
-  onDelivered(records: readonly ConsumedRecord[]): void {
+  onDelivered(records: readonly RecordPosition[]): void {
     if (records.length === 0) this.clear();
     for (const record of records) if (this.#held.get(keyOf(record))?.lastOffset === record.offset) this.discard(record);
   }
@@ -120,7 +122,7 @@ export class PrefetchBuffer {
 
   #evict(): void {
     this.clear();
-    this.#reader.onEvicted(this.#full());
+    this.#reader.onEvicted();
   }
 
   #full(): ApiError {

@@ -1,7 +1,7 @@
 /**
  * `GET /topics/T/partitions/P/records?offset=0`: records from an offset on, without a consumer (Redpanda's addition to the API).
  */
-import { fetchBatches, KafkaError, sleepUnlessAborted, type Cluster, type ConsumedRecord } from '@jackdaw/client';
+import { fetchBatches, KafkaError, listOffsets, sleepUnlessAborted, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import { wholeIn } from '@jackdaw/http';
 import { type Answer, type Call, type Route } from '../http/call.ts';
 import { wantedFormat } from '../http/media-types.ts';
@@ -13,6 +13,8 @@ const defaultBytes = 1024 * 1024;
 export const maxAnswerBytes = 4 * 1024 * 1024;
 /** The decoder returns no more of one partition at a time. A larger first batch is fetched whole. */
 const maxFetchBytes = 1024 * 1024;
+/** A fetch, its decompressed and decoded records, and their JSON. */
+const readCostBytes = 4 * maxFetchBytes;
 export const maxTimeoutMs = 60_000;
 /** Between two looks at the end of the log. */
 const pauseMs = 100;
@@ -44,7 +46,8 @@ async function readPartition(call: Call): Promise<Answer> {
   return (await rowsOf(call, records, format)).answer;
 }
 
-async function readFrom({ host, decoder, signal, scope }: Call, cluster: Cluster, place: Place): Promise<ConsumedRecord[]> {
+async function readFrom(call: Call, cluster: Cluster, place: Place): Promise<ConsumedRecord[]> {
+  const { host, decoder, scope } = call;
   const { topic, partition, timeoutMs } = place;
   const endMs = host.clock.monotonicMs() + timeoutMs;
   let { offset } = place;
@@ -53,9 +56,8 @@ async function readFrom({ host, decoder, signal, scope }: Call, cluster: Cluster
     const fetchBytes = Math.min(maxBytes, maxFetchBytes);
     const wanted = { topic, from: [{ partition, offset }], isolationLevel: 'read_uncommitted', maxBytes: fetchBytes } as const;
     // The size of the response is not known until it is in memory.
-    await scope.reserveSoon(maxFetchBytes);
+    await scope.admit(readCostBytes);
     const [found] = await fetchBatches(cluster, wanted);
-    scope.release(maxFetchBytes);
     if (found === undefined || found.kind === 'outside') throw outside(place);
     if (found.kind === 'data') {
       const { bytes, aborted } = found;
@@ -66,15 +68,31 @@ async function readFrom({ host, decoder, signal, scope }: Call, cluster: Cluster
       };
       const fetched = { topic, partition, bytes, fromOffset: offset, aborted };
       const { records, nextOffset } = await decoder.decode(fetched, { owner: scope.owner, reserve });
+      scope.tryReserveAhead(Math.min(2 * reservedBytes, Math.max(0, readCostBytes - reservedBytes)));
       if (records.length > 0) return within(records, maxBytes);
       // Markers of transactions, or what compaction has left.
       offset = nextOffset;
       scope.release(reservedBytes);
       continue;
     }
-    if (host.clock.monotonicMs() >= endMs) return [];
-    await sleepUnlessAborted(host.scheduler, pauseMs, signal).catch(() => undefined);
+    scope.tryReserveAhead(0);
+    if (!(await waitForRecords(call, cluster, { topic, partition, offset, endMs }))) return [];
   }
+}
+
+/** Watches the end of the log, which needs no memory for records. False if it has not moved by `endMs`. */
+async function waitForRecords(
+  { host, signal }: Call,
+  cluster: Cluster,
+  { topic, partition, offset, endMs }: Pick<Place, 'topic' | 'partition' | 'offset'> & { readonly endMs: number },
+): Promise<boolean> {
+  while (host.clock.monotonicMs() < endMs) {
+    await sleepUnlessAborted(host.scheduler, pauseMs, signal).catch(() => undefined);
+    signal.throwIfAborted();
+    const [end] = await listOffsets(cluster, [{ topic, partition, at: 'latest' }], { isolationLevel: 'read_uncommitted' });
+    if (end?.offset !== offset) return true;
+  }
+  return false;
 }
 
 /** As many as fit, and one at least. */

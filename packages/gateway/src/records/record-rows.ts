@@ -18,6 +18,15 @@ export interface Rows {
 
 /** Throws when a record is not of the format. */
 export async function rowsOf(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows> {
+  for (;;) {
+    const rowsOrSize = await fittingRows(call, records, format);
+    if (typeof rowsOrSize !== 'number') return rowsOrSize;
+    await call.scope.reserveAhead(rowsOrSize);
+  }
+}
+
+/** If not even the first row fits, returns its size. The row is dropped, so that it takes no memory while the request waits. */
+async function fittingRows(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows | number> {
   const { host, schemas, scope } = call;
   const slices = new Slices('records for an HTTP answer', host);
   const rows: string[] = [];
@@ -31,8 +40,9 @@ export async function rowsOf(call: Call, records: readonly ConsumedRecord[], for
     const row = `{"topic":${JSON.stringify(topic)},${data},"partition":${partition},"offset":${offset}}`;
     const size = Buffer.byteLength(row) + 1;
     length += size;
-    if (rows.length === 0) scope.reserve(size);
-    else if (length > maxRowsBytes || !scope.tryReserve(size)) break;
+    if (rows.length === 0) {
+      if (!scope.tryReserve(size)) return size;
+    } else if (length > maxRowsBytes || !scope.tryReserve(size)) break;
     rows.push(row);
   }
   scope.signal.throwIfAborted();

@@ -40,8 +40,9 @@ const ofFeatures = `
 jackdaw.mirror.allowed.urls list '' - ro medium
   The values that sasl.oauthbearer.token.endpoint.url of a mirror may have. The broker opens no other URL or file for a mirror.
   KAFKA_OPTS sets it, too, with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=URLS.
-schema.registry.max.bytes long 335544320 >=1 ro low
+schema.registry.max.bytes long -1 >=-1 ro low
   Limit of the estimated memory of all subjects and schemas. The last quarter is reserved for users who have less than 1/32 of it.
+  -1 is 1/16 of the broker's memory.
 `;
 
 const quotas = `

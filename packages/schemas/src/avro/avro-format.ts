@@ -4,6 +4,7 @@
  * There are two of it. New schemas keep all of Avro's rules. What a registry has stored may be older than some of them, and is
  * read all the same: names with letters of any alphabet, and defaults that do not fit.
  */
+import { differOnlyIn } from '../documentation.ts';
 import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { parseJson } from '../json.ts';
@@ -31,7 +32,7 @@ export function storedAvroType(text: string, imports: Imports): AvroSchema {
 
 function parse(text: string, imports: Imports, stored: { readonly isStored: boolean }): ParsedSchema {
   const { schema, imported } = parseAll(text, imports, stored);
-  return new ParsedAvro(schema, imported);
+  return new ParsedAvro(schema, imported, imports);
 }
 
 interface Parsed {
@@ -71,10 +72,12 @@ function read(text: string, context: ParseContext): AvroSchema {
 
 class ParsedAvro implements ParsedSchema {
   readonly text: string;
+  readonly imports: Imports;
   readonly #schema: AvroSchema;
   readonly #imported: readonly string[];
 
-  constructor(schema: AvroSchema, imported: readonly string[]) {
+  constructor(schema: AvroSchema, imported: readonly string[], imports: Imports) {
+    this.imports = imports;
     this.#schema = schema;
     this.#imported = imported;
     this.text = this.#write({ isNormal: false });
@@ -86,7 +89,8 @@ class ParsedAvro implements ParsedSchema {
 
   problemsReading(writer: ParsedSchema): readonly string[] {
     if (!(#schema in writer)) return ['the schemas have different formats'];
-    return problemsReading(this.#schema, writer.#schema);
+    const problems = problemsReading(this.#schema, writer.#schema);
+    return problems.length > 0 && differOnlyIn(['doc'], this, writer) ? [] : problems;
   }
 
   #write({ isNormal }: { readonly isNormal: boolean }): string {

@@ -165,7 +165,7 @@ function tryBranches({ reader, writer, place }: Pair, { problems, broken }: Verd
       meant.push(verdict);
   }
   problems.push({ place, tell: () => `no type of the union can read ${nameOf(writer)}` });
-  broken.push(...meant);
+  for (const one of meant) broken.push(one);
 }
 
 function compareNames({ reader, writer, place }: PairOf<NamedType>, { problems }: Verdict): void {

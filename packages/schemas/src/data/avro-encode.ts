@@ -75,14 +75,16 @@ class Encoder {
       }
       case 'array':
         if (!Array.isArray(value)) throw this.#wrong('a list', value);
-        this.#block([...value.entries()], (item) => this.write(schema.element, item));
+        this.#block(value.length, value.entries(), (item) => this.write(schema.element, item));
         break;
-      case 'map':
-        this.#block(Object.entries(this.#object(value)), (item, key) => {
+      case 'map': {
+        const entries = Object.entries(this.#object(value));
+        this.#block(entries.length, entries, (item, key) => {
           this.out.text(String(key));
           this.write(schema.element, item);
         });
         break;
+      }
       case 'record':
         this.#record(schema, this.#object(value));
         break;
@@ -108,8 +110,12 @@ class Encoder {
   }
 
   /** Lists and maps are one block with all items, followed by an empty one. */
-  #block<Key extends string | number>(entries: readonly [Key, unknown][], write: (item: unknown, key: Key) => void): void {
-    if (entries.length > 0) this.out.long(entries.length);
+  #block<Key extends string | number>(
+    count: number,
+    entries: Iterable<[Key, unknown]>,
+    write: (item: unknown, key: Key) => void,
+  ): void {
+    if (count > 0) this.out.long(count);
     for (const [key, item] of entries) this.#at(key, () => write(item, key));
     this.out.byte(0);
   }

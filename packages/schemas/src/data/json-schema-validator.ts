@@ -86,7 +86,11 @@ function compile(steps: Steps, schema: object): ReturnType<Ajv2019['compile']> {
     ownProperties: true,
     // Inlining copies the code of a definition to every place that refers to it.
     inlineRefs: false,
-    code: { regExp: Object.assign((pattern: string) => linearPattern(pattern, steps), { code: 'linearPattern' }) },
+    // The optimizer's time grows with the square of the number of properties.
+    code: {
+      optimize: false,
+      regExp: Object.assign((pattern: string) => linearPattern(pattern, steps), { code: 'linearPattern' }),
+    },
   });
   // ajv compares each item of a list with all others, in quadratic time.
   ajv.removeKeyword('uniqueItems');

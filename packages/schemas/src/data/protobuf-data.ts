@@ -16,6 +16,7 @@ import { ByteWriter } from './byte-writer.ts';
 import type { DataForm } from './data-form.ts';
 import { NotQuickError, type Effort } from './data-limits.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
+import { mayBePacked, packedItemsIn } from './protobuf-packed.ts';
 
 /** Levels of messages within each other. */
 const maxNesting = 32;
@@ -25,7 +26,7 @@ const maxFields = 5_000_000;
 const maxDefaults = 100_000;
 const maxQuickFields = 50_000;
 /** A packed list can have an item for each byte. A longer array would grow by more than a worker thread survives. */
-const maxPackedRecordBytes = 1_300_000;
+const maxPackedItems = 1_300_000;
 
 export function protobufData(text: string, imports: Imports, effort: Effort): DataForm {
   const messages = new Messages(text, imports);
@@ -46,13 +47,14 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
     decode(bytes) {
       // A nested message takes at least two bytes.
       expectAffordable(1 + bytes.length / 2);
-      if (messages.hasPackedFields && bytes.length > maxPackedRecordBytes) {
-        throw new InvalidDataError(`a message with lists of numbers has more than ${maxPackedRecordBytes} bytes`);
-      }
       const reader = new ByteReader(bytes);
       const type = messages.at(readPath(reader));
       return declared(() => {
-        const message = type.decode(reader.rest());
+        const data = reader.rest();
+        if (messages.hasPackedFields && data.length > maxPackedItems && packedItemsIn(type, data) > maxPackedItems) {
+          throw new InvalidDataError(`the message's lists have more than ${maxPackedItems} numbers`);
+        }
+        const message = type.decode(data);
         if (fieldsIn(type, message) > maxFields) throw new InvalidDataError(`the message has more than ${maxFields} fields`);
         return new Defaults().added(type, protojson.toJson(type, message));
       });
@@ -105,10 +107,6 @@ class Messages {
 function typesIn(namespace: protobuf.NamespaceBase): protobuf.Type[] {
   const inner = namespace.nestedArray.filter((one) => one instanceof protobuf.Namespace).flatMap(typesIn);
   return namespace instanceof protobuf.Type ? [namespace, ...inner] : inner;
-}
-
-function mayBePacked({ repeated, type, resolvedType }: protobuf.Field): boolean {
-  return repeated && type !== 'string' && type !== 'bytes' && !(resolvedType instanceof protobuf.Type);
 }
 
 function objectsIn(json: unknown): number {

@@ -2,6 +2,7 @@
  * The format JSON Schema: reads a schema, checks it by the rules of its draft, and judges whether a newer one takes the
  * data of an older one. The registry's door to this folder.
  */
+import { differOnlyIn } from '../documentation.ts';
 import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { compareSchemas, TooComplexError } from './compare-schemas.ts';
@@ -27,12 +28,14 @@ export const storedJsonSchemaFormat: SchemaFormat = {
 
 class JsonSchema implements ParsedSchema {
   readonly text: string;
+  readonly imports: Imports;
   readonly #schema: Schema;
 
   constructor(text: string, imports: Imports, { isStored }: { readonly isStored: boolean }) {
     const document = parseJson('the schema', text);
     const problem = isStored ? undefined : invalidity(document);
     if (problem !== undefined) throw new InvalidSchemaError(`the schema is not valid: ${problem}`);
+    this.imports = imports;
     this.text = compactJson(text);
     this.#schema = loadSchema(document, imports, { isStored });
   }
@@ -49,6 +52,7 @@ class JsonSchema implements ParsedSchema {
         .map(describeDifference);
     } catch (error) {
       if (!(error instanceof TooComplexError)) throw error;
+      if (differOnlyIn(['title', 'description', '$comment'], this, writer)) return [];
       return [`the schemas cannot be compared: ${error.message}`];
     }
   }

@@ -14,9 +14,9 @@ const one = new Uint8Array([1]);
 export function guidOf({ text, references, metadata, ruleSet }: ContentFields, md5: Md5): string {
   const parts: Parts = [text];
   for (const { name, subject, version } of references) parts.push(name, subject, int32(version));
-  if (metadata !== null) parts.push(one, ...metadataParts(metadata));
-  if (ruleSet !== null) parts.push(one, ...ruleSetParts(ruleSet));
-  return dashed(md5(parts));
+  const metadataHashed = metadata === null ? [] : [one, ...metadataParts(metadata)];
+  const ruleSetHashed = ruleSet === null ? [] : [one, ...ruleSetParts(ruleSet)];
+  return dashed(md5([...parts, ...metadataHashed, ...ruleSetHashed]));
 }
 
 function dashed(hex: string): string {
@@ -54,7 +54,7 @@ function texts(...values: readonly unknown[]): string[] {
 }
 
 function sortedTexts(values: unknown): string[] {
-  return Array.isArray(values) ? texts(...(values as unknown[])).toSorted() : [];
+  return Array.isArray(values) ? (values as unknown[]).filter((value) => typeof value === 'string').toSorted() : [];
 }
 
 function sortedEntries(map: unknown): [string, unknown][] {

@@ -1,0 +1,38 @@
+/** What the gateway converts for writing, it can also convert for reading. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { StoredSchema } from '@jackdaw/schemas';
+import { DataConverter } from '../src/index.ts';
+
+const converter = new DataConverter('full');
+const fields = 'bytes image = 1; repeated int32 numbers = 2; M inner = 3; map<int32, M> named = 4; repeated double wide = 5;';
+const schema: StoredSchema = { id: 1, type: 'PROTOBUF', text: `syntax = "proto3"; message M { ${fields} }`, references: [] };
+
+const write = (value: object) => converter.convert({ schema, to: 'write', bytes: Buffer.from(JSON.stringify(value)) });
+const read = (bytes: Uint8Array) => converter.convert({ schema, to: 'read', bytes });
+
+function field(id: number, content: Buffer): Buffer {
+  const { length } = content;
+  return Buffer.concat([Buffer.of(id * 8 + 2, (length & 127) | 128, ((length >> 7) & 127) | 128, length >> 14), content]);
+}
+
+test('a large Protobuf record with a short list of numbers is written and read', () => {
+  const image = Buffer.alloc(1_400_000, 1).toString('base64');
+  const { bytes, problem } = read(write({ image, numbers: [1, 2] })?.bytes ?? assert.fail('not written')) ?? assert.fail();
+  assert.equal(problem, '');
+  assert.deepEqual(JSON.parse(Buffer.from(bytes ?? []).toString()), { image, numbers: [1, 2], named: {}, wide: [] });
+});
+
+test('too many packed numbers are rejected, also in nested messages and maps', () => {
+  const numbers = field(2, Buffer.alloc(1_400_000, 1));
+  for (const message of [numbers, field(3, numbers), field(4, field(2, numbers))]) {
+    assert.match(read(Buffer.concat([Buffer.of(0, 0, 0, 0, 1, 0), message]))?.problem ?? '', /more than 1300000 numbers/);
+  }
+});
+
+test('a record that could not be read is not written', () => {
+  assert.match(
+    write({ wide: Array.from({ length: 300_000 }, () => 1) })?.problem ?? '',
+    /could not be read over HTTP: it has 24/,
+  );
+});

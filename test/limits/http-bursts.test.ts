@@ -1,0 +1,90 @@
+/**
+ * Ordinary use near the limits: bursts, readers that fall behind, large records and a full registry. All of it must be served.
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { jsonRecords, plainJson, type Reply } from '../gateway/http-client.ts';
+import { skipUnlessLinux } from './capped-broker.ts';
+import { batchOf, headOf, HttpBroker, times } from './http-broker.ts';
+
+let broker: HttpBroker;
+
+const get = (path: string): Promise<Reply> => broker.api('mallory').ask('GET', path);
+const post = (path: string, body: object, type = plainJson): Promise<Reply> =>
+  broker.api('mallory').ask('POST', path, { body: JSON.stringify(body), type });
+
+async function expectAllServed(count: number, ask: () => Promise<Reply>): Promise<void> {
+  for (const { status, text } of await Promise.all(times(count, ask))) assert.equal(status, 200, text.slice(0, 300));
+}
+
+function burstTests(): void {
+  test('bursts of writes and reads wait for memory', async () => {
+    await broker.capped.createTopic('burst');
+    const body = { records: times(4_000, () => ({ value: 'x'.repeat(900) })) };
+    await expectAllServed(12, () => post('/topics/burst', body, jsonRecords));
+    await expectAllServed(50, () => get('/topics/burst/partitions/0/records'));
+  });
+
+  test('300 long polls wait together, and all get the next record', async () => {
+    await broker.capped.createTopic('idle');
+    const polls = times(300, () => get('/topics/idle/partitions/0/records?timeout=60000'));
+    await expectAllServed(1, () => get('/topics/idle/partitions/0/records?timeout=1000'));
+    await broker.produce('idle', batchOf([Buffer.from('a')]));
+    for (const { text } of await Promise.all(polls)) assert.match(text, /"offset":0/);
+  });
+
+  for (const [topic, recordBytes, perBatch] of [
+    ['small-backlog', 1_000, 900],
+    ['large-backlog', 900_000, 1],
+  ] as const) {
+    test(`streams that are not read do not starve their user: records of ${recordBytes} bytes`, async (context) => {
+      await broker.capped.createTopic(topic);
+      const batch = batchOf(times(perBatch, () => Buffer.alloc(recordBytes, 'a')));
+      for (let i = 0; i < 12; i++) await broker.produce(topic, batch);
+      context.after(() => broker.closeSockets());
+      const path = `/topics/${topic}/events?from=earliest&format=text`;
+      await Promise.all(times(50, () => broker.send(broker.apiPort, headOf(`GET ${path}`))));
+      await broker.whenIdle();
+      let next = 0;
+      for await (const { data } of broker.api('mallory').events(path)) {
+        assert.equal(data.offset, next);
+        if (++next === 12 * perBatch) break;
+      }
+      assert.equal(next, 12 * perBatch);
+      await post('/consumers/g', { name: topic, 'auto.offset.reset': 'earliest' });
+      await post(`/consumers/g/instances/${topic}/assignments`, { partitions: [{ topic, partition: 0 }] });
+      assert.match((await get(`/consumers/g/instances/${topic}/records?timeout=30000`)).text.slice(-100), /"offset":\d+/);
+    });
+  }
+}
+
+function schemaTests(): void {
+  test('an Avro array of 900,000 numbers is written and read', async () => {
+    await broker.capped.createTopic('numbers');
+    const id = await broker.register('numbers-value', '{"type":"array","items":"int"}');
+    const type = 'application/vnd.kafka.avro.v2+json';
+    await expectAllServed(1, () =>
+      post('/topics/numbers', { value_schema_id: id, records: [{ value: times(900_000, () => 1) }] }, type),
+    );
+    const { value: event } = await broker.api('mallory').events('/topics/numbers/events?from=earliest&format=avro').next();
+    assert.equal((event as { data: { value: number[] } }).data.value.length, 900_000);
+  });
+
+  test('a full registry takes a sixteenth of the memory, and a burst of lists is served', async () => {
+    const register = (i: number): Promise<Reply> =>
+      broker.tryRegister(`s${i}`, JSON.stringify({ type: 'fixed', name: 'a', size: 1, doc: `${i}${'x'.repeat(980_000)}` }));
+    let reply = await register(0);
+    for (let i = 1; i < 40 && reply.status === 200; i++) reply = await register(i);
+    assert.match(reply.text, /42205.*67108864/);
+    await expectAllServed(10, () => get('/schemas?limit=10'));
+  });
+}
+
+describe('ordinary HTTP load on a broker with 1 GiB', { skip: skipUnlessLinux }, () => {
+  before(async () => {
+    broker = await HttpBroker.start();
+  });
+  after(() => broker.stop());
+  burstTests();
+  schemaTests();
+});
