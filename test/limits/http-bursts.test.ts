@@ -20,7 +20,7 @@ async function expectAllServed(count: number, ask: () => Promise<Reply>): Promis
 function burstTests(): void {
   test('bursts of writes and reads wait for memory', async () => {
     await broker.capped.createTopic('burst');
-    const body = { records: times(4_000, () => ({ value: 'x'.repeat(900) })) };
+    const body = { records: times(4, () => ({ value: 'x'.repeat(900_000) })) };
     await expectAllServed(12, () => post('/topics/burst', body, jsonRecords));
     await expectAllServed(50, () => get('/topics/burst/partitions/0/records'));
   });
@@ -58,6 +58,21 @@ function burstTests(): void {
   }
 }
 
+function turnTests(): void {
+  test('60 streams that take turns with the memory each get every record once', async () => {
+    await broker.capped.createTopic('turns');
+    for (let i = 0; i < 2; i++) await broker.produce('turns', batchOf(times(900, () => Buffer.alloc(1_000, 'a'))));
+    const countInOrder = async (): Promise<number> => {
+      let next = 0;
+      for await (const { data } of broker.api('mallory').events('/topics/turns/events?from=earliest&format=text')) {
+        if (data.offset !== next || ++next === 1_800) break;
+      }
+      return next;
+    };
+    assert.deepEqual(new Set(await Promise.all(times(60, countInOrder))), new Set([1_800]));
+  });
+}
+
 function schemaTests(): void {
   test('an Avro array of 900,000 numbers is written and read', async () => {
     await broker.capped.createTopic('numbers');
@@ -86,5 +101,6 @@ describe('ordinary HTTP load on a broker with 1 GiB', { skip: skipUnlessLinux },
   });
   after(() => broker.stop());
   burstTests();
+  turnTests();
   schemaTests();
 });

@@ -22,7 +22,8 @@ async function firstResponse(sockets: readonly Socket[]): Promise<string> {
 async function sendMany(count: number, port: number, parts: readonly (string | Buffer)[]): Promise<Socket[]> {
   const sockets: Socket[] = [];
   // In groups, because the admin port admits only 64 connections that have not sent a request yet.
-  while (sockets.length < count) sockets.push(...(await Promise.all(times(25, () => broker.send(port, ...parts)))));
+  const groupSize = port === broker.adminPort ? 25 : 100;
+  while (sockets.length < count) sockets.push(...(await Promise.all(times(groupSize, () => broker.send(port, ...parts)))));
   await broker.whenIdle();
   return sockets;
 }

@@ -36,8 +36,8 @@ const maxWaitMs = 2_000;
 /** Events are written together, up to this length. */
 const maxWriteLength = 64 * 1024;
 /** Many streams may fetch the same large batch at once. Those without memory for it wait for the others, instead of ending. */
-const memoryBackoffMs = 1_000;
-const maxMemoryRetries = 10;
+const memoryBackoffMs = 500;
+const maxMemoryRetries = 120;
 
 export const eventRoutes: readonly Route[] = [{ method: 'GET', path: '/topics/:topic/events', answer: follow }];
 
@@ -92,6 +92,8 @@ class Following {
   /** Polled records that are not events yet, the next one last. */
   #pending: ConsumedRecord[] = [];
   #isWriting = false;
+  #hasProgressed = false;
+  #rewinds = 0;
 
   constructor(call: Call, cluster: Cluster, { topic, query }: { readonly topic: TopicState; readonly query: EventQuery }) {
     this.#call = call;
@@ -107,7 +109,12 @@ class Following {
     const { isolationLevel } = this.#query;
     await this.#findStarts(this.#query.after === null ? this.#query.from : 'earliest');
     const limits = { maxBytes, maxPartitionBytes, maxWaitMs };
-    const buffer = prefetch.open({ owner: scope.owner, isIdle: () => this.#isWriting, onEvicted: () => this.#rewind(consumer) });
+    const buffer = prefetch.open({
+      owner: scope.owner,
+      isIdle: () => this.#isWriting,
+      hasProgressed: () => this.#hasProgressed,
+      onEvicted: () => this.#rewind(consumer),
+    });
     const { decode } = buffer;
     const consumer: Consumer = new Consumer(this.#cluster, { ...limits, isolationLevel, autoOffsetReset: 'earliest', decode });
     const stop = (): void => consumer.interrupt();
@@ -144,7 +151,13 @@ class Following {
     const { host, signal } = this.#call;
     for (let retries = 0; ; retries++) {
       try {
+        const rewinds = this.#rewinds;
         const records = await consumer.poll(heartbeatMs);
+        // These records may be from before an eviction, and would then be fetched a second time.
+        if (rewinds !== this.#rewinds && records.length > 0) {
+          this.#rewind(consumer);
+          continue;
+        }
         this.#pending = records.toReversed();
         return records.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
       } catch (error) {
@@ -198,6 +211,8 @@ class Following {
   /** Drops what was fetched. The next poll continues after the last event. */
   #rewind(consumer: Consumer): void {
     this.#pending = [];
+    this.#hasProgressed = false;
+    this.#rewinds++;
     this.#assign(consumer);
   }
 
@@ -214,6 +229,7 @@ class Following {
         for (const [partition, offset] of before) this.#offsets.set(partition, offset);
         return cost;
       }
+      this.#hasProgressed = true;
       await this.#write(text);
     }
     return 0;

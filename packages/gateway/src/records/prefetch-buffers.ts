@@ -18,6 +18,8 @@ export interface PrefetchReader {
   readonly owner: string;
   /** True while the client does not ask for records or does not read them, so the buffer is only a cache. */
   readonly isIdle: () => boolean;
+  /** True if the reader has had its turn: it has delivered records since it was last evicted. */
+  readonly hasProgressed?: () => boolean;
   /** Must drop the records that the consumer holds. The buffer is already empty. */
   readonly onEvicted: () => void;
 }
@@ -56,6 +58,8 @@ export class PrefetchBuffer {
   readonly #reader: PrefetchReader;
   readonly #held = new Map<string, Held>();
   #heldBytes = 0;
+  /** The last fetch found no memory. The next one may also evict busy readers, so that all take turns. */
+  #isStarved = false;
 
   constructor(pool: Pool, reader: PrefetchReader) {
     this.#pool = pool;
@@ -76,10 +80,12 @@ export class PrefetchBuffer {
       if (last === undefined || !this.#pool.buffers.has(this)) lease.release();
       else this.#held.set(keyOf(fetched), { lease, bytes: lease.amount, lastOffset: last.offset });
       this.#heldBytes += lease.amount;
+      this.#isStarved = false;
       return decoded;
     } catch (error) {
       lease.release();
       if (isPrefetchFull(error) && (this.#heldBytes > 0 || isIdle())) return skipped;
+      this.#isStarved = isPrefetchFull(error);
       throw error;
     }
   };
@@ -112,8 +118,13 @@ export class PrefetchBuffer {
 
   #reserve(lease: Lease, bytes: number): void {
     if (lease.tryGrow(bytes)) return;
-    for (const other of this.#reader.isIdle() ? [] : this.#pool.buffers) {
-      if (other.#heldBytes === 0 || !other.#reader.isIdle()) continue;
+    if (this.#reader.isIdle()) throw this.#full();
+    const holders = [...this.#pool.buffers].filter((other) => other.#heldBytes > 0);
+    const idle = holders.filter((other) => other.#reader.isIdle());
+    const isBusyPeer = (reader: PrefetchReader): boolean =>
+      reader.owner === this.#reader.owner && !reader.isIdle() && reader.hasProgressed?.() === true;
+    const busy = this.#isStarved ? holders.filter((other) => other !== this && isBusyPeer(other.#reader)) : [];
+    for (const other of [...idle, ...busy]) {
       other.#evict();
       if (lease.tryGrow(bytes)) return;
     }

@@ -89,8 +89,7 @@ class ParsedAvro implements ParsedSchema {
 
   problemsReading(writer: ParsedSchema): readonly string[] {
     if (!(#schema in writer)) return ['the schemas have different formats'];
-    const problems = problemsReading(this.#schema, writer.#schema);
-    return problems.length > 0 && differOnlyIn(['doc'], this, writer) ? [] : problems;
+    return problemsReading(this.#schema, writer.#schema, () => differOnlyIn(['doc'], this, writer));
   }
 
   #write({ isNormal }: { readonly isNormal: boolean }): string {

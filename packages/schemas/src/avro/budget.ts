@@ -8,6 +8,8 @@ import { InvalidSchemaError } from '../invalid-schema-error.ts';
 const maxSteps = 500_000;
 const maxLevels = 500;
 
+export class BudgetExceededError extends InvalidSchemaError {}
+
 export class Budget {
   readonly #work: string;
   readonly #steps: number;
@@ -23,7 +25,7 @@ export class Budget {
   /** Each call needs its {@link leave}, but for what ends by an error. */
   enter(): void {
     this.spend(1);
-    if (++this.#level > maxLevels) throw new InvalidSchemaError(`${this.#work} goes deeper than ${maxLevels} levels`);
+    if (++this.#level > maxLevels) throw new BudgetExceededError(`${this.#work} goes deeper than ${maxLevels} levels`);
   }
 
   leave(): void {
@@ -32,6 +34,6 @@ export class Budget {
 
   spend(steps: number): void {
     this.#spent += steps;
-    if (this.#spent > this.#steps) throw new InvalidSchemaError(`${this.#work} takes more than ${this.#steps} steps`);
+    if (this.#spent > this.#steps) throw new BudgetExceededError(`${this.#work} takes more than ${this.#steps} steps`);
   }
 }

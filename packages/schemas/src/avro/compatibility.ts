@@ -6,7 +6,7 @@
  * prove it wrong.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
-import { Budget } from './budget.ts';
+import { Budget, BudgetExceededError } from './budget.ts';
 import { excerpt } from './names.ts';
 import { isPrimitiveName, type AvroSchema, type EnumType, type Field, type NamedType, type RecordType } from './schema.ts';
 
@@ -62,13 +62,13 @@ interface Comparison {
 
 const compatible: Verdict = { problems: [], broken: [] };
 
-/** Sentences, none when all is well. A comparison that is too large is a problem as well. */
-export function problemsReading(reader: AvroSchema, writer: AvroSchema): readonly string[] {
+/** Sentences, none when all is well. A comparison that is too large is a problem as well, unless `areSame` returns true. */
+export function problemsReading(reader: AvroSchema, writer: AvroSchema, areSame: () => boolean): readonly string[] {
   const comparison: Comparison = { budget: new Budget('the comparison', maxSteps), verdicts: new Map() };
   try {
     return sentencesOf(judge({ reader, writer, place: null }, comparison));
   } catch (error) {
-    if (error instanceof InvalidSchemaError) return [error.message];
+    if (error instanceof InvalidSchemaError) return error instanceof BudgetExceededError && areSame() ? [] : [error.message];
     throw error;
   }
 }
