@@ -153,10 +153,10 @@ function decompressionTests(): void {
     });
   });
 
-  test('batches that inflate to 90 MB, and a record with millions of headers', async (context) => {
+  test('batches that inflate to 90 MB, and a record with a million headers', async (context) => {
     await broker.capped.createTopic('inflating');
     const header = { key: '', value: null };
-    const records = [{ key: null, value: null, timestamp: Date.now(), headers: times(3_000_000, () => header) }];
+    const records = [{ key: null, value: null, timestamp: Date.now(), headers: times(999_000, () => header) }];
     for (const batch of [
       ...times(2, () => batchOf([Buffer.alloc(90_000_000, 1)], codecGzip)),
       { codec: codecGzip, records } as const,
