@@ -13,6 +13,8 @@ export const timeIndexSuffix = '.timeindex';
 export const transactionIndexSuffix = '.txnindex';
 /** Jackdaw's own: the CRC of the transaction index. */
 export const transactionChecksumSuffix = '.txnindex.crc';
+/** Jackdaw's own: an empty file that says that the segment has a transaction index. */
+export const hasAbortsSuffix = '.hasaborts';
 /** Jackdaw's own: the bytes of batches that were lost to damage, kept for an operator. */
 export const damagedSuffix = '.damaged';
 /** Jackdaw's own: bytes that recovery cut off a damaged log, until the broker knows whether another replica has them. */
@@ -48,6 +50,7 @@ export const failureNoteFile = '.jackdaw-failed';
 
 /** Every suffix that a segment's files can have, the log itself last so that it is renamed or removed last. */
 export const segmentSuffixes = [
+  hasAbortsSuffix,
   offsetIndexSuffix,
   timeIndexSuffix,
   transactionChecksumSuffix,

@@ -85,6 +85,9 @@ export class PartitionDirectory {
 
   /** Removes the files that are due; a large one may take the disk a while. Rejects with StorageError. */
   async removeDue(nowMs: number): Promise<void> {
+    // Until all renames are durable, a `.deleted` file is what tells a deleted segment from a lost one.
+    if (this.#hasNewNames && [...this.#removals.values()].some((dueMs) => dueMs <= nowMs))
+      await this.fs.syncDirectory(this.#path);
     for (const [path, dueMs] of this.#removals) {
       if (dueMs > nowMs) continue;
       try {

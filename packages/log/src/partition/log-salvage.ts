@@ -19,10 +19,18 @@ import {
 import { join } from 'node:path';
 import { readSmallFile, type Fs } from '../disk/fs.ts';
 import { journalSalvageFile } from '../files/file-names.ts';
-import { listSalvagedSegments, removeSalvage, salvagePath } from '../files/salvage-files.ts';
+import {
+  listSalvagedSegments,
+  readSavedTransactions,
+  readSyncedOffset,
+  removeSalvage,
+  salvagePath,
+} from '../files/salvage-files.ts';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { readIntactBatches, withNext, type FilePart } from '../segment/intact-batches.ts';
 import { maxRelativeOffset } from '../segment/offset-index.ts';
+import type { AbortedTransaction } from '../segment/transaction-index.ts';
+import { abortedWithin, abortMarkerFor } from './lost-markers.ts';
 import type { PartitionLog } from './partition-log.ts';
 import { appendReplicated } from './replicated-append.ts';
 import { keepDamagedBytes, type OffsetRange, type RepairResult } from './segment-repair.ts';
@@ -34,11 +42,12 @@ export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch): P
   const { fs, directory } = log.current.segments.context;
   const lost: OffsetRange[] = [];
   const unusable: Uint8Array[] = [];
+  const aborted = readSavedTransactions(fs, directory.path);
   for await (const [batch, next] of withNext(recoverableBatches(log, unusable))) {
     if (log.current.status.isClosed) throw log.current.status.offlineError();
     if (batchLastOffset(batch, 0) < log.logEndOffset) continue;
     if (batchBaseOffset(batch, 0) < log.logEndOffset && log.logEndOffset > log.logStartOffset) continue;
-    skipTo(log, batchBaseOffset(batch, 0), lost);
+    skipTo(log, batchBaseOffset(batch, 0), { lost, aborted });
     // The CRC does not cover the epoch. One that does not fit between its neighbors is replaced with the previous one.
     const previous = log.latestEpoch() ?? 0;
     const following = next === undefined ? -1 : batchLeaderEpoch(next, 0);
@@ -48,7 +57,7 @@ export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch): P
     appendReplicated(log, batch);
   }
   // Reusing the lost offsets would hide new records from consumers that have already passed them.
-  skipTo(log, log.current.recoveryPointAtOpen, lost);
+  skipTo(log, log.current.recoveryPointAtOpen, { lost, aborted });
   await log.flush();
   if (lost.length > 0) keepDamagedBytes(log.current.segments.active, unusable);
   await removeSalvage(fs, directory.path);
@@ -63,6 +72,7 @@ async function* recoverableBatches(log: PartitionLog, unusable: Uint8Array[]): A
   // Everything below was synced once, so a gap there is damage whatever it looks like.
   const syncedOffset = Math.max(
     log.current.recoveryPointAtOpen,
+    readSyncedOffset(fs, directory.path),
     lastJournaled === undefined ? 0 : batchBaseOffset(lastJournaled, 0),
   );
   let nextOffset = log.logEndOffset;
@@ -110,10 +120,43 @@ function readJournalBatches(fs: Fs, directory: string): Uint8Array[] {
   return [...batches].sort(([a], [b]) => a - b).map(([, batch]) => batch);
 }
 
-function skipTo(log: PartitionLog, offset: Offset, lost: OffsetRange[]): void {
+function skipTo(
+  log: PartitionLog,
+  offset: Offset,
+  { lost, aborted }: { readonly lost: OffsetRange[]; readonly aborted: readonly AbortedTransaction[] },
+): void {
+  if (offset <= log.logEndOffset) return;
+  const { producers } = log.current;
+  const range = { firstOffset: log.logEndOffset, lastOffset: offset - 1 };
+  lost.push(range);
+  for (const transaction of abortedWithin(aborted, range)) {
+    const isOpen = producers.activeProducer(transaction.producerId)?.currentTxnStartOffset === transaction.firstOffset;
+    if (!isOpen || transaction.lastOffset < log.logEndOffset) continue;
+    appendEmptyBatch(log, transaction.lastOffset);
+    log.appendAsFollower(abortMarkerFor(transaction, producers, log.latestEpoch() ?? 0));
+  }
+  appendEmptyBatch(log, offset);
+  reportOpenTransactions(log, range);
+}
+
+/** Names the transactions whose marker may have been among the lost offsets. */
+function reportOpenTransactions(log: PartitionLog, { firstOffset, lastOffset }: OffsetRange): void {
+  const { producers, segments } = log.current;
+  const open = producers.activeProducers().filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
+  if (open.length === 0) return;
+  const names = open.map((producer) => `producer ${producer.producerId} from offset ${producer.currentTxnStartOffset}`);
+  segments.context.onDamagedFile?.({
+    path: log.directory,
+    problem: `the lost offsets ${firstOffset}-${lastOffset} may have held the marker of an open transaction (${names.join(', ')})`,
+    consequence:
+      "its outcome is unknown, and it takes that of its producer's next marker: read_committed consumers may see aborted records " +
+      'or miss committed ones. If no marker follows, run "jackdaw transaction find-hanging"',
+  });
+}
+
+function appendEmptyBatch(log: PartitionLog, offset: Offset): void {
   const baseOffset = log.logEndOffset;
   if (offset <= baseOffset) return;
-  lost.push({ firstOffset: baseOffset, lastOffset: offset - 1 });
   // One batch cannot cover more. The rest stays a gap, which readers accept between valid batches.
   const lastOffset = Math.min(offset - 1, baseOffset + maxRelativeOffset);
   log.appendAsFollower(encodeBatch({ records: [], baseOffset, lastOffset, leaderEpoch: log.latestEpoch() ?? 0 }));

@@ -6,13 +6,14 @@
  * steps as after compaction, so a crash leaves one or the other (B15).
  */
 import type { Offset } from '@jackdaw/base';
-import { batchBaseOffset, batchLastOffset, leaderEpochPosition } from '@jackdaw/protocol';
+import { batchBaseOffset, batchLastOffset, leaderEpochPosition, noLeaderEpoch } from '@jackdaw/protocol';
 import { CompactedFile } from '../compaction/compacted-file.ts';
 import { replaceSegments } from '../compaction/segment-swap.ts';
 import { canWait, readSmallFile, StorageError, writeFully } from '../disk/fs.ts';
 import { damagedSuffix } from '../files/file-names.ts';
 import { readIntactBatches } from '../segment/intact-batches.ts';
 import type { Segment } from '../segment/segment.ts';
+import { abortedWithin, abortMarkerFor } from './lost-markers.ts';
 import type { OpenLog } from './open-log.ts';
 
 export interface OffsetRange {
@@ -58,13 +59,22 @@ export async function repairSegment(log: OpenLog, offset: Offset): Promise<Repai
 }
 
 async function copyIntactBatches(
-  { epochs }: OpenLog,
+  { epochs, producers }: OpenLog,
   segment: Segment,
   { file, endOffset }: { readonly file: CompactedFile; readonly endOffset: Offset },
 ): Promise<RepairResult & { readonly unusable: Uint8Array[] }> {
   const lost: OffsetRange[] = [];
   const unusable: Uint8Array[] = [];
   let nextOffset = segment.baseOffset;
+  const skipTo = (offset: Offset): void => {
+    if (offset <= nextOffset) return;
+    const range = { firstOffset: nextOffset, lastOffset: offset - 1 };
+    lost.push(range);
+    // A consumer drops a producer's records until it sees the abort marker.
+    for (const aborted of abortedWithin(segment.aborted, range)) {
+      file.add(abortMarkerFor(aborted, producers, epochs.epochForOffset(aborted.lastOffset) ?? noLeaderEpoch));
+    }
+  };
   await segment.acquire();
   try {
     for await (const { kind, bytes } of readIntactBatches(segment.indexedLog())) {
@@ -72,8 +82,7 @@ async function copyIntactBatches(
         unusable.push(bytes);
         continue;
       }
-      const baseOffset = batchBaseOffset(bytes, 0);
-      if (baseOffset > nextOffset) lost.push({ firstOffset: nextOffset, lastOffset: baseOffset - 1 });
+      skipTo(batchBaseOffset(bytes, 0));
       nextOffset = batchLastOffset(bytes, 0) + 1;
       const epoch = epochs.epochForOffset(nextOffset - 1);
       if (epoch !== null) new DataView(bytes.buffer, bytes.byteOffset).setInt32(leaderEpochPosition, epoch);
@@ -82,7 +91,7 @@ async function copyIntactBatches(
   } finally {
     segment.release();
   }
-  if (nextOffset < endOffset) lost.push({ firstOffset: nextOffset, lastOffset: endOffset - 1 });
+  skipTo(endOffset);
   return { lost, unusable };
 }
 

@@ -3,10 +3,10 @@
  *
  * A mismatch alone is not damage: a crash can come between the two writes, and an older release rewrites the index without the
  * checksum. So the index is rebuilt from the batches, and only reported if the result differs from the file and matches the
- * checksum.
+ * checksum. If both files are gone, `.hasaborts` shows that there was an index.
  */
 import { readSmallFile } from '../disk/fs.ts';
-import { timeIndexSuffix, transactionChecksumSuffix, transactionIndexSuffix } from '../files/file-names.ts';
+import { hasAbortsSuffix, timeIndexSuffix, transactionChecksumSuffix, transactionIndexSuffix } from '../files/file-names.ts';
 import type { Segment } from '../segment/segment.ts';
 import { decodeTransactionIndex, encodeTransactionIndex, transactionIndexChecksum } from '../segment/transaction-index.ts';
 
@@ -15,16 +15,20 @@ export class AbortedTransactionLoader {
   readonly toRebuild = new Set<Segment>();
   /** Checksums that do not match their index. */
   readonly #mismatches = new Map<Segment, Uint8Array>();
+  readonly #lost = new Set<Segment>();
 
-  /** Throws StorageError. */
-  load(segment: Segment): void {
+  /** `isHalfDeleted`: a crash interrupted the deletion of the segment, which explains missing files. Throws StorageError. */
+  load(segment: Segment, isHalfDeleted: boolean): void {
     const { fs } = segment.context;
     const index = readSmallFile(fs, segment.path(transactionIndexSuffix)) ?? new Uint8Array(0);
     const checksum = readSmallFile(fs, segment.path(transactionChecksumSuffix));
     if (checksum !== null && !matches(index, checksum)) this.#mismatches.set(segment, checksum);
     // A crash right after compaction leaves a segment without any index, although it may have aborted transactions.
     const isMissing = index.length === 0 && segment.sizeBytes > 0 && fs.stat(segment.path(timeIndexSuffix)) === null;
-    const aborted = isMissing || this.#mismatches.has(segment) ? null : decodeTransactionIndex(index, segment.baseOffset);
+    const isLost = index.length === 0 && checksum === null && fs.stat(segment.path(hasAbortsSuffix)) !== null;
+    if (isLost && !isHalfDeleted) this.#lost.add(segment);
+    const aborted =
+      isMissing || isLost || this.#mismatches.has(segment) ? null : decodeTransactionIndex(index, segment.baseOffset);
     if (aborted === null) this.toRebuild.add(segment);
     else segment.aborted = aborted;
     // Written by Kafka or an older release. The next flush adds the checksum.
@@ -33,6 +37,12 @@ export class AbortedTransactionLoader {
 
   /** Call this after the rebuild. */
   reportDamage(): void {
+    for (const segment of this.#lost) {
+      // An older release removes an index that is no longer needed, but not the other files.
+      if (segment.aborted.length === 0) continue;
+      const path = segment.path(transactionIndexSuffix);
+      segment.context.onDamagedFile?.({ path, problem: 'it is missing', consequence: 'it is rebuilt from the batches' });
+    }
     for (const [segment, checksum] of this.#mismatches) {
       if (!matches(encodeTransactionIndex(segment.aborted), checksum)) continue;
       const path = segment.path(transactionIndexSuffix);

@@ -16,7 +16,8 @@ import { BatchChain, type Place } from './batch-chain.ts';
 import { scanBatches } from '../segment/batch-scanner.ts';
 import { examineDamage, findSoundBatch } from '../segment/damage-search.ts';
 import { AbortedTransactionLoader } from './aborted-transactions.ts';
-import { salvagePath, saveSegmentEnd } from '../files/salvage-files.ts';
+import { findEmptiedSegments, finishDeletions, recreateMissingSegments } from './missing-segments.ts';
+import { salvagePath, saveSegmentEnd, saveSyncedOffset, saveTransactionIndex } from '../files/salvage-files.ts';
 import {
   deletedSuffix,
   logSuffix,
@@ -83,6 +84,8 @@ class Loader {
   readonly #aborted = new AbortedTransactionLoader();
   /** Where recovery has decided to cut a segment. */
   readonly #ends = new Map<Segment, BytePosition>();
+  /** Sealed segments that have lost all their records. The log is cut at the first. */
+  #emptied: readonly Segment[] = [];
   #epochsInFile: readonly EpochEntry[] = [];
   #doubtfulEpoch: LeaderEpoch | null = null;
   #hasSalvage = false;
@@ -106,12 +109,16 @@ class Loader {
   async load(): Promise<LoadedLog> {
     const { context, hadCleanShutdown, recoveryPoint, logStartOffset } = this.#options;
     const { fs, directory } = context;
+    const halfDeleted = finishDeletions(context);
     await recoverInterruptedSwaps(fs, directory.path);
-    this.#findSegments();
+    await this.#findSegments();
+    const isClean = hadCleanShutdown && this.#emptied.length === 0;
+    const firstWalked = isClean ? this.#segments.count : this.#firstToRecover();
+    for (const segment of this.#segments.all.slice(0, firstWalked))
+      this.#aborted.load(segment, halfDeleted.has(segment.baseOffset));
     const epochsInFile = readLeaderEpochs(fs, directory.path);
     const isEpochFileSound = this.#epochs.load(epochsInFile ?? []);
     this.#epochsInFile = [...this.#epochs.entries];
-    const firstWalked = hadCleanShutdown ? this.#segments.count : this.#segments.indexFor(recoveryPoint);
     const hasEpochs = isEpochFileSound && this.#epochs.entries.length > 0;
     if (!hasEpochs || !(await epochsFit(this.#epochs, this.#segments, { segmentCount: firstWalked, logStartOffset }))) {
       const path = join(directory.path, leaderEpochFile);
@@ -123,7 +130,7 @@ class Loader {
     }
     if (this.#segments.count > 0) {
       // A log that was closed in order ends where its checkpoint says; else it is not what it was (B3).
-      if (!hadCleanShutdown || !(await this.#loadCleanly())) await this.#recover();
+      if (!isClean || !(await this.#loadCleanly())) await this.#recover();
     }
     this.#findStart();
     this.#report.lostDurableRecords = this.#segments.endOffset < recoveryPoint;
@@ -153,13 +160,20 @@ class Loader {
     segments.startOffset = Math.min(startOffset, segments.endOffset);
   }
 
-  #findSegments(): void {
-    const { context } = this.#options;
+  /** The index of the segment at which recovery starts. */
+  #firstToRecover(): number {
+    return this.#segments.indexFor(Math.min(this.#options.recoveryPoint, this.#emptied[0]?.baseOffset ?? Infinity));
+  }
+
+  async #findSegments(): Promise<void> {
+    const { context, logStartOffset } = this.#options;
     const { fs } = context;
     const directory = context.directory.path;
     const names = fs.list(directory);
     const bases = names.map((name) => offsetOfFileName(name, logSuffix)).filter((offset) => offset !== null);
-    const known = new Set(bases);
+    bases.sort((a, b) => a - b);
+    const synced = { startOffset: logStartOffset, endOffset: this.#syncedOffset };
+    const known = new Set([...bases, ...(await recreateMissingSegments(context, { names, bases, synced }))]);
     for (const suffix of segmentSuffixes) {
       for (const name of names) {
         const offset = offsetOfFileName(name, suffix);
@@ -173,10 +187,14 @@ class Loader {
     }
     this.#producers.snapshots.find(names);
     this.#hasSalvage = names.some((name) => name.endsWith(salvageSuffix));
-    const firstWalked = this.#options.hadCleanShutdown
-      ? this.#segments.count
-      : this.#segments.indexFor(this.#options.recoveryPoint);
-    for (const segment of this.#segments.all.slice(0, firstWalked)) this.#aborted.load(segment);
+    this.#emptied = findEmptiedSegments(this.#segments.all, synced);
+    for (const segment of this.#emptied) {
+      context.onDamagedFile?.({
+        path: segment.path(logSuffix),
+        problem: 'it is missing or empty, but its indexes show that it had records',
+        consequence: 'the log is fetched again from there on; an only copy keeps its other segments',
+      });
+    }
   }
 
   /**
@@ -235,7 +253,7 @@ class Loader {
   /** After a crash: walks from the segment that holds the recovery point to the end of what is sound. */
   async #recover(): Promise<void> {
     this.#report.wasUnclean = true;
-    const firstWalked = this.#segments.indexFor(this.#options.recoveryPoint);
+    const firstWalked = this.#firstToRecover();
     for (const segment of this.#segments.all.slice(0, firstWalked)) await this.#noteTimestamp(segment);
     this.#forgetSnapshotsForReplay();
     // A batch that later ones prove wrong was taken in already: then all of it again, up to that batch.
@@ -270,6 +288,10 @@ class Loader {
       this.#takeSnapshotAt(index);
       const end = await this.#walk(segment, chain);
       if (end < segment.sizeBytes && chain.doubt !== null) return chain.doubt;
+      if (this.#emptied.includes(segment)) {
+        this.#cutAtEmptied(index);
+        break;
+      }
       if (end === segment.sizeBytes) continue;
       // The next segment begins with what was written, and mostly synced, after this one.
       const hasNext = index + 1 < this.#segments.count;
@@ -291,6 +313,14 @@ class Loader {
     return chain.gap ?? this.#checkLastEpoch(chain);
   }
 
+  #cutAtEmptied(index: number): void {
+    const { fs, directory } = this.#options.context;
+    this.#report.wasCutInTheMiddle = true;
+    this.#options.onDamage?.();
+    saveSyncedOffset(fs, directory.path, this.#syncedOffset);
+    this.#dropFrom(index + 1, true);
+  }
+
   /** Returns the last batch if its epoch is damaged. Only a clean stop leaves an epoch file that can prove that. */
   #checkLastEpoch({ lastRaise, nextOffset }: BatchChain): Place | null {
     const { hadCleanShutdown, recoveryPoint } = this.#options;
@@ -302,7 +332,11 @@ class Loader {
 
   /** Whether the record at `offset` is known to have been on the disk once. */
   #wasSynced(offset: Offset): boolean {
-    return offset < Math.max(this.#options.recoveryPoint, this.#options.journaled?.from ?? 0);
+    return offset < this.#syncedOffset;
+  }
+
+  get #syncedOffset(): Offset {
+    return Math.max(this.#options.recoveryPoint, this.#options.journaled?.from ?? 0);
   }
 
   /** Rejects when the disk has no room for the copy: the log stays as it is rather than lose records. */
@@ -413,6 +447,10 @@ class Loader {
   /** Takes segments from `index` on out of the log: last first, so that a crash leaves a prefix. */
   #dropFrom(index: number, isKept = false): void {
     const { fs, directory } = this.#options.context;
+    // The segment before them is the one that is cut.
+    if (isKept)
+      for (const { baseOffset } of this.#segments.all.slice(Math.max(0, index - 1)))
+        saveTransactionIndex(fs, directory.path, baseOffset);
     const dropped = this.#segments.removeFrom(index).toReversed();
     for (const segment of dropped) {
       this.#report.deletedSegments++;

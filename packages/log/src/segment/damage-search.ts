@@ -14,6 +14,7 @@ import {
   batchMagic,
   batchSizeInBytes,
   crc32c,
+  encodeEndTxnMarker,
   isControlBatch,
 } from '@jackdaw/protocol';
 import { findFlippedBit, flipBit, hasUnwrittenSector, singleBitVariants } from '../disk/bit-errors.ts';
@@ -49,6 +50,9 @@ const windowBytes = 1 << 20;
 const maxExaminedBytes = 16 << 20;
 /** A transaction marker has 78 bytes. At this size, fewer than one correction in two million is wrong. */
 const maxCorrectedBytes = 256;
+const markerBytes = 78;
+/** Coordinator epochs that are tried for a marker that has lost its own. */
+const triedCoordinatorEpochs = 1024;
 /** Candidates that one search checks. Bytes that are not batches contain almost none. */
 const maxCandidates = 1000;
 
@@ -63,7 +67,7 @@ export async function examineDamage(source: BatchFile, position: BytePosition): 
   if (early !== null) return { kind: 'repaired', bytes: early, nextPosition: position + early.length };
   const nextPosition = await nextBatchAfter(source, position, claimedBytes);
   const unusable = bytes.slice(0, nextPosition - position);
-  const repaired = withValidCrc(unusable, [nextPosition - position]) ?? correctedMarker(unusable);
+  const repaired = withValidCrc(unusable, [nextPosition - position]) ?? correctedMarker(unusable) ?? rebuiltMarker(unusable);
   if (repaired !== null) return { kind: 'repaired', bytes: repaired, nextPosition };
   const isComplete = batchMagic(bytes, 0) === 2 && claimedBytes >= headerBytes && claimedBytes <= nextPosition - position;
   const batch = isComplete ? unusable.subarray(0, claimedBytes) : unusable;
@@ -97,6 +101,27 @@ function correctedMarker(bytes: Uint8Array): Uint8Array | null {
   if (bit === 'checksum') new DataView(batch.buffer).setUint32(crcPosition, crc32c(covered));
   else flipBit(covered, bit);
   return isControlBatch(batch, 0) ? batch : null;
+}
+
+/**
+ * Rebuilds a transaction marker whose header is intact. Its record holds only the outcome and the coordinator epoch, so the CRC
+ * tells which values they had.
+ */
+function rebuiltMarker(bytes: Uint8Array): Uint8Array | null {
+  if (bytes.length !== markerBytes || batchSizeInBytes(bytes, 0) !== markerBytes || !isControlBatch(bytes, 0)) return null;
+  // The epoch is followed by the record's header count.
+  const epochPosition = markerBytes - 5;
+  const storedEpoch = new DataView(bytes.buffer, bytes.byteOffset).getInt32(epochPosition);
+  for (const isCommit of [false, true]) {
+    const batch = encodeEndTxnMarker({ producerId: 0, producerEpoch: 0, coordinatorEpoch: 0, timestamp: 0, isCommit }).slice();
+    batch.set(bytes.subarray(0, headerBytes));
+    const view = new DataView(batch.buffer, batch.byteOffset);
+    for (let epoch = -1; epoch <= triedCoordinatorEpochs; epoch++) {
+      view.setInt32(epochPosition, epoch === triedCoordinatorEpochs ? storedEpoch : epoch);
+      if (crc32c(batch, crcEnd, markerBytes) === batchCrc(batch, 0)) return new Uint8Array(batch);
+    }
+  }
+  return null;
 }
 
 /** Prefers the claimed length to a search, which could mistake a record's value for a batch. */

@@ -9,6 +9,7 @@
 import { assert, type BytePosition, type Offset } from '@jackdaw/base';
 import { join } from 'node:path';
 import {
+  hasAbortsSuffix,
   logSuffix,
   offsetIndexSuffix,
   segmentFileName,
@@ -310,7 +311,9 @@ export class Segment {
         // The checksum first: an index that a crash leaves incomplete must not pass for one of an older release.
         await this.#saveFile(transactionChecksumSuffix, transactionIndexChecksum(bytes));
         await this.#saveFile(transactionIndexSuffix, bytes);
+        await this.#markAborts();
       } else if (!this.#isDeleted) {
+        this.context.fs.unlink(this.path(hasAbortsSuffix));
         this.context.fs.unlink(this.path(transactionChecksumSuffix));
         this.context.fs.unlink(this.path(transactionIndexSuffix));
       }
@@ -323,6 +326,15 @@ export class Segment {
     } finally {
       this.release();
     }
+  }
+
+  /** Most segments have no transaction index, so without this file a lost one would go unnoticed. */
+  async #markAborts(): Promise<void> {
+    const { fs, directory } = this.context;
+    if (this.#isDeleted || fs.stat(this.path(hasAbortsSuffix)) !== null) return;
+    // A crash must not leave this file without the index.
+    await fs.syncDirectory(directory.path);
+    await this.#saveFile(hasAbortsSuffix, new Uint8Array(0));
   }
 
   async #saveFile(suffix: string, bytes: Uint8Array): Promise<void> {

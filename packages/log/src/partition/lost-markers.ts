@@ -1,0 +1,34 @@
+/**
+ * Replaces the abort markers among offsets that an only copy has lost.
+ *
+ * Without its marker, a transaction would merge with its producer's next one and take that one's outcome. The transaction index
+ * says where each abort marker was. Nothing records where a commit marker was.
+ */
+import type { LeaderEpoch } from '@jackdaw/base';
+import { encodeEndTxnMarker } from '@jackdaw/protocol';
+import type { ProducerState } from '../producers/producer-state.ts';
+import type { AbortedTransaction } from '../segment/transaction-index.ts';
+import type { OffsetRange } from './segment-repair.ts';
+
+/** The transactions whose abort marker was in `lost`. */
+export function abortedWithin(aborted: readonly AbortedTransaction[], lost: OffsetRange): AbortedTransaction[] {
+  return aborted.filter(({ lastOffset }) => lastOffset >= lost.firstOffset && lastOffset <= lost.lastOffset);
+}
+
+/** The marker repeats the producer's current epochs, so it fences nobody. */
+export function abortMarkerFor(
+  { producerId, lastOffset }: AbortedTransaction,
+  producers: ProducerState,
+  leaderEpoch: LeaderEpoch,
+): Uint8Array {
+  const producer = producers.activeProducer(producerId);
+  return encodeEndTxnMarker({
+    producerId,
+    producerEpoch: producer?.producerEpoch ?? 0,
+    coordinatorEpoch: Math.max(0, producer?.coordinatorEpoch ?? 0),
+    isCommit: false,
+    timestamp: producer?.lastTimestamp ?? -1,
+    baseOffset: lastOffset,
+    leaderEpoch,
+  });
+}

@@ -1,0 +1,183 @@
+/**
+ * Segments and transaction indexes that are missing or empty, and transaction markers that are damaged: each is reported, and what
+ * retention, compaction or a crash leaves behind is not.
+ */
+import { ManualClock, Prng } from '@jackdaw/base';
+import {
+  batchBaseOffset,
+  batchRecordsCount,
+  eachBatch,
+  encodeEndTxnMarker,
+  isControlBatch,
+  readEndTxnMarker,
+} from '@jackdaw/protocol';
+import assert from 'node:assert/strict';
+import { basename } from 'node:path';
+import { test } from 'node:test';
+import { MemoryFs } from '../../src/disk/memory-fs.ts';
+import type { DamagedFile } from '../../src/files/damaged-file.ts';
+import { segmentFileName, segmentSuffixes } from '../../src/files/file-names.ts';
+import { defaultLogConfig, type LogConfig } from '../../src/log-config.ts';
+import type { PartitionLog } from '../../src/partition/partition-log.ts';
+import { abortedTransactions } from '../../src/reading/log-read.ts';
+import { keyOf, openSeveral } from '../directory-support.ts';
+import { batchOf, flipByte, logOf, putFile, readAll, startMs } from '../support.ts';
+
+const nothing = new Uint8Array(0);
+const pathOf = (base: number, suffix = '.log'): string => `/data/t-0/${segmentFileName(base, suffix)}`;
+
+async function open(disk: MemoryFs, settings: Partial<LogConfig> = {}) {
+  const reports: DamagedFile[] = [];
+  const manager = await openSeveral(
+    disk.mount(),
+    { directories: ['/data'], clock: new ManualClock(0, startMs), onDamagedFile: (file) => void reports.push(file) },
+    { ...defaultLogConfig, ...settings },
+  );
+  disk.syncDirectoryNow('/');
+  return { manager, reports, reported: () => reports.map(({ path }) => basename(path)) };
+}
+
+/**
+ * Segments at 0, 3, 6 and 9. One producer writes a record at each even offset and a marker after it: 0, 4 and 8 are aborted, and
+ * 2, 6 and 10 committed.
+ */
+async function stoppedLog(stop: 'clean' | 'crash' = 'clean', rolls = [3, 6, 9]): Promise<MemoryFs> {
+  const disk = new MemoryFs({ nowMs: () => startMs });
+  const { manager } = await open(disk);
+  const log = await manager.getOrCreate(keyOf('t'), defaultLogConfig);
+  for (let baseOffset = 0; baseOffset < 12; baseOffset++) {
+    if (rolls.includes(baseOffset)) log.roll(startMs);
+    const common = { baseOffset, leaderEpoch: 0, producerId: 7, producerEpoch: 0, timestamp: startMs };
+    log.appendAsFollower(
+      baseOffset % 2 === 0
+        ? batchOf(['value'], { ...common, baseSequence: baseOffset / 2, isTransactional: true })
+        : encodeEndTxnMarker({ ...common, coordinatorEpoch: 3, isCommit: baseOffset % 4 === 3 }),
+    );
+  }
+  await log.flush();
+  if (stop === 'clean') await manager.shutdown({ brokerEpoch: 1 });
+  else await manager.checkpointRecoveryPoints();
+  disk.crash('loseUnsynced', new Prng(1));
+  return disk;
+}
+
+/** The offsets that a `read_committed` consumer returns. It drops an aborted producer's records until it sees the abort marker. */
+async function committedOffsets(log: PartitionLog): Promise<number[]> {
+  const bytes = await readAll(log);
+  const aborted = abortedTransactions(log.current, { fetchOffset: 0, upperBoundOffset: log.logEndOffset });
+  const offsets: number[] = [];
+  let isAborted = false;
+  for (const at of eachBatch(bytes)) {
+    const offset = batchBaseOffset(bytes, at);
+    isAborted ||= aborted.some(({ firstOffset }) => firstOffset === offset);
+    if (isControlBatch(bytes, at)) isAborted &&= readEndTxnMarker(bytes, at)?.isCommit !== false;
+    else if (!isAborted && batchRecordsCount(bytes, at) > 0) offsets.push(offset);
+  }
+  return offsets;
+}
+
+function overwrite(disk: MemoryFs, path: string, { batch, from }: { batch: number; from: number }): void {
+  const position = [...eachBatch(disk.contentOf(path) ?? assert.fail(path))][batch] ?? assert.fail();
+  for (let i = 0; i < 10; i++) flipByte(disk, path, position + from + i);
+}
+
+const losses = {
+  missing: (disk: MemoryFs, path: string) => disk.unlink(path),
+  emptied: (disk: MemoryFs, path: string) => putFile(disk, path, nothing),
+};
+
+for (const [how, lose] of Object.entries(losses)) {
+  for (const stop of ['clean', 'crash'] as const) {
+    for (const isCompact of [false, true]) {
+      test(`the log is cut at a segment that is ${how}, and an only copy keeps the others (${stop}, compacted: ${isCompact})`, async () => {
+        for (const [base, committed] of [
+          [0, [6, 10]],
+          [6, [2, 10]],
+        ] as const) {
+          const disk = await stoppedLog(stop);
+          lose(disk, pathOf(base));
+          const { manager, reported } = await open(disk, { isCompact });
+          const log = logOf(manager, 't');
+          assert.deepEqual([log.logStartOffset, log.logEndOffset, manager.damagedLogs], [0, base, 1]);
+          assert.deepEqual(reported(), [segmentFileName(base, '.log')]);
+          assert.deepEqual(await log.upkeep.salvage(1), { lost: [{ firstOffset: base, lastOffset: base + 2 }] });
+          assert.deepEqual(await committedOffsets(log), committed);
+        }
+      });
+    }
+  }
+}
+
+test('an only copy keeps the segments after a missing one if the broker restarts before the salvage', async () => {
+  const disk = await stoppedLog();
+  disk.unlink(pathOf(0));
+  await (await open(disk)).manager.shutdown({ brokerEpoch: 2 });
+  const log = logOf((await open(disk)).manager, 't');
+  await log.upkeep.salvage(1);
+  assert.deepEqual(await committedOffsets(log), [6, 10]);
+});
+
+test('records stay aborted when the segment with their marker is missing', async () => {
+  const disk = await stoppedLog('clean', [5, 6]);
+  disk.unlink(pathOf(5));
+  const { manager, reported } = await open(disk);
+  await logOf(manager, 't').upkeep.salvage(1);
+  assert.deepEqual(await committedOffsets(logOf(manager, 't')), [2, 6, 10]);
+  assert.deepEqual(reported(), [segmentFileName(5, '.log')]);
+});
+
+test('a transaction whose commit marker is lost is named', async () => {
+  const disk = await stoppedLog('clean', [3, 4]);
+  disk.unlink(pathOf(3));
+  const { manager, reports } = await open(disk);
+  await logOf(manager, 't').upkeep.salvage(1);
+  assert.match(reports.at(-1)?.problem ?? '', /offsets 3-3 .*producer 7 from offset 2/);
+});
+
+test('a crash during retention is not damage, whichever files were renamed', async () => {
+  for (let renamed = 0; renamed < 2 ** segmentSuffixes.length; renamed++) {
+    const disk = await stoppedLog('crash');
+    for (const [bit, suffix] of segmentSuffixes.entries()) {
+      const path = pathOf(0, suffix);
+      if ((renamed >> bit) % 2 === 1 && disk.stat(path) !== null) disk.rename(path, `${path}.deleted`);
+    }
+    const { manager, reported } = await open(disk);
+    assert.deepEqual([manager.damagedLogs, logOf(manager, 't').logEndOffset], [0, 12]);
+    assert.ok(!reported().some((name) => name.endsWith('.log')));
+  }
+});
+
+test("index files of a merged segment, and a segment that Kafka's cleaner emptied, are not damage", async () => {
+  const disk = await stoppedLog();
+  putFile(disk, pathOf(0), Buffer.concat([0, 3].map((base) => disk.contentOf(pathOf(base)) ?? assert.fail())));
+  disk.unlink(pathOf(3));
+  for (const suffix of ['.log', '.index', '.timeindex']) putFile(disk, pathOf(6, suffix), nothing);
+  const { manager, reports } = await open(disk, { isCompact: true });
+  assert.deepEqual([reports, manager.damagedLogs, logOf(manager, 't').logEndOffset], [[], 0, 12]);
+});
+
+test('a transaction index that is missing together with its checksum is rebuilt', async () => {
+  const disk = await stoppedLog();
+  for (const suffix of ['.txnindex', '.txnindex.crc']) disk.unlink(pathOf(3, suffix));
+  const { manager, reported } = await open(disk);
+  assert.deepEqual(await committedOffsets(logOf(manager, 't')), [2, 6, 10]);
+  assert.deepEqual(reported(), [segmentFileName(3, '.txnindex')]);
+});
+
+test("a marker's damaged record is rebuilt from the batch's CRC", async () => {
+  for (const batch of [3, 5, 11]) {
+    const disk = await stoppedLog('crash', []);
+    overwrite(disk, pathOf(0), { batch, from: 66 });
+    const log = logOf((await open(disk)).manager, 't');
+    assert.deepEqual(await log.upkeep.salvage(1), { lost: [] });
+    assert.deepEqual(await committedOffsets(log), [2, 6, 10]);
+  }
+});
+
+test('a repair replaces an abort marker whose header is damaged', async () => {
+  const disk = await stoppedLog('clean', [9]);
+  overwrite(disk, pathOf(0), { batch: 5, from: 43 });
+  const log = logOf((await open(disk)).manager, 't');
+  assert.deepEqual(await log.upkeep.repair(5), { lost: [{ firstOffset: 5, lastOffset: 5 }] });
+  assert.deepEqual(await committedOffsets(log), [2, 6, 10]);
+});
