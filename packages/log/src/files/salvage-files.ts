@@ -6,17 +6,9 @@
  */
 import type { BytePosition, Offset } from '@jackdaw/base';
 import { join } from 'node:path';
-import { canWait, readFully, readSmallFile, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
+import { readFully, readSmallFile, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import { replaceFile } from './checkpoint-file.ts';
-import { decodeTransactionIndex, transactionIndexChecksum, type AbortedTransaction } from '../segment/transaction-index.ts';
-import {
-  journalSalvageFile,
-  offsetOfFileName,
-  salvageSuffix,
-  segmentFileName,
-  transactionChecksumSuffix,
-  transactionIndexSuffix,
-} from './file-names.ts';
+import { journalSalvageFile, offsetOfFileName, salvageSuffix, segmentFileName } from './file-names.ts';
 
 /** A segment, or the end of one. */
 export interface SalvageOrigin {
@@ -28,7 +20,6 @@ export interface SalvageOrigin {
 
 const copyBytes = 1 << 20;
 const syncedSuffix = `.synced${salvageSuffix}`;
-const abortedSuffix = transactionIndexSuffix + salvageSuffix;
 
 export function salvagePath(directory: string, { baseOffset, originalPosition }: SalvageOrigin): string {
   return join(directory, segmentFileName(baseOffset, `.${originalPosition}${salvageSuffix}`));
@@ -82,40 +73,6 @@ export function saveSyncedOffset(fs: Fs, directory: string, offset: Offset): voi
 /** 0 if none was saved. */
 export function readSyncedOffset(fs: Fs, directory: string): Offset {
   return fs.list(directory).reduce((highest, name) => Math.max(highest, offsetOfFileName(name, syncedSuffix) ?? 0), 0);
-}
-
-/** Keeps the transaction index of a segment that is cut or dropped, if its checksum confirms it. Throws StorageError. */
-export function saveTransactionIndex(fs: Fs, directory: string, baseOffset: Offset): void {
-  const pathOf = (suffix: string): string => join(directory, segmentFileName(baseOffset, suffix));
-  const index = readSmallFile(fs, pathOf(transactionIndexSuffix));
-  const checksum = readSmallFile(fs, pathOf(transactionChecksumSuffix));
-  if (index === null || checksum === null || Buffer.compare(transactionIndexChecksum(index), checksum) !== 0) return;
-  // An earlier recovery saved the index from before its cut.
-  if (fs.stat(pathOf(abortedSuffix)) !== null) return;
-  try {
-    const file = fs.open(pathOf(abortedSuffix), 'write');
-    try {
-      writeFully(fs, file, [index], 0);
-      fs.dataSyncNow(file);
-    } finally {
-      fs.close(file);
-    }
-  } catch (error) {
-    // A full disk must not keep the log from opening. The salvage then reports the transactions as uncertain.
-    if (!canWait(error)) throw error;
-  }
-}
-
-/** The entries of the saved transaction indexes, in the order of their markers. */
-export function readSavedTransactions(fs: Fs, directory: string): AbortedTransaction[] {
-  return fs
-    .list(directory)
-    .flatMap((name) => {
-      const baseOffset = offsetOfFileName(name, abortedSuffix);
-      if (baseOffset === null) return [];
-      return decodeTransactionIndex(readSmallFile(fs, join(directory, name)) ?? new Uint8Array(0), baseOffset) ?? [];
-    })
-    .sort((a, b) => a.lastOffset - b.lastOffset);
 }
 
 /** Adds batches from the journal durably. Rejects with StorageError. */

@@ -19,16 +19,11 @@ import {
 import { join } from 'node:path';
 import { readSmallFile, type Fs } from '../disk/fs.ts';
 import { journalSalvageFile } from '../files/file-names.ts';
-import {
-  listSalvagedSegments,
-  readSavedTransactions,
-  readSyncedOffset,
-  removeSalvage,
-  salvagePath,
-} from '../files/salvage-files.ts';
+import { listSalvagedSegments, readSyncedOffset, removeSalvage, salvagePath } from '../files/salvage-files.ts';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { readIntactBatches, withNext, type FilePart } from '../segment/intact-batches.ts';
 import { maxRelativeOffset } from '../segment/offset-index.ts';
+import { readSavedTransactions } from '../segment/saved-transactions.ts';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
 import { abortedWithin, abortMarkerFor } from './lost-markers.ts';
 import type { PartitionLog } from './partition-log.ts';
@@ -147,9 +142,9 @@ function reportOpenTransactions(log: PartitionLog, { firstOffset, lastOffset }: 
   const names = open.map((producer) => `producer ${producer.producerId} from offset ${producer.currentTxnStartOffset}`);
   segments.context.onDamagedFile?.({
     path: log.directory,
-    problem: `the lost offsets ${firstOffset}-${lastOffset} may have held the marker of an open transaction (${names.join(', ')})`,
+    problem: `the lost offsets ${firstOffset}-${lastOffset} may have ended a transaction (${names.join(', ')})`,
     consequence:
-      "its outcome is unknown, and it takes that of its producer's next marker: read_committed consumers may see aborted records " +
+      "its outcome is unknown, and its producer's next marker decides it: read_committed consumers may see aborted records " +
       'or miss committed ones. If no marker follows, run "jackdaw transaction find-hanging"',
   });
 }

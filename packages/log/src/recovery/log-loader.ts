@@ -17,7 +17,8 @@ import { scanBatches } from '../segment/batch-scanner.ts';
 import { examineDamage, findSoundBatch } from '../segment/damage-search.ts';
 import { AbortedTransactionLoader } from './aborted-transactions.ts';
 import { findEmptiedSegments, finishDeletions, recreateMissingSegments } from './missing-segments.ts';
-import { salvagePath, saveSegmentEnd, saveSyncedOffset, saveTransactionIndex } from '../files/salvage-files.ts';
+import { saveTransactionIndex } from '../segment/saved-transactions.ts';
+import { readSyncedOffset, salvagePath, saveSegmentEnd, saveSyncedOffset } from '../files/salvage-files.ts';
 import {
   deletedSuffix,
   logSuffix,
@@ -111,7 +112,8 @@ class Loader {
     const { fs, directory } = context;
     const halfDeleted = finishDeletions(context);
     await recoverInterruptedSwaps(fs, directory.path);
-    await this.#findSegments();
+    await recreateMissingSegments(context, logStartOffset);
+    this.#findSegments();
     const isClean = hadCleanShutdown && this.#emptied.length === 0;
     const firstWalked = isClean ? this.#segments.count : this.#firstToRecover();
     for (const segment of this.#segments.all.slice(0, firstWalked))
@@ -165,15 +167,13 @@ class Loader {
     return this.#segments.indexFor(Math.min(this.#options.recoveryPoint, this.#emptied[0]?.baseOffset ?? Infinity));
   }
 
-  async #findSegments(): Promise<void> {
+  #findSegments(): void {
     const { context, logStartOffset } = this.#options;
     const { fs } = context;
     const directory = context.directory.path;
     const names = fs.list(directory);
     const bases = names.map((name) => offsetOfFileName(name, logSuffix)).filter((offset) => offset !== null);
-    bases.sort((a, b) => a - b);
-    const synced = { startOffset: logStartOffset, endOffset: this.#syncedOffset };
-    const known = new Set([...bases, ...(await recreateMissingSegments(context, { names, bases, synced }))]);
+    const known = new Set(bases);
     for (const suffix of segmentSuffixes) {
       for (const name of names) {
         const offset = offsetOfFileName(name, suffix);
@@ -187,7 +187,8 @@ class Loader {
     }
     this.#producers.snapshots.find(names);
     this.#hasSalvage = names.some((name) => name.endsWith(salvageSuffix));
-    this.#emptied = findEmptiedSegments(this.#segments.all, synced);
+    const endOffset = Math.max(this.#syncedOffset, this.#hasSalvage ? readSyncedOffset(fs, directory) : 0);
+    this.#emptied = findEmptiedSegments(this.#segments.all, { startOffset: logStartOffset, endOffset });
     for (const segment of this.#emptied) {
       context.onDamagedFile?.({
         path: segment.path(logSuffix),

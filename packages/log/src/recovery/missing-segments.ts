@@ -1,11 +1,11 @@
 /**
  * Finds segments whose `.log` file is missing or empty although their index files show that they had records.
  *
- * A missing first segment would otherwise pass for retention: the log start offset would rise, and the followers would delete their
- * intact copies. A missing later one may have held the marker that aborts earlier records.
+ * A missing first segment would otherwise pass for retention: the log start offset would rise, and the followers would delete
+ * their intact copies. A missing later one may have held the marker that aborts earlier records.
  *
- * Deleting a segment renames its `.log` file to `.deleted`, so a crash in the middle of that is not mistaken for damage. Neither is
- * a segment that was never synced, or one that Kafka's log cleaner emptied, which has empty indexes.
+ * A crash cannot look like this. A segment's name is durable before its indexes are written, and deletion leaves a `.deleted`
+ * file. An empty segment counts only if it was synced. One that Kafka's log cleaner emptied has empty indexes.
  */
 import type { Offset } from '@jackdaw/base';
 import { join } from 'node:path';
@@ -18,6 +18,7 @@ import {
   segmentSuffixes,
   timeIndexSuffix,
 } from '../files/file-names.ts';
+import { saveSyncedOffset } from '../files/salvage-files.ts';
 import { Segment, type SegmentContext } from '../segment/segment.ts';
 
 /** The offsets that the checkpoints and the journal say the log holds. */
@@ -43,45 +44,37 @@ export function finishDeletions({ fs, directory }: SegmentContext): Set<Offset> 
   return bases;
 }
 
-/**
- * Creates an empty `.log` file for each missing segment, so that the next start still finds the damage. Returns their base offsets.
- * `bases` are those of the existing segments, in order. Rejects with StorageError.
- */
-export async function recreateMissingSegments(
-  context: SegmentContext,
-  {
-    names,
-    bases,
-    synced,
-  }: { readonly names: readonly string[]; readonly bases: readonly Offset[]; readonly synced: SyncedRange },
-): Promise<Offset[]> {
+/** Creates an empty `.log` file for each missing segment, so that it is treated as emptied. Rejects with StorageError. */
+export async function recreateMissingSegments(context: SegmentContext, logStartOffset: Offset): Promise<void> {
   const { fs, directory } = context;
+  const names = fs.list(directory.path);
+  const basesOf = (suffix: string): Offset[] =>
+    names.flatMap((name) => offsetOfFileName(name, suffix) ?? []).sort((a, b) => a - b);
+  const bases = basesOf(logSuffix);
   const known = new Set(bases);
-  const missing: Offset[] = [];
-  for (const name of names) {
-    const base = offsetOfFileName(name, timeIndexSuffix);
-    if (base === null || known.has(base)) continue;
+  for (const base of basesOf(timeIndexSuffix)) {
+    if (known.has(base)) continue;
     const next = bases.find((other) => other > base);
-    if (next === undefined || !hadRecords(context, base, next, synced)) continue;
+    if (next === undefined || next <= logStartOffset || !hasIndexEntries(context, base)) continue;
     // Compaction may have merged it into the previous segment.
     const previous = bases.findLast((other) => other < base);
-    if (previous === undefined || (await endOffsetOf(context, previous)) <= base) missing.push(base);
+    if (previous !== undefined && (await endOffsetOf(context, previous)) > base) continue;
+    saveSyncedOffset(fs, directory.path, next);
+    fs.close(fs.open(join(directory.path, segmentFileName(base, logSuffix)), 'write'));
+    directory.syncNow();
   }
-  for (const base of missing) fs.close(fs.open(join(directory.path, segmentFileName(base, logSuffix)), 'write'));
-  if (missing.length > 0) directory.syncNow();
-  return missing;
 }
 
 /** The segments that have lost all their records. The last segment is checked against the recovery point instead. */
 export function findEmptiedSegments(segments: readonly Segment[], synced: SyncedRange): Segment[] {
   return segments.filter(({ context, baseOffset, sizeBytes }, index) => {
     const next = segments[index + 1];
-    return sizeBytes === 0 && next !== undefined && hadRecords(context, baseOffset, next.baseOffset, synced);
+    if (sizeBytes > 0 || next === undefined) return false;
+    return next.baseOffset > synced.startOffset && next.baseOffset <= synced.endOffset && hasIndexEntries(context, baseOffset);
   });
 }
 
-function hadRecords({ fs, directory }: SegmentContext, base: Offset, nextBase: Offset, synced: SyncedRange): boolean {
-  if (nextBase <= synced.startOffset || nextBase > synced.endOffset) return false;
+function hasIndexEntries({ fs, directory }: SegmentContext, base: Offset): boolean {
   const [offsets, times] = [offsetIndexSuffix, timeIndexSuffix].map((suffix) =>
     fs.stat(join(directory.path, segmentFileName(base, suffix))),
   );

@@ -306,6 +306,9 @@ export class Segment {
     try {
       // Appends that come while the files are written keep the flag of an active segment up.
       this.hasUnsavedIndexes = this.isActive;
+      // A crash must not leave the indexes without the segment: recovery would report it as lost.
+      const { fs, directory } = this.context;
+      if (!this.isActive && fs.stat(this.path(timeIndexSuffix)) === null) await fs.syncDirectory(directory.path);
       if (this.aborted.length > 0) {
         const bytes = encodeTransactionIndex(this.aborted);
         // The checksum first: an index that a crash leaves incomplete must not pass for one of an older release.

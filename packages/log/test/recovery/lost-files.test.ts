@@ -1,6 +1,6 @@
 /**
- * Segments and transaction indexes that are missing or empty, and transaction markers that are damaged: each is reported, and what
- * retention, compaction or a crash leaves behind is not.
+ * Segments and transaction indexes that are missing or empty, and transaction markers that are damaged: each is reported.
+ * What retention, compaction or a crash leaves behind is not.
  */
 import { ManualClock, Prng } from '@jackdaw/base';
 import {
@@ -61,7 +61,7 @@ async function stoppedLog(stop: 'clean' | 'crash' = 'clean', rolls = [3, 6, 9]):
   return disk;
 }
 
-/** The offsets that a `read_committed` consumer returns. It drops an aborted producer's records until it sees the abort marker. */
+/** The offsets that a `read_committed` consumer returns. It drops records from an abort's start to its marker. */
 async function committedOffsets(log: PartitionLog): Promise<number[]> {
   const bytes = await readAll(log);
   const aborted = abortedTransactions(log.current, { fetchOffset: 0, upperBoundOffset: log.logEndOffset });
@@ -89,7 +89,7 @@ const losses = {
 for (const [how, lose] of Object.entries(losses)) {
   for (const stop of ['clean', 'crash'] as const) {
     for (const isCompact of [false, true]) {
-      test(`the log is cut at a segment that is ${how}, and an only copy keeps the others (${stop}, compacted: ${isCompact})`, async () => {
+      test(`a segment is ${how}: an only copy keeps the others (${stop}, compacted: ${isCompact})`, async () => {
         for (const [base, committed] of [
           [0, [6, 10]],
           [6, [2, 10]],
@@ -115,6 +115,16 @@ test('an only copy keeps the segments after a missing one if the broker restarts
   const log = logOf((await open(disk)).manager, 't');
   await log.upkeep.salvage(1);
   assert.deepEqual(await committedOffsets(log), [6, 10]);
+});
+
+test('a missing first segment is found before any recovery point has been saved', async () => {
+  const disk = await stoppedLog('crash');
+  disk.unlink('/data/recovery-point-offset-checkpoint');
+  disk.unlink(pathOf(0));
+  const { manager } = await open(disk);
+  assert.deepEqual([logOf(manager, 't').logStartOffset, manager.damagedLogs], [0, 1]);
+  await logOf(manager, 't').upkeep.salvage(1);
+  assert.deepEqual(await committedOffsets(logOf(manager, 't')), [6, 10]);
 });
 
 test('records stay aborted when the segment with their marker is missing', async () => {

@@ -1,0 +1,51 @@
+/**
+ * Keeps the transaction indexes of the segments that recovery cuts off, so that a salvage knows which lost batches were abort
+ * markers. They are removed with the other salvage files.
+ */
+import type { Offset } from '@jackdaw/base';
+import { join } from 'node:path';
+import { canWait, readSmallFile, writeFully, type Fs } from '../disk/fs.ts';
+import {
+  offsetOfFileName,
+  salvageSuffix,
+  segmentFileName,
+  transactionChecksumSuffix,
+  transactionIndexSuffix,
+} from '../files/file-names.ts';
+import { decodeTransactionIndex, transactionIndexChecksum, type AbortedTransaction } from './transaction-index.ts';
+
+const abortedSuffix = transactionIndexSuffix + salvageSuffix;
+
+/** Keeps the transaction index of a segment that is cut or dropped, if its checksum confirms it. Throws StorageError. */
+export function saveTransactionIndex(fs: Fs, directory: string, baseOffset: Offset): void {
+  const pathOf = (suffix: string): string => join(directory, segmentFileName(baseOffset, suffix));
+  const index = readSmallFile(fs, pathOf(transactionIndexSuffix));
+  const checksum = readSmallFile(fs, pathOf(transactionChecksumSuffix));
+  if (index === null || checksum === null || Buffer.compare(transactionIndexChecksum(index), checksum) !== 0) return;
+  // An earlier recovery saved the index from before its cut.
+  if (fs.stat(pathOf(abortedSuffix)) !== null) return;
+  try {
+    const file = fs.open(pathOf(abortedSuffix), 'write');
+    try {
+      writeFully(fs, file, [index], 0);
+      fs.dataSyncNow(file);
+    } finally {
+      fs.close(file);
+    }
+  } catch (error) {
+    // A full disk must not keep the log from opening. The salvage then reports the transactions as uncertain.
+    if (!canWait(error)) throw error;
+  }
+}
+
+/** The entries of the saved transaction indexes, in the order of their markers. */
+export function readSavedTransactions(fs: Fs, directory: string): AbortedTransaction[] {
+  return fs
+    .list(directory)
+    .flatMap((name) => {
+      const baseOffset = offsetOfFileName(name, abortedSuffix);
+      if (baseOffset === null) return [];
+      return decodeTransactionIndex(readSmallFile(fs, join(directory, name)) ?? new Uint8Array(0), baseOffset) ?? [];
+    })
+    .sort((a, b) => a.lastOffset - b.lastOffset);
+}
