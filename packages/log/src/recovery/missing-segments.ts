@@ -33,15 +33,21 @@ export interface SyncedRange {
  */
 export function finishDeletions({ fs, directory }: SegmentContext): Set<Offset> {
   const names = new Set(fs.list(directory.path));
-  const deleted = [...names].filter((name) => name.endsWith(deletedSuffix)).map((name) => Number.parseInt(name, 10));
-  const bases = new Set(deleted);
-  const leftOver = [...bases]
-    .filter((base) => !names.has(segmentFileName(base, logSuffix)))
-    .flatMap((base) => segmentSuffixes.map((suffix) => segmentFileName(base, suffix)))
+  // Compaction reuses a base offset, so a `.deleted` log that has its `.deleted` time index may be of an earlier segment.
+  const unpairedLogs = new Map<Offset, number>();
+  for (const name of names) {
+    if (!name.endsWith(deletedSuffix)) continue;
+    const base = Number.parseInt(name, 10);
+    const change = Number(name.includes(`${logSuffix}.`)) - Number(name.includes(`${timeIndexSuffix}.`));
+    unpairedLogs.set(base, (unpairedLogs.get(base) ?? 0) + change);
+  }
+  const leftOver = [...unpairedLogs]
+    .filter(([base, count]) => count > 0 && !names.has(segmentFileName(base, logSuffix)))
+    .flatMap(([base]) => segmentSuffixes.map((suffix) => segmentFileName(base, suffix)))
     .filter((name) => names.has(name));
   for (const name of leftOver) fs.unlink(join(directory.path, name));
   if (leftOver.length > 0) directory.syncNow();
-  return bases;
+  return new Set(unpairedLogs.keys());
 }
 
 /** Creates an empty `.log` file for each missing segment, so that it is treated as emptied. Rejects with StorageError. */

@@ -127,6 +127,13 @@ test('a missing first segment is found before any recovery point has been saved'
   assert.deepEqual(await committedOffsets(logOf(manager, 't')), [6, 10]);
 });
 
+test('the files that a compaction has deleted do not explain a missing segment', async () => {
+  const disk = await stoppedLog('crash');
+  for (const suffix of ['.log', '.index', '.timeindex']) putFile(disk, pathOf(0, `${suffix}.deleted`), nothing);
+  disk.unlink(pathOf(0));
+  assert.deepEqual((await open(disk)).reported(), [segmentFileName(0, '.log')]);
+});
+
 test('records stay aborted when the segment with their marker is missing', async () => {
   const disk = await stoppedLog('clean', [5, 6]);
   disk.unlink(pathOf(5));
