@@ -17,6 +17,7 @@ export const elsewhere: readonly Elsewhere[] = [
   { command: /^jackdaw broker (drain 4 --watch|remove 4)$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: '--slow' },
   { command: /^npm run test:slow$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: 'run-tests.mjs --slow' },
   { command: /^npm run lint$/, step: 'lint and format', file: '.ci/steps.sh', words: 'npm run --silent lint' },
+  { command: /^node \S+sweep\/main\.js/, step: 'bit flips: log directories', file: '.ci/steps.sh', words: 'sweep/main.js' },
   { command: /^npm pack$/, step: 'installation', file: 'test/install/run.sh', words: 'npm pack --silent' },
   {
     command: /^docker-compose (up -d broker-4|stop|rm|exec) ?/,

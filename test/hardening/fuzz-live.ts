@@ -182,6 +182,8 @@ class FuzzRun {
       throw new Error(`the broker does not accept connections:\n${this.#broker.output.slice(-4000)}`, { cause: error });
     });
     try {
+      // A busy broker accepts connections slowly. That wait must not count as silence.
+      await connection.request({ request: apiVersionsRequest, response: apiVersionsResponse, version: 0, body: {} });
       const expected = new Map<number, { apiKey: number; version: number }>();
       for (let left = prng.below(5); left > 0; left--) {
         const request = this.#wellFormed();
