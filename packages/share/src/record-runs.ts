@@ -93,10 +93,29 @@ export class RecordRuns {
     return this.touching(first, last);
   }
 
+  /** Splits the runs at the borders of ascending ranges in one pass, so that cutting many ranges takes linear time. */
+  splitAround(ranges: readonly { readonly firstOffset: Offset; readonly lastOffset: Offset }[]): void {
+    if (ranges.length < 2) return;
+    const split: Run[] = [];
+    let next = 0;
+    const splitAt = (offset: Offset): void => {
+      while ((this.#runs[next]?.firstOffset ?? Infinity) <= offset) split.push(this.#runs[next++] as Run);
+      const run = split.at(-1);
+      if (run === undefined || offset <= run.firstOffset || offset > run.lastOffset) return;
+      split.push(newRun(offset, run.lastOffset, run));
+      run.lastOffset = offset - 1;
+    };
+    for (const { firstOffset, lastOffset } of ranges) {
+      splitAt(firstOffset);
+      splitAt(lastOffset + 1);
+    }
+    this.#runs = split.concat(this.#runs.slice(next));
+  }
+
   /** Adds records behind the last one. */
   extend(lastOffset: Offset, fields: RunFields): void {
     if (lastOffset < this.#endOffset) return;
-    this.#runs.push({ firstOffset: this.#endOffset, lastOffset, ...fields });
+    this.#runs.push(newRun(this.#endOffset, lastOffset, fields));
     this.#endOffset = lastOffset + 1;
   }
 
@@ -128,9 +147,15 @@ export class RecordRuns {
     const run = this.#runs[index];
     if (run === undefined || run.firstOffset === offset || run.lastOffset < offset) return;
     assert(offset > run.firstOffset, 'a run is split within its records');
-    this.#runs.splice(index + 1, 0, { ...run, firstOffset: offset });
+    this.#runs.splice(index + 1, 0, newRun(offset, run.lastOffset, run));
     run.lastOffset = offset - 1;
   }
+}
+
+/** Lists the fields because objects built with a spread are larger and slower, and there can be one run per record. */
+function newRun(firstOffset: Offset, lastOffset: Offset, fields: RunFields): Run {
+  const { state, deliveryCount, memberId, isRejected, dueMs, pending } = fields;
+  return { firstOffset, lastOffset, state, deliveryCount, memberId, isRejected, dueMs, pending };
 }
 
 function isAlike(a: Run, b: Run): boolean {

@@ -34,7 +34,7 @@ export interface AcquireRequest {
   readonly maxRecords: number;
   /** Of ranges that are given; they end where batches of the log do. */
   readonly batchSize: number;
-  /** Never more than `maxRecords`; else whole batches of the log (KIP-1206). */
+  /** Never more than `maxRecords`; else whole batches of the log, unless they are huge (KIP-1206). */
   readonly isRecordLimit: boolean;
   readonly nowMs: number;
 }
@@ -54,6 +54,13 @@ export interface DeadLetters {
   /** By a member; else they were handed out too often. */
   readonly isRejected: boolean;
 }
+
+/**
+ * How many new offsets of one producer batch are put in flight at a time. The record lock limit is soft, since members get whole
+ * batches, and every record in flight can need its own state, so without this cap a producer would decide how large that state
+ * gets. The value is librdkafka's default `batch.num.messages`: batches of ordinary producers are never split.
+ */
+const maxBatchRecordsInFlight = 10_000;
 
 const newRecords: RunFields = {
   ...{ state: recordState.available, deliveryCount: 0, memberId: null },
@@ -142,9 +149,11 @@ export class SharePartition {
         this.#passOver(batch.firstOffset, lastOffset);
         continue;
       }
-      this.#runs.extend(lastOffset, newRecords);
-      const taken = this.#acquireOf({ ...batch, lastOffset }, request, { left, acquired, settings });
-      if (taken.isLast) break;
+      const lastInFlight = Math.min(lastOffset, this.#runs.endOffset + maxBatchRecordsInFlight - 1);
+      this.#runs.extend(lastInFlight, newRecords);
+      const taken = this.#acquireOf({ ...batch, lastOffset: lastInFlight }, request, { left, acquired, settings });
+      // Moving on to the next batch would skip the rest of this one.
+      if (taken.isLast || lastInFlight < batch.lastOffset) break;
       left -= taken.count;
     }
     this.#runs.merge();
@@ -158,7 +167,7 @@ export class SharePartition {
     { memberId, nowMs, isRecordLimit, batchSize }: AcquireRequest,
     { left, acquired, settings }: { left: number; acquired: AcquiredRecords[]; settings: ShareSettings },
   ): { count: number; isLast: boolean } {
-    const batchRecords = batch.lastOffset - batch.firstOffset + 1;
+    const batchRecords = Math.min(batch.lastOffset - batch.firstOffset + 1, maxBatchRecordsInFlight);
     let count = 0;
     for (const run of this.#runs.cut(batch.firstOffset, batch.lastOffset)) {
       if (!isAvailable(run, nowMs)) continue;
@@ -199,6 +208,7 @@ export class SharePartition {
     }
     const write = {};
     const changed: Run[] = [];
+    this.#runs.splitAround(ranges);
     for (const { firstOffset, lastOffset, type } of ranges) {
       for (const run of this.#runs.cut(firstOffset, lastOffset)) {
         if (type === acknowledgeType.renew) {
@@ -304,9 +314,12 @@ export class SharePartition {
     return taken;
   }
 
-  /** Records whose dead letters are written; to be called again when the persister has refused it. */
-  archive({ firstOffset, lastOffset }: DeadLetters): ShareWrite | null {
-    const runs = this.#runs.cut(firstOffset, lastOffset).filter(({ state }) => state === recordState.archiving);
+  /** Archives ascending ranges whose dead letters are written. Call it again if the persister rejects the write. */
+  archive(ranges: readonly DeadLetters[]): ShareWrite | null {
+    this.#runs.splitAround(ranges);
+    const runs = ranges
+      .flatMap(({ firstOffset, lastOffset }) => this.#runs.cut(firstOffset, lastOffset))
+      .filter(({ state }) => state === recordState.archiving);
     const write = {};
     for (const run of runs) run.pending = { write, state: recordState.archived, dueMs: 0 };
     return this.#toWrite(runs, write);

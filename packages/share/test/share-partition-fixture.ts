@@ -68,7 +68,7 @@ export const [accept, release, reject, renew] = [1, 2, 3, 4] as const;
 
 /** The records have their dead letters, and the persister hears of it. */
 export function archive(partition: SharePartition, letters: DeadLetters, isWritten: boolean): void {
-  const write = partition.archive(letters);
+  const write = partition.archive([letters]);
   if (write === null) throw new Error('there is nothing to write');
   partition.onWritten(write, isWritten);
 }

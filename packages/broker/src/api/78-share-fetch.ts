@@ -32,7 +32,8 @@ export const shareFetchHandler = defineHandler({
     if (typeof session === 'number') return failed({ errorCode: session });
     const words = partitionsOf(request.topics).filter(({ batches }) => batches.length > 0);
     const mayRead = readableTopics(broker, context);
-    const acknowledging = acknowledgeAll(broker.shares, words, { session, mayRead, mayRenew: request.isRenewAck });
+    const options = { session, mayRead, mayRenew: request.isRenewAck, loop: broker, owner: context.connection.owner };
+    const acknowledging = acknowledgeAll(broker.shares, words, options);
     const asksForNone = request.isRenewAck || request.shareSessionEpoch === finalEpoch;
     const fetching = asksForNone ? nothing : fetchFor(broker, { request, session, context });
     const [acknowledged, fetched] = await Promise.all([acknowledging, fetching]);

@@ -27,7 +27,8 @@ export const shareAcknowledgeHandler = defineHandler({
     const session = shares.sessions.forAcknowledge({ groupId, memberId, epoch }, context.connection.owner);
     if (typeof session === 'number') return failed({ errorCode: session });
     const mayRead = readableTopics(broker, context);
-    const results = await acknowledgeAll(shares, partitionsOf(request.topics), { session, mayRead, mayRenew });
+    const options = { session, mayRead, mayRenew, loop: broker, owner: context.connection.owner };
+    const results = await acknowledgeAll(shares, partitionsOf(request.topics), options);
     if (epoch === finalEpoch) shares.sessions.close(session);
     const toPartition = (index: number, currentLeader: { leaderId: number; leaderEpoch: number }) => {
       const { partition: partitionIndex, errorCode } = results[index] as (typeof results)[number];

@@ -2,6 +2,7 @@
  * Acknowledgements of a member, which come with a ShareFetch or by themselves: each partition has an answer of its own, once the
  * persister has what was said.
  */
+import { Slices, type EventLoop } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { parseAcknowledgements, type AcknowledgementBatch } from '@jackdaw/share';
 import type { TopicPartitionId } from './share-partitions.ts';
@@ -17,24 +18,42 @@ export interface AcknowledgeOptions {
   readonly mayRead: (topicId: string) => boolean;
   /** The request says that it renews locks (KIP-1222). */
   readonly mayRenew: boolean;
+  readonly loop: EventLoop;
+  /** The user whose share of the event loop a large request uses. */
+  readonly owner: string;
 }
 
 export interface AcknowledgeResult extends TopicPartitionId {
   readonly errorCode: number;
 }
 
-export function acknowledgeAll(
+/** A request with fewer acknowledge types than this is applied in one event-loop turn; a larger one yields between partitions. */
+const maxTypesPerTurn = 10_000;
+
+export async function acknowledgeAll(
   service: ShareService,
   words: readonly PartitionWords[],
   options: AcknowledgeOptions,
 ): Promise<AcknowledgeResult[]> {
-  return Promise.all(
-    words.map(async (one) => {
-      const { topicId, partition } = one;
-      const errorCode = await acknowledgeOne(service, one, options);
-      return { topicId, partition, errorCode };
-    }),
-  );
+  const results: Promise<AcknowledgeResult>[] = [];
+  const resultOf = async (one: PartitionWords): Promise<AcknowledgeResult> => {
+    return { topicId: one.topicId, partition: one.partition, errorCode: await acknowledgeOne(service, one, options) };
+  };
+  let slices: Slices | undefined;
+  let types = 0;
+  for (const one of words) {
+    if (types >= maxTypesPerTurn) {
+      slices ??= new Slices('ShareAcknowledge', options.loop, { owner: options.owner });
+      await new Promise<void>(slices.next);
+      types = 0;
+    }
+    const result = resultOf(one);
+    // A failure is reported by Promise.all below, and must not count as unhandled while this loop yields.
+    result.catch(() => {});
+    results.push(result);
+    for (const { acknowledgeTypes } of one.batches) types += acknowledgeTypes.length;
+  }
+  return await Promise.all(results);
 }
 
 function acknowledgeOne(

@@ -100,19 +100,20 @@ export class DeadLetterWriter {
 
   /**
    * Resolves when each of the records has its letter, or nobody wants them any more. `onWritten` is awaited after each batch: the
-   * next leader does not write again what it has kept.
+   * next leader does not write again what it has kept. The ranges must ascend, and one batch can cover many of them.
    */
-  async write(letters: DeadLetters, onWritten: (part: DeadLetters) => Promise<void>): Promise<void> {
+  async write(ranges: readonly DeadLetters[], onWritten: (part: readonly DeadLetters[]) => Promise<void>): Promise<void> {
     const { key, timers, config, isWanted, onWaiting } = this.#options;
-    let { firstOffset } = letters;
+    let remaining = ranges;
     let pauseMs = firstPauseMs;
-    while (firstOffset <= letters.lastOffset && isWanted()) {
+    while (remaining.length > 0 && isWanted()) {
       const { deadLetterTopic } = config();
       if (deadLetterTopic === null) break;
-      const outcome = await this.#writeSome(deadLetterTopic, { ...letters, firstOffset });
+      const outcome = await this.#writeSome(deadLetterTopic, remaining);
       if (typeof outcome === 'number') {
-        await onWritten({ ...letters, firstOffset, lastOffset: firstOffset + outcome - 1 });
-        firstOffset += outcome;
+        const { head, tail } = splitAfter(remaining, outcome);
+        await onWritten(head);
+        remaining = tail;
         pauseMs = firstPauseMs;
       } else {
         if (pauseMs > firstPauseMs) onWaiting(key.groupId, deadLetterTopic, outcome);
@@ -124,7 +125,7 @@ export class DeadLetterWriter {
   }
 
   /** How many were written, or why none. */
-  async #writeSome(topic: string, letters: DeadLetters): Promise<number | string> {
+  async #writeSome(topic: string, letters: readonly DeadLetters[]): Promise<number | string> {
     const { led, image, view, createTopic } = this.#options;
     const place = deadLetterPlace(topic, led.hosted.partition, { image: image(), view });
     if (place === null) await createTopic(topic);
@@ -148,7 +149,7 @@ export class DeadLetterWriter {
   /** The same again, if there is one for that place. */
   async #shipmentTo(
     place: DeadLetterPlace,
-    { topic, letters }: { readonly topic: string; readonly letters: DeadLetters },
+    { topic, letters }: { readonly topic: string; readonly letters: readonly DeadLetters[] },
   ): Promise<Shipment | null> {
     const { topicId, partition } = place;
     const isSame = this.#producer?.topicId === topicId && this.#producer.partition === partition;
@@ -185,12 +186,13 @@ export class DeadLetterWriter {
   }
 
   /** As many as one batch takes. A record that is too large for it goes without its content. */
-  async #compose(letters: DeadLetters, maxBytes: number): Promise<RecordToWrite[]> {
-    const { records: originals, endOffset } = await this.#originals(letters);
+  async #compose(ranges: readonly DeadLetters[], maxBytes: number): Promise<RecordToWrite[]> {
+    const { records: originals, endOffset } = await this.#originals(ranges);
     const timestamp = this.#options.clock.wallMs();
     const records: RecordToWrite[] = [];
     let sizeBytes = batchHeaderBytes;
-    for (let offset = letters.firstOffset; offset < endOffset; offset++) {
+    for (const { offset, letters } of eachOffset(ranges)) {
+      if (offset >= endOffset) break;
       const { key = null, value = null } = originals.get(offset) ?? {};
       const headers = this.#headersOf(offset, letters);
       const record = { key, value, timestamp, headers };
@@ -216,10 +218,9 @@ export class DeadLetterWriter {
   }
 
   /** The records as far as one read brings them; those that retention has taken are missing. */
-  async #originals({
-    firstOffset,
-    lastOffset,
-  }: DeadLetters): Promise<{ records: ReadonlyMap<Offset, DecodedRecord>; endOffset: Offset }> {
+  async #originals(ranges: readonly DeadLetters[]): Promise<{ records: ReadonlyMap<Offset, DecodedRecord>; endOffset: Offset }> {
+    const { firstOffset, lastOffset: lastOfFirstRange } = ranges[0] as DeadLetters;
+    const { lastOffset } = ranges.at(-1) as DeadLetters;
     const { led, config, codecs, topicConfigs } = this.#options;
     const { hosted, leader, log } = led;
     const records = new Map<Offset, DecodedRecord>();
@@ -231,7 +232,10 @@ export class DeadLetterWriter {
     const read = await hosted.read(leader, async (open) => {
       return await open.read({ fetchOffset: firstOffset, maxOffset, maxBytes: maxReadBytes, minOneBatch: true });
     });
-    if (typeof read === 'number' || read.kind !== 'data' || read.nextOffset <= firstOffset) return { records, endOffset };
+    if (typeof read === 'number' || read.kind !== 'data' || read.nextOffset <= firstOffset) {
+      // The other ranges may still be readable.
+      return { records, endOffset: lastOfFirstRange + 1 };
+    }
     const maxDecompressedBytes = topicConfigs.of(hosted.topicName).maxDecompressedMessageBytes;
     for (const { bytes, firstOffset: first } of logBatches(read.chunks, null)) {
       if (first > lastOffset) break;
@@ -239,6 +243,30 @@ export class DeadLetterWriter {
     }
     return { records, endOffset: Math.min(endOffset, read.nextOffset) };
   }
+}
+
+function* eachOffset(ranges: readonly DeadLetters[]): Generator<{ offset: Offset; letters: DeadLetters }, void> {
+  for (const letters of ranges) {
+    for (let offset = letters.firstOffset; offset <= letters.lastOffset; offset++) yield { offset, letters };
+  }
+}
+
+/** Splits ranges into their first `count` records and the rest. */
+function splitAfter(ranges: readonly DeadLetters[], count: number): { head: DeadLetters[]; tail: DeadLetters[] } {
+  const head: DeadLetters[] = [];
+  const tail: DeadLetters[] = [];
+  let left = count;
+  for (const range of ranges) {
+    const size = range.lastOffset - range.firstOffset + 1;
+    if (left >= size) head.push(range);
+    else if (left <= 0) tail.push(range);
+    else {
+      head.push({ ...range, lastOffset: range.firstOffset + left - 1 });
+      tail.push({ ...range, firstOffset: range.firstOffset + left });
+    }
+    left -= size;
+  }
+  return { head, tail };
 }
 
 /** A batch that no consumer could read may be why its records are here. */

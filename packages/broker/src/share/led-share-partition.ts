@@ -197,24 +197,26 @@ export class LedSharePartition {
   // Dead letters ----------------------------------------------------------------------------------------------------
 
   #sendDeadLetters(): void {
-    this.#unwritten.push(...(this.state?.takeDeadLetters() ?? []));
+    for (const range of this.state?.takeDeadLetters() ?? []) this.#unwritten.push(range);
     if (this.#unwritten.length > 0 && !this.#isWritingLetters) void this.#writeLetters();
   }
 
   /** Records are archived once their letters are written. */
   async #writeLetters(): Promise<void> {
     this.#isWritingLetters = true;
-    for (let next = this.#unwritten[0]; next !== undefined && this.state !== null; next = this.#unwritten[0]) {
+    while (this.#unwritten.length > 0 && this.state !== null) {
+      // Ranges are written together, because each round reads the log and rewrites the share state.
+      const next = ascendingPrefix(this.#unwritten);
       await this.#deadLetters.write(next, (part) => this.#archive(part));
       // Those that nobody wants any more.
       await this.#archive(next);
-      this.#unwritten.shift();
+      this.#unwritten.splice(0, next.length);
     }
     this.#isWritingLetters = false;
     this.maybeEnd();
   }
 
-  async #archive(letters: DeadLetters): Promise<void> {
+  async #archive(letters: readonly DeadLetters[]): Promise<void> {
     for (let write = this.state?.archive(letters) ?? null; write !== null; write = this.state?.archive(letters) ?? null) {
       if ((await this.#write(write)) === ErrorCode.NONE) return;
       await sleep(this.#options.timers, tryAgainMs);
@@ -283,4 +285,9 @@ export class LedSharePartition {
     if (write !== null) void this.#write(write);
     this.#changed();
   }
+}
+
+function ascendingPrefix(ranges: readonly DeadLetters[]): DeadLetters[] {
+  const end = ranges.findIndex(({ firstOffset }, i) => i > 0 && firstOffset <= (ranges[i - 1] as DeadLetters).lastOffset);
+  return ranges.slice(0, end === -1 ? ranges.length : end);
 }

@@ -42,6 +42,33 @@ describe('dead letters', () => {
     );
   });
 
+  it('of scattered records share one produce request and one state write', async () => {
+    const { broker, member } = await opened();
+    const writesBefore = broker.persister.writes;
+    await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: [3, 1, 3, 1, 3, 3, 1, 3, 1, 3] }]);
+    await settled();
+    assert.deepEqual(
+      broker.office.letters.map(({ headers, value }) => [headers['offset'], value?.length]),
+      ['0', '2', '4', '5', '7', '9'].map((offset) => [offset, 10]),
+    );
+    assert.equal(broker.office.requests.length, 1);
+    assert.equal(broker.persister.writes - writesBefore, 2, 'one for the acknowledgement and one for archiving');
+    assert.deepEqual([...broker.persister.owingLetters()], []);
+  });
+
+  it('of scattered records are written once each when a batch ends inside a range', async () => {
+    const { broker, member } = await opened();
+    broker.office.maxMessageBytes = 800;
+    await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: [3, 1, 3, 3, 3, 3, 1, 3, 1, 3] }]);
+    await settled();
+    assert.deepEqual(
+      broker.office.letters.map(({ headers }) => headers['offset']),
+      ['0', '2', '3', '4', '5', '7', '9'],
+    );
+    assert.deepEqual(broker.office.requests, ['100:0', '100:2', '100:4', '100:6']);
+    assert.deepEqual([...broker.persister.owingLetters()], []);
+  });
+
   it('are sent again as they were while their leader does not answer', async () => {
     const { broker, member } = await opened();
     broker.office.errorCodes.push(ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_LEADER_OR_FOLLOWER);

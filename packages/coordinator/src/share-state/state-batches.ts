@@ -17,6 +17,7 @@ interface Edge {
 
 /** In the order of offsets, without overlap and without what is before the start offset; −1 cuts off nothing. */
 export function combineBatches(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
+  if (isCombined(batches, startOffset)) return batches.slice();
   const edges: Edge[] = [];
   for (const batch of batches) {
     const firstOffset = Math.max(batch.firstOffset, startOffset);
@@ -38,6 +39,20 @@ export function combineBatches(batches: readonly StateBatch[], startOffset: numb
   return combined;
 }
 
+/** True for most writes of a leader, which then need no sorting and no copies of their batches. */
+function isCombined(batches: readonly StateBatch[], startOffset: number): boolean {
+  let nextOffset = startOffset;
+  let previousRank = Number.NaN;
+  for (const batch of batches) {
+    const rank = rankOf(batch);
+    if (batch.firstOffset < nextOffset || batch.lastOffset < batch.firstOffset) return false;
+    if (batch.firstOffset === nextOffset && rank === previousRank) return false;
+    nextOffset = batch.lastOffset + 1;
+    previousRank = rank;
+  }
+  return true;
+}
+
 function extend(
   combined: StateBatch[],
   { firstOffset, lastOffset }: { readonly firstOffset: number; readonly lastOffset: number },
@@ -45,8 +60,10 @@ function extend(
 ): void {
   const last = combined.at(-1);
   const isContinued = last !== undefined && last.lastOffset + 1 === firstOffset && rankOf(last) === rank;
-  if (isContinued) combined[combined.length - 1] = { ...last, lastOffset };
-  else combined.push({ firstOffset, lastOffset, ...stateOf(rank) });
+  // No object spread: it makes larger objects, and the coordinator can hold one batch per record.
+  const { deliveryState, deliveryCount } = stateOf(rank);
+  if (isContinued) combined[combined.length - 1] = { firstOffset: last.firstOffset, lastOffset, deliveryState, deliveryCount };
+  else combined.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
 }
 
 const int8Values = 0x100;
