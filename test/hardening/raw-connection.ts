@@ -144,7 +144,10 @@ export class RawConnection {
 
   #takeFrame(): Buffer | null {
     if (this.#receivedBytes < 4) return null;
-    const all = this.#received.length === 1 ? (this.#received[0] as Buffer) : Buffer.concat(this.#received);
+    // Joining the chunks of an incomplete frame each time would take quadratic time.
+    const [first] = this.#received as [Buffer];
+    if (first.length >= 4 && this.#receivedBytes < 4 + first.readInt32BE(0)) return null;
+    const all = this.#received.length === 1 ? first : Buffer.concat(this.#received);
     this.#received = [all];
     const end = 4 + all.readInt32BE(0);
     if (all.length < end) return null;

@@ -3,9 +3,10 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeCodecs } from '@jackdaw/broker';
-import { apis, codecNames, encodeBatch, encodeRequestFrame, ErrorCode, type CodecId } from '@jackdaw/protocol';
-import { batchOf, produce } from '../hardening/broker-probe.ts';
+import { apis, batchBaseOffset, codecNames, encodeBatch, encodeRequestFrame, ErrorCode, type CodecId } from '@jackdaw/protocol';
+import { batchOf, fetch, produce } from '../hardening/broker-probe.ts';
 import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
 
 function zeros(codec: CodecId, bytes: number): Uint8Array {
@@ -96,6 +97,29 @@ test('a batch with millions of empty headers is rejected', options, async () => 
   const { errorCode, errorMessage } = await produce(await broker.open(), { topic: 'large', records });
   assert.equal(errorCode, ErrorCode.MESSAGE_TOO_LARGE);
   assert.match(errorMessage ?? '', /more than 1000000 records and headers/);
+});
+
+test('compaction of 20 batches of 90 MiB yields between them', options, async () => {
+  const configs = { 'cleanup.policy': 'compact', 'segment.ms': '1000', 'min.cleanable.dirty.ratio': '0.01' };
+  await broker.createTopic('compacted', { configs });
+  const connection = await broker.open();
+  const append = async (bytes: number, timestamp: number, count: number): Promise<void> => {
+    const record = { key: Uint8Array.of(1), value: new Uint8Array(bytes), timestamp };
+    const records = encodeBatch({ records: [record], codec: 4 }, nodeCodecs);
+    for (let i = 0; i < count; i++) assert.equal((await produce(connection, { topic: 'compacted', records })).errorCode, 0);
+  };
+  // Segments roll by the timestamps of their records, so the large batches share one.
+  const startMs = Date.now() - 60_000;
+  await append(90 * mebibyte, startMs, 20);
+  const stallMs = await broker.longestStallMs(async () => {
+    await append(1, startMs + 30_000, 1);
+    const isCompacted = async (): Promise<boolean> => {
+      const { records } = await fetch(connection, { topic: 'compacted', offset: 0 });
+      return batchBaseOffset(records ?? new Uint8Array(8), 0) === 19;
+    };
+    while (!(await isCompacted())) await sleep(200);
+  });
+  assert.ok(stallMs < 1_500, `${stallMs} ms of CPU time`);
 });
 
 test('a timestamp lookup in 30 partitions with batches of 50 MiB', options, async (t) => {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { apis, ErrorCode, isRetriable } from '@jackdaw/protocol';
+import { apis, encodeRequestFrame, ErrorCode, isRetriable } from '@jackdaw/protocol';
 import type { RawConnection } from '../hardening/raw-connection.ts';
 import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
 
@@ -146,6 +146,51 @@ test('a group keeps nothing of a request but its metadata', options, async (t) =
     await connection.request({ ...apis.syncGroup, version: 3, body: sync });
   }
   assert.ok(broker.peakRssBytes < 700 * mebibyte, `${broker.peakRssBytes} bytes`);
+});
+
+test('a JoinGroup whose client has disconnected does not keep its request in memory', options, async (t) => {
+  const broker = await start(t);
+  const protocols = [{ name: 'any', metadata: new Uint8Array(1) }];
+  const timeouts = { sessionTimeoutMs: 600_000, rebalanceTimeoutMs: 600_000 };
+  const join = { groupId: 'group', ...timeouts, memberId: '', protocolType: 'test', protocols };
+  const first = await broker.open('flood');
+  const body = { ...join, groupInstanceId: 'silent' };
+  assert.equal(await settled(async () => (await first.request({ ...apis.joinGroup, version: 6, body })).errorCode), 0);
+  // One tagged field: the count, tag 99, and the length 2^25 as a varint.
+  const tagged = Buffer.concat([Buffer.of(1, 99, 0x80, 0x80, 0x80, 0x10), Buffer.alloc(32 * mebibyte)]);
+  const header = { apiKey: apis.joinGroup.key, apiVersion: 6, correlationId: 1, clientId: 'flood' };
+  for (let members = 2; members <= 40; members++) {
+    const draft = { ...join, groupInstanceId: `member-${members}` };
+    const plain = Buffer.concat(encodeRequestFrame({ schema: apis.joinGroup.request, header, body: draft }));
+    const frame = Buffer.concat([plain.subarray(0, -1), tagged]);
+    frame.writeInt32BE(frame.length - 4);
+    const connection = await broker.open('flood');
+    connection.send(frame);
+    const describe = { ...apis.describeGroups, version: 0, body: { groups: ['group'] } };
+    while ((await first.request(describe)).groups[0]?.members.length !== members) await sleep(20);
+    connection.close();
+  }
+  assert.ok(broker.peakRssBytes < 700 * mebibyte, `${broker.peakRssBytes} bytes`);
+});
+
+test('40 connections that ask for 80 MB of offsets each and never read', options, async (t) => {
+  const broker = await start(t);
+  const connection = await broker.open('flood');
+  const groups = Array.from({ length: 200 }, (_, i) => ({ groupId: `group-${i}`, topics: null }));
+  for (const { groupId } of groups) assert.equal(await settled(() => commit(connection, groupId, 'm'.repeat(4_000))), 0);
+  const body = { groups, requireStable: false };
+  const header = { apiKey: apis.offsetFetch.key, apiVersion: 8, correlationId: 1, clientId: 'flood' };
+  const frame = Buffer.concat(encodeRequestFrame({ schema: apis.offsetFetch.request, header, body }));
+  for (let i = 0; i < 40; i++) {
+    const stalled = await broker.open('flood');
+    stalled.stall();
+    stalled.send(frame);
+  }
+  for (let i = 0; i < 3; i++) {
+    const response = await (await broker.open('alice')).request({ ...apis.offsetFetch, version: 8, body, timeoutMs: 120_000 });
+    assert.equal(response.groups.length, groups.length);
+  }
+  t.diagnostic(`peak ${Math.round(broker.peakRssBytes / mebibyte)} MiB`);
 });
 
 test('an OffsetFetch that repeats a group cannot make a response of 760 MB', options, async (t) => {

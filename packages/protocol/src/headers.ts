@@ -118,11 +118,11 @@ export function encodeShortResponseFrame<B, D>(frame: ResponseFrame<B, D>): Uint
   }
 }
 
-/** As `encodeResponseFrame`, in steps of a millisecond or two. The body must stay as it is until the last. */
+/** As `encodeResponseFrame`, in steps of a millisecond or two that yield the size so far. The body must not change meanwhile. */
 export function* responseFrameSteps<B, D>(
   { schema, header, body }: ResponseFrame<B, D>,
   maxBytes = Infinity,
-): Generator<void, Uint8Array[]> {
+): Generator<number, Uint8Array[]> {
   const writer = new Writer(longSlabBytes);
   writer.reserve(frameSizeBytes);
   writeResponseHeader(writer, header);
@@ -136,7 +136,7 @@ export function* responseFrameSteps<B, D>(
   };
   for (const _step of bodySteps(schema, header.apiVersion, { writer, draft: body })) {
     takePiece();
-    yield;
+    yield size;
   }
   takePiece();
   const [first] = chunks as [Uint8Array];

@@ -28,6 +28,7 @@ import type { BrokerServices } from './broker-services.ts';
 import type { Connection, ConnectionHandler, ResponseSlot } from '../net/connection.ts';
 import { ControllerError } from '../quorum/controller-driver.ts';
 import type { Admission } from './request-admission.ts';
+import { FairTaskQueue } from './task-queue.ts';
 import { apiVersionsForUnknownVersion } from './18-api-versions.ts';
 import { closeConnection, noResponse, type Answer, type ApiHandler, type Refusal, type RequestContext } from './handler.ts';
 
@@ -81,11 +82,14 @@ export interface WaitingRequests {
 const longRequestBytes = 131_072;
 /** For every API but the fetches, which `fetch.max.bytes` limits. */
 const maxResponseBytes = 128 * 1024 * 1024;
+/** A response is counted only once it is complete, so larger ones are encoded one at a time, when there is memory for them. */
+const largeResponseBytes = 1024 * 1024;
 
 export class Dispatcher implements ConnectionHandler {
   readonly #broker: BrokerServices;
   readonly #handlers: ReadonlyMap<number, ApiHandler>;
   readonly #observer: RequestObserver;
+  readonly #largeResponses = new FairTaskQueue();
   #open = 0;
   /** Those of them that wait for something, in the order in which they came. */
   readonly #waiting = new Set<RequestContext>();
@@ -314,21 +318,37 @@ export class Dispatcher implements ConnectionHandler {
     else {
       const frame = { schema: handler.response, header: context.header, body: answer };
       const chunks = encodeShortResponseFrame(frame);
-      if (chunks === null) return this.#answerInSlices(frame, slot, context.connection.owner);
+      if (chunks === null) return this.#answerInSlices(frame, slot, context.connection);
       slot.send(chunks);
     }
     return null;
   }
 
-  /** Gives the milliseconds that it took. */
-  async #answerInSlices(frame: ResponseFrame<unknown, unknown>, slot: ResponseSlot, owner: string): Promise<number> {
-    const slices = new Slices(apiName(frame.header.apiKey), this.#broker, { owner });
+  /** Returns the milliseconds spent encoding. */
+  async #answerInSlices(frame: ResponseFrame<unknown, unknown>, slot: ResponseSlot, connection: Connection): Promise<number> {
+    const { responseMemory } = this.#broker;
+    const slices = new Slices(apiName(frame.header.apiKey), this.#broker, { owner: connection.owner });
     const isFetch = frame.header.apiKey === ApiKey.Fetch || frame.header.apiKey === ApiKey.ShareFetch;
     const steps = responseFrameSteps(frame, isFetch ? Infinity : maxResponseBytes);
-    let step = steps.next();
-    for (; step.done !== true; step = steps.next()) if (slices.isOver) await new Promise<void>(slices.next);
-    slot.send(step.value);
-    return slices.spentMs;
+    const trySend = async (maxBytes: number): Promise<boolean> => {
+      let step = steps.next();
+      for (; step.done !== true; step = steps.next()) {
+        if (step.value > maxBytes) return false;
+        if (slices.isOver) await new Promise<void>(slices.next);
+      }
+      slot.send(step.value);
+      return true;
+    };
+    // A fetch has already reserved the memory for its records.
+    if (await trySend(isFetch ? Infinity : largeResponseBytes)) return slices.spentMs;
+    const spentMs = slices.spentMs;
+    return this.#largeResponses.run(connection.owner, async () => {
+      if (responseMemory.isFull) await responseMemory.whenAvailable(connection);
+      const waitedMs = slices.spentMs - spentMs;
+      if (connection.isClosed) slot.skip();
+      else await trySend(Infinity);
+      return slices.spentMs - waitedMs;
+    });
   }
 
   #refusalOf(apiKey: number, error: unknown): Refusal {

@@ -21,15 +21,26 @@ export function answerToMember<Response>(
   ask: (reply: (response: Response) => void) => void,
 ): Promise<Answer<Response>> {
   return new Promise((resolve) => {
-    let isAnswered = false;
-    const onGone = (): void => resolve(noResponse);
-    ask((response) => {
-      isAnswered = true;
-      connection.removeCloseListener(onGone);
-      resolve(response);
-    });
-    if (!isAnswered) connection.addCloseListener(onGone);
+    const pending: PendingReply<Answer<Response>> = {
+      settle: (answer) => {
+        pending.settle = null;
+        connection.removeCloseListener(onGone);
+        resolve(answer);
+      },
+    };
+    const onGone = (): void => pending.settle?.(noResponse);
+    ask(replyTo(pending));
+    if (pending.settle !== null) connection.addCloseListener(onGone);
   });
+}
+
+interface PendingReply<T> {
+  settle: ((answer: T) => void) | null;
+}
+
+/** The group keeps this callback after the client has gone. It is created here so that its closure does not hold the request. */
+function replyTo<T>(pending: PendingReply<T>): (answer: T) => void {
+  return (answer) => pending.settle?.(answer);
 }
 
 /** The shard of a group that has members: unlike for plain offsets, its id may not be empty. */

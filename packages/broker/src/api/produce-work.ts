@@ -14,6 +14,7 @@ import {
   type Codecs,
 } from '@jackdaw/protocol';
 import type { Platform } from '../platform/platform.ts';
+import { FairTaskQueue, TaskQueue } from './task-queue.ts';
 
 /** Bytes that one request may check or decompress in one turn. A batch that decompresses to more is a large batch. */
 const maxBytesPerTurn = 4 * 1024 * 1024;
@@ -42,28 +43,11 @@ interface CompressedBatch {
   readonly maxBytes: number;
 }
 
-/** Runs tasks one after the other. */
-class TaskQueue {
-  #last: Promise<unknown> | null = null;
-
-  get isIdle(): boolean {
-    return this.#last === null;
-  }
-
-  run<T>(task: () => Promise<T>): Promise<T> {
-    const result = this.#last === null ? task() : this.#last.then(task);
-    const onDone = (): void => void (this.#last === last && (this.#last = null));
-    const last: Promise<unknown> = result.then(onDone, onDone);
-    this.#last = last;
-    return result;
-  }
-}
-
 /** What the Produce requests of one broker share. */
 export class ProduceQueues {
   readonly platform: EventLoop & Pick<Platform, 'decompressGzip'>;
-  readonly #largeBatches = new TaskQueue();
-  readonly #largeBatchesByOwner = new Map<string, TaskQueue>();
+  /** Only one large batch is in memory at a time. */
+  readonly largeBatches = new FairTaskQueue();
   readonly #byConnection = new WeakMap<object, TaskQueue>();
 
   constructor(platform: ProduceQueues['platform']) {
@@ -73,17 +57,6 @@ export class ProduceQueues {
   /** Whether an earlier request of the connection is still appending. */
   isBusy(connection: object): boolean {
     return this.#byConnection.get(connection)?.isIdle === false;
-  }
-
-  /** Only one large batch is in memory at a time. Users take turns, because each has at most one in the shared queue. */
-  async withLargeBatch(owner: string, task: () => Promise<void>): Promise<void> {
-    const queue = this.#largeBatchesByOwner.get(owner) ?? new TaskQueue();
-    this.#largeBatchesByOwner.set(owner, queue);
-    try {
-      await queue.run(() => this.#largeBatches.run(task));
-    } finally {
-      if (queue.isIdle) this.#largeBatchesByOwner.delete(owner);
-    }
   }
 
   inOrder<T>(connection: object, task: () => Promise<T>): Promise<T> {
@@ -140,7 +113,7 @@ export class ProduceWork implements Codecs {
     } catch (error) {
       // Validation finds every other error again, and reports it to the producer.
       if (error instanceof LargeBatchError) {
-        return this.#queues.withLargeBatch(this.#owner, () => this.#useLargeBatch(error.input, use));
+        return this.#queues.largeBatches.run(this.#owner, () => this.#useLargeBatch(error.input, use));
       }
     }
     return use();

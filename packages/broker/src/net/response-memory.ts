@@ -137,9 +137,12 @@ export class ResponseMemory {
     const leastOfWaiting = this.#waiting.keys().reduce((least, owner) => Math.min(least, heldBy(owner)), Infinity);
     const fairShare = this.#maxBytes / new Set([...held.keys(), ...this.#waiting.keys()]).size;
     const backlogBytes = [...held.values()].reduce((sum, bytes) => sum + bytes, 0);
+    const mostBytes = Math.max(0, ...held.values());
     let freedBytes = 0;
     for (const [client, backlog] of [...this.#backlogs].sort(([, a], [, b]) => heldBy(b.owner) - heldBy(a.owner))) {
       if (this.#usedBytes - freedBytes < this.#maxBytes) break;
+      // A user within a fair share keeps its connections as long as another user is above it.
+      if (heldBy(backlog.owner) <= fairShare && mostBytes > fairShare) break;
       const isContended = heldBy(backlog.owner) > fairShare && leastOfWaiting < fairShare;
       const isSlow = nowMs - backlog.lastProgressMs >= (isContended ? contendedSlowReaderMs : slowReaderMs);
       if (!isSlow && backlogBytes - freedBytes < this.#maxBytes * overdraftFactor) continue;

@@ -69,6 +69,7 @@ export type CompactionResult =
 
 /** Read at once; as much as one turn of the event loop may look through. */
 const readBytes = 128 << 10;
+const maxDecompressedBytesPerRead = 4 << 20;
 /** Bytes that the records of one batch may inflate to in any case: the topic's own limit was perhaps higher when it came. */
 const minInflateLimitBytes = 256 << 20;
 
@@ -115,6 +116,16 @@ class Compaction {
   /** For the new files, which are written in the order of the log. */
   readonly #transactions: CompactedTransactions;
   #truncations: number;
+  /** Since the last read. */
+  #decompressedBytes = 0;
+  readonly #codecs: CompactionOptions['codecs'] = {
+    compress: (codec, bytes, level) => this.#options.codecs.compress(codec, bytes, level),
+    decompress: (codec, bytes, maxBytes) => {
+      const records = this.#options.codecs.decompress(codec, bytes, maxBytes);
+      this.#decompressedBytes += records.length;
+      return records;
+    },
+  };
 
   constructor(log: CompactableLog, range: CompactionRange, options: CompactionOptions) {
     const { segments } = log;
@@ -168,14 +179,19 @@ class Compaction {
       if (this.isOver) throw new Stop(interrupted);
       if (result.kind === 'corrupt') throw new Stop(result);
       if (result.kind !== 'data' || result.sizeBytes === 0) return true;
-      for (const chunk of result.chunks) {
-        for (const position of eachBatch(chunk)) {
-          const batch = chunk.subarray(position, position + batchSizeInBytes(chunk, position));
-          if (!this.#opened(batch, () => visit(batch))) return false;
-        }
-      }
       offset = result.nextOffset;
-      await this.#options.pace(result.sizeBytes, () => !this.isOver);
+      this.#decompressedBytes = 0;
+      let visitedBytes = 0;
+      for (const batch of batchesOf(result.chunks)) {
+        // The remaining batches are read again, which yields to the event loop.
+        if (this.#decompressedBytes >= maxDecompressedBytesPerRead) {
+          offset = batchBaseOffset(batch, 0);
+          break;
+        }
+        if (!this.#opened(batch, () => visit(batch))) return false;
+        visitedBytes += batch.length;
+      }
+      await this.#options.pace(visitedBytes, () => !this.isOver);
     }
     return true;
   }
@@ -194,9 +210,8 @@ class Compaction {
   // The keys ------------------------------------------------------------------------------------------------------
 
   #collectKeys(batch: Uint8Array): boolean {
-    const { codecs } = this.#options;
     const baseOffset = batchBaseOffset(batch, 0);
-    const cursor = new RecordCursor(uncompressedRecords(batch, codecs, this.#inflateLimits));
+    const cursor = new RecordCursor(uncompressedRecords(batch, this.#codecs, this.#inflateLimits));
     for (let left = batchRecordsCount(batch, 0); left > 0; left--) {
       cursor.advance();
       const key = cursor.key();
@@ -259,11 +274,11 @@ class Compaction {
   }
 
   #filterFor(batch: Uint8Array): RecordFilter {
-    const { codecs, nowMs } = this.#options;
+    const { nowMs } = this.#options;
     const baseOffset = batchBaseOffset(batch, 0);
     const mayTombstonesGo = hasDeleteHorizon(batch, 0) && nowMs >= batchBaseTimestamp(batch, 0);
     return {
-      codecs,
+      codecs: this.#codecs,
       limits: this.#inflateLimits,
       deleteHorizonMs: nowMs + this.#log.config.deleteRetentionMs,
       retains: (record) => {
@@ -275,6 +290,12 @@ class Compaction {
         return record.valueLength >= 0 || !mayTombstonesGo;
       },
     };
+  }
+}
+
+function* batchesOf(chunks: readonly Uint8Array[]): Generator<Uint8Array> {
+  for (const chunk of chunks) {
+    for (const position of eachBatch(chunk)) yield chunk.subarray(position, position + batchSizeInBytes(chunk, position));
   }
 }
 
