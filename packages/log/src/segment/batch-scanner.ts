@@ -140,7 +140,8 @@ export function scanHeadersNow(
   const window = new Uint8Array(windowBytes);
   let windowStart = 0;
   let filled = 0;
-  for (let position = range.start; range.end - position >= headerBytes;) {
+  let position = range.start;
+  while (range.end - position >= headerBytes) {
     const needed = Math.min(range.end - position, controlBatchBytes);
     if (position < windowStart || position + needed > windowStart + filled) {
       windowStart = position;
@@ -153,7 +154,8 @@ export function scanHeadersNow(
     if (visit(window, at, position) === false) return position;
     position += sizeBytes;
   }
-  return range.end;
+  // Less than `range.end` if the file ends inside a header.
+  return Math.min(position, range.end);
 }
 
 /**

@@ -117,6 +117,21 @@ test('an only copy keeps the segments after a missing one if the broker restarts
   assert.deepEqual(await committedOffsets(log), [6, 10]);
 });
 
+test('truncating a segment that ends inside a batch removes the partial batch', async () => {
+  for (const isCompact of [false, true]) {
+    for (const keptBytes of [1, 10, 30, 60, 61, 65]) {
+      const disk = await stoppedLog();
+      const whole = Buffer.from(disk.contentOf(pathOf(3)) ?? assert.fail());
+      const position = [...eachBatch(whole)][2] ?? assert.fail();
+      putFile(disk, pathOf(3), whole.subarray(0, position + keptBytes));
+      const log = logOf((await open(disk, { isCompact })).manager, 't');
+      log.truncateTo(5);
+      log.appendAsFollower(whole.subarray(position));
+      assert.deepEqual(Buffer.from(disk.contentOf(pathOf(3)) ?? assert.fail()), whole, `${keptBytes} bytes of the batch`);
+    }
+  }
+});
+
 test('a missing first segment is found before any recovery point has been saved', async () => {
   const disk = await stoppedLog('crash');
   disk.unlink('/data/recovery-point-offset-checkpoint');
