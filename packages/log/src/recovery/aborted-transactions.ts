@@ -13,7 +13,7 @@ import { decodeTransactionIndex, encodeTransactionIndex, transactionIndexChecksu
 export class AbortedTransactionLoader {
   /** Segments whose aborted transactions have to be found in the batches again. */
   readonly toRebuild = new Set<Segment>();
-  /** Checksums that do not match their index. */
+  /** Checksums that do not match their index, although it was saved completely. */
   readonly #mismatches = new Map<Segment, Uint8Array>();
   readonly #lost = new Set<Segment>();
 
@@ -22,13 +22,15 @@ export class AbortedTransactionLoader {
     const { fs } = segment.context;
     const index = readSmallFile(fs, segment.path(transactionIndexSuffix)) ?? new Uint8Array(0);
     const checksum = readSmallFile(fs, segment.path(transactionChecksumSuffix));
-    if (checksum !== null && !matches(index, checksum)) this.#mismatches.set(segment, checksum);
+    const isMismatch = checksum !== null && !matches(index, checksum);
+    // The time index is written last. Without it, a crash may have come between the checksum and the index.
+    const wasSaved = fs.stat(segment.path(timeIndexSuffix)) !== null;
+    if (isMismatch && wasSaved) this.#mismatches.set(segment, checksum);
     // A crash right after compaction leaves a segment without any index, although it may have aborted transactions.
-    const isMissing = index.length === 0 && segment.sizeBytes > 0 && fs.stat(segment.path(timeIndexSuffix)) === null;
+    const isMissing = index.length === 0 && segment.sizeBytes > 0 && !wasSaved;
     const isLost = index.length === 0 && checksum === null && fs.stat(segment.path(hasAbortsSuffix)) !== null;
     if (isLost && !isHalfDeleted) this.#lost.add(segment);
-    const aborted =
-      isMissing || isLost || this.#mismatches.has(segment) ? null : decodeTransactionIndex(index, segment.baseOffset);
+    const aborted = isMissing || isLost || isMismatch ? null : decodeTransactionIndex(index, segment.baseOffset);
     if (aborted === null) this.toRebuild.add(segment);
     else segment.aborted = aborted;
     // Written by Kafka or an older release. The next flush adds the checksum.

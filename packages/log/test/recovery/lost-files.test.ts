@@ -196,6 +196,17 @@ test('a transaction index that is missing together with its checksum is rebuilt'
   assert.deepEqual(reported(), [segmentFileName(3, '.txnindex')]);
 });
 
+test('a crash between saving the checksum and the transaction index of a compacted segment is not damage', async () => {
+  for (const lose of Object.values(losses)) {
+    const disk = await stoppedLog('crash');
+    for (const suffix of ['.hasaborts', '.index', '.timeindex']) disk.unlink(pathOf(3, suffix));
+    lose(disk, pathOf(3, '.txnindex'));
+    const { manager, reported } = await open(disk);
+    assert.deepEqual(await committedOffsets(logOf(manager, 't')), [2, 6, 10]);
+    assert.deepEqual(reported(), []);
+  }
+});
+
 test("a marker's damaged record is rebuilt from the batch's CRC", async () => {
   for (const batch of [3, 5, 11]) {
     const disk = await stoppedLog('crash', []);
