@@ -59,6 +59,33 @@ function burstTests(): void {
 }
 
 function turnTests(): void {
+  test('a consumer returns the records of a response that was cut off again', async () => {
+    await broker.capped.createTopic('cut');
+    for (let i = 0; i < 30; i++) await broker.produce('cut', batchOf([Buffer.alloc(900_000, 'a')]));
+    await post('/consumers/g', { name: 'cut', 'auto.offset.reset': 'earliest' });
+    await post('/consumers/g/instances/cut/assignments', { partitions: [{ topic: 'cut', partition: 0 }] });
+    const path = '/consumers/g/instances/cut/records?timeout=30000&max_bytes=1';
+    const nextOffset = async (): Promise<number> => JSON.parse((await get(path)).text)[0].offset;
+    // Together, the responses exceed what the kernel buffers for a client that does not read.
+    await broker.send(broker.apiPort, headOf(`GET ${path}`).repeat(16));
+    await broker.whenIdle();
+    const beforeCut = await nextOffset();
+    broker.closeSockets();
+    await broker.whenIdle();
+    assert.ok((await nextOffset()) < beforeCut);
+  });
+
+  test('600 listings of 5,000 partitions that are not read do not exhaust the memory', async (context) => {
+    await broker.capped.createTopic('wide', { partitions: 5_000 });
+    const [cluster] = JSON.parse((await get('/v3/clusters')).text).data;
+    context.after(() => broker.closeSockets());
+    const head = headOf(`GET /v3/clusters/${cluster.cluster_id}/topics/wide/partitions`);
+    await Promise.all(times(600, () => broker.send(broker.apiPort, head)));
+    assert.equal((await broker.api('alice').ask('GET', '/topics/wide/partitions')).status, 200);
+    await broker.whenIdle();
+    await broker.capped.expectServing('alice');
+  });
+
   test('60 streams that take turns with the memory each get every record once', async () => {
     await broker.capped.createTopic('turns');
     for (let i = 0; i < 2; i++) await broker.produce('turns', batchOf(times(900, () => Buffer.alloc(1_000, 'a'))));

@@ -57,6 +57,18 @@ const patternMs = 5_000;
 /** `max_bytes` counts only keys and values. This also counts headers and objects, so it limits a read of empty records. */
 const maxReadBytes = 8 * 1024 * 1024;
 
+export type RecordPosition = Pick<ConsumedRecord, 'topic' | 'partition' | 'offset'>;
+
+/** The position of each partition's first record, by "topic/partition". */
+export function firstPositions(records: readonly RecordPosition[]): Map<string, RecordPosition> {
+  const first = new Map<string, RecordPosition>();
+  for (const { topic, partition, offset } of records) {
+    const key = `${topic}/${partition}`;
+    if (!first.has(key)) first.set(key, { topic, partition, offset });
+  }
+  return first;
+}
+
 export class ConsumerInstance {
   readonly options: InstanceOptions;
   readonly cluster: Cluster;
@@ -206,12 +218,8 @@ export class ConsumerInstance {
   }
 
   /** The next read returns these records again. */
-  giveBack(records: readonly ConsumedRecord[]): void {
-    const first = new Map<string, ConsumedRecord>();
-    for (const record of records) {
-      const key = `${record.topic}/${record.partition}`;
-      if (!first.has(key)) first.set(key, record);
-    }
+  giveBack(records: readonly RecordPosition[]): void {
+    const first = firstPositions(records);
     const held = new Set(this.assignment.map(({ topic, partition }) => `${topic}/${partition}`));
     // Partitions that another member has by now are left out: it reads from the last commit.
     for (const [key, record] of first) if (held.has(key)) this.seek(record, record.offset);

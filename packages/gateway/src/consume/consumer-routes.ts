@@ -2,7 +2,7 @@
  * `/consumers`: consumers of version 2 of the API. Each exists only on the broker that created it.
  */
 import { fetchOffsets, listOffsets, type OffsetToCommit, type TopicPartition } from '@jackdaw/client';
-import { fieldsOf, optionalText, textOf, wholeIn, wholeOf, type Fields } from '@jackdaw/http';
+import { fieldsOf, onClosed, optionalText, textOf, wholeIn, wholeOf, type Fields } from '@jackdaw/http';
 import { expectTopicAcl, groupDenial } from '../http/authorization.ts';
 import { baseUrlOf } from '../http/base-url.ts';
 import { readFields } from '../http/bodies.ts';
@@ -12,7 +12,7 @@ import { timeOf } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { maxAnswerBytes, maxTimeoutMs } from '../records/read-partition.ts';
 import { rowsOf } from '../records/record-rows.ts';
-import type { ConsumerInstance, Subscription } from './consumer-instance.ts';
+import { firstPositions, type ConsumerInstance, type RecordPosition, type Subscription } from './consumer-instance.ts';
 import { instanceOptionsOf } from './instance-options.ts';
 
 const base = '/consumers/:group/instances/:instance';
@@ -116,11 +116,23 @@ async function readRecords(call: Call): Promise<Answer | typeof isAnswered> {
       for (const topic of new Set(records.map((record) => record.topic))) expectTopicAcl(call, 'READ', topic);
       const { answer, count } = await rowsOf(call, records, format);
       instance.giveBack(records.slice(count));
+      rewindUnlessSent(call, instance, [...firstPositions(records.slice(0, count)).values()]);
       return answer;
     } catch (error) {
       instance.giveBack(records);
       throw error;
     }
+  });
+}
+
+/** If the response is cut off or replaced by an error, the next read returns its records again. */
+function rewindUnlessSent({ request, response }: Call, instance: ConsumerInstance, positions: readonly RecordPosition[]): void {
+  let isSent = false;
+  // Node also emits 'finish' when a write is cancelled because the socket was destroyed.
+  response.prependOnceListener('finish', () => (isSent = response.statusCode === 200 && !request.socket.destroyed));
+  onClosed({ request, response }, () => {
+    // This fails only if the consumer was deleted in the meantime.
+    if (!isSent) instance.inTurn(() => Promise.resolve(instance.giveBack(positions))).catch(() => undefined);
   });
 }
 

@@ -2,7 +2,6 @@
  * `/v3/clusters` and the paths below: the cluster, its brokers, topics and partitions as resources with links. Topics can be
  * created and deleted.
  */
-import { Slices } from '@jackdaw/base';
 import { createTopics, deleteTopics, type NewTopic } from '@jackdaw/client';
 import {
   fieldsOf,
@@ -18,6 +17,7 @@ import { baseUrlOf } from '../http/base-url.ts';
 import { readFields } from '../http/bodies.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { partitionIn, topicOf } from './find-topic.ts';
+import { admitListing } from './listing-admission.ts';
 import { liveBrokers, topicNames } from './topic-routes.ts';
 
 const root = '/v3/clusters';
@@ -78,7 +78,7 @@ async function listInSlices<Item>(
   kind: string,
   { items, rowOf }: { readonly items: readonly Item[]; readonly rowOf: (item: Item) => object },
 ): Promise<Answer> {
-  const slices = new Slices('a list for HTTP', call.host);
+  const slices = await admitListing(call, items.length);
   const rows: string[] = [];
   for (const item of items) {
     if (slices.isOver) await new Promise<void>(slices.next);

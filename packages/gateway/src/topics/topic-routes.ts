@@ -1,24 +1,25 @@
 /**
  * `/topics` and `/brokers` in version 2 of the API, answered from the broker's metadata.
  */
-import { Slices } from '@jackdaw/base';
 import { describeConfigs, KafkaError, listOffsets } from '@jackdaw/client';
 import type { PartitionState } from '@jackdaw/http';
 import { ok, type Answer, type Call, type Route } from '../http/call.ts';
 import { partitionIn, topicOf } from './find-topic.ts';
+import { admitListing } from './listing-admission.ts';
 
 export const topicRoutes: readonly Route[] = [
   { method: 'GET', path: '/topics', answer: async (call) => ok(await topicNames(call)) },
   { method: 'GET', path: '/topics/:topic', answer: describeTopic },
-  { method: 'GET', path: '/topics/:topic/partitions', answer: async (call) => ok(partitionsOf(await topicOf(call))) },
+  { method: 'GET', path: '/topics/:topic/partitions', answer: listPartitions },
   { method: 'GET', path: '/topics/:topic/partitions/:partition', answer: describePartition },
   { method: 'GET', path: '/topics/:topic/partitions/:partition/offsets', answer: describeOffsets },
   { method: 'GET', path: '/brokers', answer: ({ host }) => ok({ brokers: liveBrokers(host).map(({ brokerId }) => brokerId) }) },
 ];
 
 /** Names of the topics that the user may see, sorted. */
-export async function topicNames({ host, may }: Call): Promise<string[]> {
-  const slices = new Slices('a list of topics for HTTP', host);
+export async function topicNames(call: Call): Promise<string[]> {
+  const { host, may } = call;
+  const slices = await admitListing(call, host.cluster().topicsById.size);
   const names: string[] = [];
   for (const { name } of [...host.cluster().topicsById.values()]) {
     if (slices.isOver) await new Promise<void>(slices.next);
@@ -33,7 +34,15 @@ export function liveBrokers({ cluster }: Pick<Call['host'], 'cluster'>) {
 
 async function describeTopic(call: Call): Promise<Answer> {
   const topic = await topicOf(call);
-  return ok({ name: topic.name, configs: await configsOf(call, topic.name), partitions: partitionsOf(topic) });
+  const configs = await configsOf(call, topic.name);
+  await admitListing(call, topic.partitions.size);
+  return ok({ name: topic.name, configs, partitions: partitionsOf(topic) });
+}
+
+async function listPartitions(call: Call): Promise<Answer> {
+  const topic = await topicOf(call);
+  await admitListing(call, topic.partitions.size);
+  return ok(partitionsOf(topic));
 }
 
 /** Empty if the user may see the topic but not its configuration. */
