@@ -368,8 +368,20 @@ export class LogDirectory {
     this.#logStartWriter.writeOneNow(name, startOffset);
   }
 
+  /** Recovery takes an entry as proof that the records below it were durable here. A follower may not have synced them yet. */
   async checkpointHighWatermarks(highWatermarkOf: (log: PartitionLog) => Offset): Promise<void> {
-    await this.#guarded(() => this.#highWatermarkWriter.write(() => this.#offsetsOf(this.logs.values(), highWatermarkOf)));
+    const durableOf = (log: PartitionLog): Offset => Math.min(highWatermarkOf(log), log.durableOffset);
+    await this.#guarded(() => this.#highWatermarkWriter.write(() => this.#offsetsOf(this.logs.values(), durableOf)));
+  }
+
+  /** Call this before a truncation, so that recovery does not report the removed records as lost. Throws StorageError. */
+  lowerHighWatermark(name: string, limit: Offset): void {
+    try {
+      this.#highWatermarkWriter.lowerOneNow(name, limit);
+    } catch (error) {
+      // A full disk must not prevent the truncation.
+      if (!canWait(error)) throw error;
+    }
   }
 
   /** Writes up to where logs are compacted; those that never were are left out. */

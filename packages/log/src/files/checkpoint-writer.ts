@@ -51,6 +51,12 @@ export class CheckpointWriter {
     this.#writeNow(new Map(this.#entries).set(name, offset));
   }
 
+  /** Lowers one entry to `limit` before returning, if it is higher. A write that is under way starts over. */
+  lowerOneNow(name: string, limit: Offset): void {
+    if ((this.#entries.get(name) ?? 0) > limit) this.writeOneNow(name, limit);
+    else this.#generation++;
+  }
+
   #writeNow(content: OffsetCheckpoint): void {
     this.#generation++;
     this.#isOnDisk = false;

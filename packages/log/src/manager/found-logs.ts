@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { LogDirectory } from '../directories/log-directory.ts';
 import { restoreLogs } from '../directories/restore-logs.ts';
 import { StorageError } from '../disk/fs.ts';
-import { parsePartitionDirectory, partitionDirectoryName } from '../files/file-names.ts';
+import { logSuffix, parsePartitionDirectory, partitionDirectoryName } from '../files/file-names.ts';
 import { loadTopicId } from '../files/partition-metadata.ts';
 import { visitAll } from '../parallel.ts';
 import type { LogManagerOptions, UnreadablePartition } from './log-manager-options.ts';
@@ -94,10 +94,32 @@ export class FoundLogs {
       if (directory.hasLostState) this.#options.onDamage?.();
       if (directory.damagedCheckpoints.size > 0) await directory.resetDamagedCheckpoints();
       await restoreLogs(directory, this.#options);
+      if (!directory.wasCleanlyShutDown) this.#checkEmptyActiveSegments(directory);
       if (!directory.isOffline) directory.beginJournal();
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noSpace') throw error;
       directory.goOffline(error);
+    }
+  }
+
+  /**
+   * A crash can leave the active segment empty, but not if its records were committed. The high watermark is saved more often
+   * than the recovery point, so it reveals losses that the recovery point does not. It may cover records that only the journal
+   * had, so those must be restored first.
+   */
+  #checkEmptyActiveSegments({ logs, highWatermarks }: LogDirectory): void {
+    for (const { name, current, recovery, logEndOffset } of logs.values()) {
+      const { active } = current.segments;
+      const highWatermark = highWatermarks.get(name) ?? 0;
+      if (current.config.flushMode !== 'durable' || active.sizeBytes > 0 || logEndOffset >= highWatermark) continue;
+      if (recovery.lostDurableRecords || recovery.wasCutInTheMiddle) continue;
+      recovery.lostDurableRecords = true;
+      this.#options.onDamage?.();
+      this.#options.onDamagedFile?.({
+        path: active.path(logSuffix),
+        problem: `it is empty, but offsets ${logEndOffset}-${highWatermark - 1} were committed`,
+        consequence: 'they are fetched again if another replica has them',
+      });
     }
   }
 

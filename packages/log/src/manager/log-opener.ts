@@ -61,6 +61,7 @@ export class LogOpener {
         directory.space.expectRoom(bytes, isUpkeep || name.startsWith(internalTopicPrefix));
       },
       persistRecoveryPoint: (recoveryPoint) => directory.persistRecoveryPoint(name, recoveryPoint),
+      lowerHighWatermark: (limit) => directory.lowerHighWatermark(name, limit),
       requestStartCheckpoint: () => directory.requestStartCheckpoint(),
       persistLogStart: (startOffset) => directory.persistLogStart(name, startOffset),
       onFailure: (error) => directory.goOffline(error),

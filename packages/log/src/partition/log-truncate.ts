@@ -36,6 +36,7 @@ export interface TruncatedLog {
   readonly durable: DurableEnd;
   readonly recoveryPoint: RecoveryPoint;
   readonly startCheckpoint: StartCheckpoint;
+  readonly lowerHighWatermark: (limit: Offset) => void;
   readonly copy: LockstepCopy | null;
 }
 
@@ -57,6 +58,7 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
   // The checkpoint must let recovery find a truncation that a crash undoes.
   if (last + 1 < segments.count) log.recoveryPoint.lower(segments.at(last)?.baseOffset);
   log.startCheckpoint.lower(offset);
+  log.lowerHighWatermark(offset);
   beginTruncation(log, offset);
   const removed = segments.removeFrom(last + 1);
   if (removed.length > 0) {
@@ -77,6 +79,8 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   const recoveryPoint = Math.min(offset, segments.startOffset);
   log.recoveryPoint.lower(recoveryPoint);
   log.startCheckpoint.lower(offset);
+  // A crash may leave no segment at all.
+  log.lowerHighWatermark(0);
   beginTruncation(log, recoveryPoint);
   deleteSegments(log, segments.removeFrom(0).toReversed());
   context.directory.syncNow();

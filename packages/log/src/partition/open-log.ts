@@ -50,6 +50,7 @@ export class OpenLog {
   /** Of the directory. */
   readonly flusher: LogFlusher<PartitionLog>;
   readonly expectRoom: (bytes: number, isUpkeep?: boolean) => void;
+  readonly lowerHighWatermark: (limit: Offset) => void;
   readonly readEnds = new ReadEnds();
   /** The log had been synced up to here before this process opened it. */
   readonly recoveryPointAtOpen: Offset;
@@ -97,6 +98,7 @@ export class OpenLog {
       onFull: () => options.onFull?.(),
     });
     this.flusher = options.flusher;
+    this.lowerHighWatermark = (limit) => options.lowerHighWatermark?.(limit);
     this.commits = new GroupCommit(this, options.onSynced);
     this.expectRoom = (bytes, isUpkeep = false) => options.expectRoom?.(bytes, isUpkeep);
   }

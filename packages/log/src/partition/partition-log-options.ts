@@ -38,6 +38,8 @@ export interface PartitionLogOptions {
   onFull?: () => void;
   /** Writes the recovery point of this log to disk before returning. Default: there is none to lower. */
   persistRecoveryPoint?: (recoveryPoint: Offset) => void;
+  /** Lowers the checkpointed high watermark to `limit` before returning. */
+  lowerHighWatermark?: (limit: Offset) => void;
   /** Has the log starts of the directory written to disk soon. Default: `durableStartOffset` stays behind. */
   requestStartCheckpoint?: () => void;
   /** Writes the start of this log to disk before returning. Default: there is none to lower. */

@@ -26,6 +26,7 @@ async function restarted(fs: MemoryFs): Promise<LogManager> {
   const orders = await created(manager, 'orders');
   for (const topicName of ['a', 'b', 'c']) await created(manager, topicName);
   for (let i = 0; i < 20; i++) append(orders, batchOfSize(500));
+  await orders.flush();
   await manager.checkpointHighWatermarks((log) => (log === orders ? 17 : 0));
   manager.abandon();
   const again = await open(fs);

@@ -55,6 +55,7 @@ test('logs, high watermarks and the broker epoch come back after a clean shutdow
   for (let i = 0; i < 20; i++) append(log, batchOfSize(500));
   const bytes = await readAll(log);
   log.advanceLogStartOffset(1, 20);
+  await log.flush();
   await manager.checkpointHighWatermarks(() => 17);
   await manager.shutdown({ brokerEpoch: 42 });
   assert.equal(Buffer.from(readSmallFile(fs, marker) ?? []).toString(), '{"version":0,"brokerEpoch":42}');

@@ -91,6 +91,7 @@ test('a checkpoint that somebody reads stays as it was, and the log directory on
   const fs = new MemoryFs();
   const manager = await open(fs);
   append(await manager.getOrCreate(key, config), batchOf(['a']));
+  await logOf(manager, 'orders').flush();
   await manager.checkpointHighWatermarks(() => 0);
   const file = fs.open('/data/replication-offset-checkpoint', 'read');
   await manager.checkpointHighWatermarks(() => 1);

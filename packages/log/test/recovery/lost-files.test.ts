@@ -132,6 +132,48 @@ test('truncating a segment that ends inside a batch removes the partial batch', 
   }
 });
 
+/** Offsets 0-3, with a roll at 2, and a saved high watermark but no saved recovery point. */
+async function committedLog({ isSynced }: { isSynced: boolean }) {
+  const disk = new MemoryFs({ nowMs: () => startMs });
+  const { manager } = await open(disk);
+  const log = await manager.getOrCreate(keyOf('t'), defaultLogConfig);
+  for (let baseOffset = 0; baseOffset < 4; baseOffset++) {
+    if (baseOffset === 2) log.roll(startMs);
+    if (baseOffset === 2) await log.flush();
+    log.appendAsFollower(batchOf(['value'], { baseOffset, leaderEpoch: 0, timestamp: startMs }));
+  }
+  if (isSynced) await log.flush();
+  await manager.checkpointHighWatermarks(() => 4);
+  return { disk, log, running: manager };
+}
+
+test('the high watermark reveals an emptied active segment above the recovery point', async () => {
+  const { disk } = await committedLog({ isSynced: true });
+  disk.crash('loseUnsynced', new Prng(1));
+  putFile(disk, pathOf(2), nothing);
+  const { manager, reports } = await open(disk);
+  assert.deepEqual([manager.damagedLogs, reports.map(({ path }) => path)], [1, [pathOf(2)]]);
+  assert.match(reports[0]?.problem ?? '', /offsets 2-3 were committed/);
+});
+
+test("an empty active segment is not damage if a follower had not synced the leader's committed records", async () => {
+  const { disk } = await committedLog({ isSynced: false });
+  disk.crash('loseUnsynced', new Prng(1));
+  const { manager, reports } = await open(disk);
+  assert.deepEqual([logOf(manager, 't').logEndOffset, manager.damagedLogs, reports], [2, 0, []]);
+});
+
+test('an empty active segment is not damage after a truncation below the high watermark', async () => {
+  for (const endOffset of [2, 0]) {
+    const { disk, log, running } = await committedLog({ isSynced: true });
+    if (endOffset === 0) log.truncateFullyAndStartAt(0);
+    else log.truncateTo(endOffset);
+    running.abandon();
+    const { manager, reports } = await open(disk);
+    assert.deepEqual([logOf(manager, 't').logEndOffset, manager.damagedLogs, reports], [endOffset, 0, []]);
+  }
+});
+
 test('a missing first segment is found before any recovery point has been saved', async () => {
   const disk = await stoppedLog('crash');
   disk.unlink('/data/recovery-point-offset-checkpoint');
