@@ -139,6 +139,8 @@ class Loader {
     if (this.#report.lostDurableRecords) {
       sometimes('log: records below the recovery point are gone');
       this.#options.onDamage?.();
+      // A clean shutdown records the exact end. Even with nothing to salvage, an only copy must skip the lost offsets.
+      this.#hasSalvage ||= hadCleanShutdown;
     }
     this.#epochs.truncateFromEnd(this.#segments.endOffset);
     this.#epochs.truncateFromStart(this.#segments.startOffset);

@@ -174,6 +174,18 @@ test('an empty active segment is not damage after a truncation below the high wa
   }
 });
 
+test('an only copy does not reuse the offsets that its active segment lost after a clean shutdown', async () => {
+  for (const keptBatches of [0, 1]) {
+    const disk = await stoppedLog('clean', [10]);
+    const whole = disk.contentOf(pathOf(10)) ?? assert.fail();
+    putFile(disk, pathOf(10), Buffer.from(whole.subarray(0, [...eachBatch(whole)][keptBatches])));
+    const log = logOf((await open(disk)).manager, 't');
+    assert.ok(log.current.hasSalvage);
+    assert.deepEqual(await log.upkeep.salvage(1), { lost: [{ firstOffset: 10 + keptBatches, lastOffset: 11 }] });
+    assert.equal(log.logEndOffset, 12);
+  }
+});
+
 test('a missing first segment is found before any recovery point has been saved', async () => {
   const disk = await stoppedLog('crash');
   disk.unlink('/data/recovery-point-offset-checkpoint');
