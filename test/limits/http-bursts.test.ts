@@ -120,6 +120,15 @@ function schemaTests(): void {
     assert.match(reply.text, /42205.*67108864/);
     await expectAllServed(10, () => get('/schemas?limit=10'));
   });
+
+  test('50 lists of large schemas are serialized in separate turns', async (context) => {
+    context.after(() => broker.closeSockets());
+    const stallMs = await broker.capped.longestStallMs(async () => {
+      await Promise.all(times(50, () => broker.send(broker.apiPort, headOf('GET /schemas?limit=20'))));
+      await broker.whenIdle();
+    });
+    assert.ok(stallMs < 1_500, `${stallMs} ms of CPU time`);
+  });
 }
 
 describe('ordinary HTTP load on a broker with 1 GiB', { skip: skipUnlessLinux }, () => {

@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { during } from '@jackdaw/base';
+import { during, Slices } from '@jackdaw/base';
 import {
   ApiError,
   badRequest,
@@ -185,7 +185,7 @@ export class SchemaRegistry {
 
   /** A read whose response does not fit is repeated once there is memory, so that it holds nothing while it waits. */
   async #answerWithin(scope: RequestScope, request: RegistryRequest, caller: Caller): Promise<RegistryAnswer> {
-    const answer = (): Promise<RegistryAnswer> => this.#answer(request, caller, { mayForward: true });
+    const answer = (): Promise<RegistryAnswer> => this.#answer(request, caller, { mayForward: true, scope });
     if (request.method !== 'GET') return answer();
     const answerOrSize = await answer().then((first) => {
       const bytes = Buffer.byteLength(first.text);
@@ -199,7 +199,7 @@ export class SchemaRegistry {
   async #answer(
     request: RegistryRequest,
     caller: Caller,
-    { mayForward }: { readonly mayForward: boolean },
+    { mayForward, scope }: { readonly mayForward: boolean; readonly scope?: RequestScope },
   ): Promise<RegistryAnswer> {
     const url = `http://registry${request.url}`;
     if (!URL.canParse(url)) throw badRequest('the path of the request is not valid');
@@ -207,7 +207,15 @@ export class SchemaRegistry {
     const { parts, context } = parsePath(pathname);
     const { route, parameters } = findRoute(request.method, parts);
     const call: Call = { parameters, query, context, caller, body: request.body };
-    if ('read' in route) return answerOf(await audited(caller, () => this.#withWork(caller, () => this.#read(route, call))));
+    if ('read' in route) {
+      const body = await audited(caller, () => this.#withWork(caller, () => this.#read(route, call)));
+      if (scope !== undefined && Array.isArray(body)) {
+        // A list can take a whole turn to serialize, and the reads that waited for the log all resume together.
+        await new Promise<void>(new Slices(workOf(route), this.#host, { owner: scope.owner }).next);
+        scope.signal.throwIfAborted();
+      }
+      return answerOf(body);
+    }
     const forward = async (): Promise<RegistryAnswer> => {
       if (mayForward) await this.#host.prepareWrite();
       if (mayForward && this.#host.leadership() !== null) return this.#host.forward(request, caller);
