@@ -17,7 +17,7 @@
  *    candidate held X, which is newer than the wipe, so d cannot have been in Q. So T is at most X's term, and X's leader holds
  *    whatever Q committed. A majority counts d′ only once X is known to be committed, and therefore never misses a decision of
  *    Q.
- * 4. A candidate or leader that does not yet know that X is committed counts the old identities (see voter-history.ts). Its
+ * 4. A candidate or leader that does not yet know that X is committed counts the old identities (see voter-book.ts). Its
  *    majorities contain only intact disks, so they share an intact node with every newer majority.
  *
  * A voter with no recorded identity is accepted with any directory, so that a new cluster can form. It is protected once its

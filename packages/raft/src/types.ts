@@ -172,7 +172,7 @@ export interface RaftOptions {
   readonly directoryId: string;
   /**
    * The statically configured voters, used until the log contains a voter set. A node that is not listed is an observer. If the
-   * list is empty, the node discovers the quorum through `setContacts`.
+   * list is empty, the node discovers the quorum through `lookAt`.
    */
   readonly voters: readonly NodeId[];
   /** The minimum election timeout. Each actual timeout is random in [electionTicks, 2·electionTicks). */
