@@ -65,7 +65,7 @@ function turnTests(): void {
     await post('/consumers/g', { name: 'cut', 'auto.offset.reset': 'earliest' });
     await post('/consumers/g/instances/cut/assignments', { partitions: [{ topic: 'cut', partition: 0 }] });
     const path = '/consumers/g/instances/cut/records?timeout=30000&max_bytes=1';
-    const nextOffset = async (): Promise<number> => JSON.parse((await get(path)).text)[0].offset;
+    const nextOffset = async (): Promise<number> => Number(/"offset":(\d+)/.exec((await get(path)).text)?.[1]);
     // Together, the responses exceed what the kernel buffers for a client that does not read.
     await broker.send(broker.apiPort, headOf(`GET ${path}`).repeat(16));
     await broker.whenIdle();
@@ -77,9 +77,9 @@ function turnTests(): void {
 
   test('600 listings of 5,000 partitions that are not read do not exhaust the memory', async (context) => {
     await broker.capped.createTopic('wide', { partitions: 5_000 });
-    const [cluster] = JSON.parse((await get('/v3/clusters')).text).data;
+    const [, clusterId = ''] = /"cluster_id":"([^"]+)"/.exec((await get('/v3/clusters')).text) ?? [];
     context.after(() => broker.closeSockets());
-    const head = headOf(`GET /v3/clusters/${cluster.cluster_id}/topics/wide/partitions`);
+    const head = headOf(`GET /v3/clusters/${clusterId}/topics/wide/partitions`);
     await Promise.all(times(600, () => broker.send(broker.apiPort, head)));
     assert.equal((await broker.api('alice').ask('GET', '/topics/wide/partitions')).status, 200);
     await broker.whenIdle();
