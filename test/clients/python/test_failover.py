@@ -100,6 +100,8 @@ class Failover(unittest.TestCase):
         coordinator = self.admin.describe_consumer_groups([group])[group].result(patience_s).coordinator.id
         dev("kill", str(coordinator))
         try:
+            # The old client may queue its next request on the dead connection, where it would time out.
+            self.admin = AdminClient({"bootstrap.servers": bootstrap})
             wait_until("the broker to be fenced", lambda: coordinator not in self.partition().isrs)
             self.assertIn(coordinator, producer.list_topics(self.topic, timeout=patience_s).brokers)
         finally:

@@ -126,6 +126,7 @@ test('a long answer is written in slices of the event loop, and what cannot be e
       access: { guardFor: () => openGuard },
       budgets: { of: () => null },
       admission: { maxElements: 200_000, costOf: () => null },
+      responseMemory: { isFull: false },
     };
     const observer = { onResponse: () => undefined, onError: () => errors++, onRejected: notExpected, onClosed: notExpected };
     const dispatcher = new Dispatcher(broker as unknown as BrokerServices, [handler], observer);

@@ -51,6 +51,7 @@ const own = new Set([
   'jackdaw.coordinator.max.bytes',
   'jackdaw.durability',
   'jackdaw.fenced.broker.listing.ms',
+  'jackdaw.http.password.sources',
   'jackdaw.ignored.guards',
   'jackdaw.jaas.file',
   'jackdaw.log.min.free.bytes',
