@@ -122,7 +122,7 @@ limitTest('idle consumers delay neither the producers nor the other consumers of
   const connection = await broker.open('flood');
   const records = batchOf(1);
   const topicData = [{ name: 'steady', partitionData: Array.from({ length: 5_000 }, () => ({ index: 0, records })) }];
-  const produced = await connection.request({ ...apis.produce, version: 9, body: { acks: 1, timeoutMs: 10_000, topicData } });
+  const produced = await connection.request({ ...apis.produce, version: 9, body: { acks: -1, timeoutMs: 10_000, topicData } });
   assert.equal(produced.responses[0]?.partitionResponses.at(-1)?.errorCode, ErrorCode.NONE);
   const fetched = await connection.request({ ...apis.fetch, version: 12, body: wideFetch('steady', 5_000) });
   assert.equal(fetched.responses[0]?.partitions[0]?.highWatermark, 5_000);
