@@ -87,7 +87,7 @@ const unreadable: readonly (readonly [name: string, type: string, schema: string
     'PROTOBUF',
     proto('message M { repeated int64 a = 1; }'),
     Buffer.concat([Buffer.of(0, 10, 128, 128, 120), Buffer.alloc(120 * 16_384, '1')]),
-    /more than 1300000 bytes/,
+    /more than 1300000 numbers/,
   ],
   ['deeply nested JSON', 'JSON', '{}', Buffer.from('['.repeat(400_000) + ']'.repeat(400_000)), /deeper than 500|of memory/],
 ];

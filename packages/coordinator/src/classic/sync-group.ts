@@ -75,16 +75,22 @@ function validateSync(group: ClassicGroup, request: SyncGroupRequest): number {
     : ErrorCode.NONE;
 }
 
-function writeAssignments(state: ShardState, group: ClassicGroup, request: SyncGroupRequest): void {
+/** A member that the leader passed over gets an empty assignment. Ids that are not members are dropped. */
+function memberAssignments(group: ClassicGroup, request: SyncGroupRequest): Map<string, Uint8Array> {
   const given = new Map(request.assignments.map(({ memberId, assignment }) => [memberId, assignment]));
-  // A member that the leader passed over gets an empty assignment; ids that are no members are dropped.
-  const assignments = new Map(Array.from(group.members.keys(), (memberId) => [memberId, given.get(memberId) ?? emptyBytes]));
+  return new Map(Array.from(group.members.keys(), (memberId) => [memberId, given.get(memberId) ?? emptyBytes]));
+}
+
+function writeAssignments(state: ShardState, group: ClassicGroup, request: SyncGroupRequest): void {
+  // The callback can outlive the write, so it must not capture the request.
+  const assignments = memberAssignments(group, request);
+  const writtenGenerationId = request.generationId;
   writeGroup(state, {
     group,
     record: groupMetadataRecord(group, assignments),
     onDone: (error) => {
       // A rebalance may have begun meanwhile; then this assignment is nobody's.
-      if (group.state !== 'CompletingRebalance' || group.generationId !== request.generationId) {
+      if (group.state !== 'CompletingRebalance' || group.generationId !== writtenGenerationId) {
         sometimes('groups: assignment of a generation that is over');
         return;
       }
