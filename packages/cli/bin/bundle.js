@@ -1,5 +1,5 @@
-// The command line in one file, made by `npm run build` (scripts/bundle.mjs), and how it is started: with the bytecode that V8
-// made of it at build time, where that fits (docs/decisions/0010-one-file-to-start.md).
+// Loads the single-file CLI bundle built by `npm run build` (scripts/bundle.mjs). Uses the V8 bytecode cached at build time if
+// it matches this bundle and this Node build (docs/decisions/0010-one-file-to-start.md).
 const { readdirSync, readFileSync, statSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const path = require('node:path');
@@ -12,25 +12,28 @@ const { Script } = require('node:vm');
  */
 
 const bundle = path.join(__dirname, '../dist/jackdaw.cjs');
-/** What it belongs to ({@link cacheHeader}), then what `createCachedData` gave. */
+/** The bytecode cache file: a {@link cacheHeader} followed by the output of `createCachedData`. */
 const codeCache = path.join(__dirname, '../dist/jackdaw.cache');
 const packages = path.join(__dirname, '../..');
 
-/** The file begins with a comment that names its content: V8 would take bytecode of any other file of the same length. */
+/**
+ * The length of the bundle's leading content-id comment. Without the id, V8 would accept bytecode for any source of the same
+ * length.
+ */
 const idLength = 72;
 
 /**
- * Whether the one file is what the sources were compiled to: after a `tsc -b` alone it is not, and the single modules are
- * run. True also where the compiler has left no notes, as in the image: there nothing is compiled any more.
+ * Whether the bundle is at least as new as the compiled modules. It is stale after a plain `tsc -b`, and the modules are run
+ * instead. A bundle counts as fresh if there are no tsbuildinfo files, as in the container image.
  */
 function isBundleFresh() {
   const made = modifiedMs(bundle);
   return made > 0 && readdirSync(packages).every((name) => modifiedMs(path.join(packages, name, 'dist/src.tsbuildinfo')) <= made);
 }
 
-/** Evaluates the file: a function expression that takes what Node gives to a CommonJS module, and the file's own path. */
+/** Evaluates the bundle, which is a function expression that takes the CommonJS module arguments and the bundle's path. */
 function loadBundle({ withCache = true } = {}) {
-  // All ASCII (the build sees to that): no decoding, and V8 uses the bytes where they are.
+  // The build guarantees ASCII, so reading as latin1 avoids decoding and lets V8 use the bytes directly.
   const source = readFileSync(bundle, 'latin1');
   const cachedData = withCache ? readCache(source) : undefined;
   const script = new Script(source, { filename: bundle, cachedData });
@@ -48,7 +51,7 @@ function loadBundle({ withCache = true } = {}) {
 function cacheHeader(source) {
   const { version, arch, platform, config } = process;
   const header = `${source.slice(0, idLength)}${version} ${platform} ${arch} ${JSON.stringify(config)}`;
-  // V8 would copy what does not begin at a multiple of its words.
+  // Pad to a word boundary, because V8 copies cached data that is not aligned.
   return header.padEnd(8 * Math.ceil(header.length / 8));
 }
 
@@ -62,7 +65,7 @@ function readCache(source) {
     const header = cacheHeader(source);
     if (bytes.toString('latin1', 0, header.length) === header) return bytes.subarray(header.length);
   } catch {
-    // Never made, or not to be read: the source alone does.
+    // The cache is missing or unreadable, so compile from source.
   }
   return undefined;
 }

@@ -1,14 +1,13 @@
 #!/usr/bin/env node
-// The jackdaw command. The program itself is in ../src and is built to ../dist; this file only starts it: from the one file that
-// holds all of it, where that is up to date, so that a broker and short commands start quickly; else from the single modules,
-// with Node's compile cache where Node has one (22.1 and later). CommonJS, like all in this directory: Node's loader of ES
-// modules takes 10 ms to start.
+// Launcher for the jackdaw command, whose sources are in ../src and are built to ../dist. For fast startup it runs the
+// single-file bundle if that is up to date. Otherwise it loads the individual modules, with Node's compile cache on 22.1 and
+// later. This directory uses CommonJS because Node's ES module loader takes 10 ms to start.
 expectVersion(20, 19);
 const nodeModule = require('node:module');
 const { isBundleFresh, loadBundle } = require('./bundle.js');
 
-// Syncs of a log directory take up to 4 threads of Node's pool at a time, and a disk that hangs does not give them back. With
-// the usual 4 nothing could be read, no name looked up and no metadata committed until then. Read when the pool is first used.
+// Fsyncs of one log directory can occupy 4 libuv threads, and a hung disk never releases them. With the default pool of 4, that
+// would block all reads, DNS lookups and metadata commits. libuv reads this variable when the pool is first used.
 if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '12';
 
 /**

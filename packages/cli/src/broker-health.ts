@@ -1,8 +1,8 @@
 /**
- * What brokers on a host say about themselves while they serve no clients: asked of their admin servers (`/health/ready`).
+ * Queries the admin servers on a host (`/health/ready`) to find out why its brokers are not serving clients.
  *
- * A broker that waits for others closes every connection of a client, which looks like a listener that wants TLS. The admin
- * server is up before, on 9644 or one of the next ports; where it cannot be reached from here, nothing is known.
+ * A broker that is waiting for its peers closes every client connection, which looks like a listener that expects TLS. Its
+ * admin server is already up, on port 9644 or one of the following ports. Unreachable admin servers are ignored.
  */
 const firstAdminPort = 9644;
 const adminPorts = 10;
@@ -13,7 +13,7 @@ export interface BrokerHealth {
   readonly reasons: readonly string[];
 }
 
-/** The brokers that are not ready, with their reasons. `given` is an admin port that the environment names. */
+/** Returns the brokers that are not ready, with their reasons. `given` is an extra admin port from the environment. */
 export async function unreadyBrokers(host: string, given: number | undefined): Promise<BrokerHealth[]> {
   const ports = new Set(Array.from({ length: adminPorts }, (_unused, i) => firstAdminPort + i));
   if (given !== undefined) ports.add(given);
@@ -33,7 +33,7 @@ async function askHealth(host: string, adminPort: number): Promise<BrokerHealth 
     if (!Array.isArray(reasons)) return undefined;
     return { adminPort, reasons: reasons.filter((reason) => typeof reason === 'string') };
   } catch {
-    // Nobody there, or no broker.
+    // Nothing listens on this port, or the listener is not a broker.
     return undefined;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The broker package, loaded only when a command needs it: a broker is much code to load.
+ * Loads the broker package on demand, because it is large and most commands do not need it.
  */
 import type * as brokerPackage from '@jackdaw/broker';
 import type { Codecs } from '@jackdaw/protocol';
@@ -7,13 +7,13 @@ import { expectNativeDatabase } from './native-database.ts';
 
 type BrokerPackage = typeof brokerPackage;
 
-/** One export of the broker package. */
+/** Loads the broker package and returns one of its exports. */
 export async function fromBroker<Name extends keyof BrokerPackage>(name: Name): Promise<BrokerPackage[Name]> {
   expectNativeDatabase();
   return (await import('@jackdaw/broker'))[name];
 }
 
-/** The record codecs alone, without the rest of the broker. */
+/** Loads only the compression codecs, without the rest of the broker. */
 export async function loadCodecs(): Promise<Codecs> {
   return (await import('@jackdaw/broker/codecs')).nodeCodecs;
 }

@@ -1,9 +1,12 @@
 /**
- * Settings of all brokers, from each by itself: while a configuration is changed they differ.
+ * Reads configs from each broker individually, because they can differ during a config change.
  */
 import { BrokerFanOut, describeConfigs, type Cluster } from '@jackdaw/client';
 
-/** By broker and key, of those that answer. Rejects when this user may not read configurations. */
+/**
+ * Returns the values by broker id and key, omitting unresponsive brokers. Rejects if the user is not authorized to describe
+ * configs.
+ */
 export async function settingsOfBrokers(
   cluster: Cluster,
   keys: readonly string[],

@@ -1,8 +1,8 @@
 /**
- * How this program was called, so that every command in a hint can be typed as it is printed.
+ * Records how this program was invoked, so that the commands in hints can be run exactly as printed.
  *
- * Texts name commands in backquotes, as `jackdaw topic list`. Before a person reads them, the program's name becomes the one that
- * the shell knows, and the options are repeated without which the command would be about another cluster.
+ * Messages quote commands in backticks, such as `jackdaw topic list`. Before printing, `jackdaw` is replaced with the name that
+ * works in the user's shell, and the options that select the cluster are appended.
  */
 import { existsSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
@@ -11,17 +11,17 @@ import type { GlobalArgs } from './command.ts';
 type Env = Readonly<Record<string, string | undefined>>;
 
 export interface Call {
-  /** `jackdaw`, or from a clone of the repository what was typed there. */
+  /** The command that starts this program: `jackdaw`, or a path when run from a clone of the repository. */
   readonly program: string;
-  /** Options that say which cluster is meant, each after a blank. */
+  /** The options that select the cluster, each preceded by a space. */
   readonly connection: string;
-  /** The same for `dev` commands: their directory. */
+  /** The `--data-dir` option for `dev` commands, preceded by a space, or an empty string. */
   readonly place: string;
-  /** Where the commands have to be typed, because they name what lies there; null: anywhere. */
+  /** The directory that suggested commands must be run from because they contain relative paths. Null if any directory works. */
   readonly directory: string | null;
 }
 
-/** A call of which only the program is known. */
+/** Returns an invocation with only the program name and no options. */
 export function bareCall(env: Env): Call {
   const program = programName(env, process.argv[1] ?? '');
   return { program, connection: '', place: '', directory: program === 'jackdaw' || namesRoot(program) ? null : process.cwd() };
@@ -39,23 +39,23 @@ export function callOf(args: GlobalArgs, env: Env): Call {
   return typeof dataDir === 'string' ? aboutCluster(call, dataDir) : call;
 }
 
-/** The same call about the development cluster in this directory, as it is to be named. */
+/** Returns a copy of the invocation that targets the development cluster in `dataDir`. */
 export function aboutCluster(call: Call, dataDir: string): Call {
   const place = ` --data-dir ${shellWord(dataDir)}`;
   return { ...call, place, directory: isAbsolute(dataDir) ? call.directory : process.cwd() };
 }
 
-/** Whether a file is named by its whole path. */
+/** Whether the program is given by an absolute path. */
 function namesRoot(program: string): boolean {
   return /^(node )?["']?(\/|[A-Za-z]:\\)/.test(program);
 }
 
-/** The text with its commands as they can be typed here. */
+/** Rewrites each backticked `jackdaw` command in the text so that it can be run as printed. */
 export function typeable(text: string, call: Call): string {
   return text.replace(/`jackdaw ([^`]+)`/g, (_whole, words: string) => `\`${completeCommand(words, call)}\``);
 }
 
-/** One command line, of the words behind `jackdaw`. */
+/** Builds a runnable command line from the arguments that follow `jackdaw`. */
 export function completeCommand(words: string, call: Call): string {
   const isGiven = (option: RegExp): boolean => option.test(words);
   if (/^dev\b/.test(words)) return `${call.program} ${words}${isGiven(/ --(data-dir|help)\b/) ? '' : call.place}`;
@@ -63,7 +63,7 @@ export function completeCommand(words: string, call: Call): string {
   return `${call.program} ${words}${needsCluster ? call.connection : ''}`;
 }
 
-/** A word as a shell reads it: sh and its like, or on Windows cmd.exe and PowerShell. */
+/** Quotes an argument if needed, for a POSIX shell or, on Windows, for cmd.exe and PowerShell. */
 export function shellWord(word: string, platform: string = process.platform): string {
   if ((platform === 'win32' ? /^[\w.\\/:@%+,=-]+$/ : /^[\w./:@%+,=-]+$/).test(word)) return word;
   return platform === 'win32' ? `"${word}"` : `'${word.replaceAll("'", String.raw`'\''`)}'`;
@@ -73,14 +73,14 @@ function optionWords(option: string, value: string | undefined): string[] {
   return value === undefined ? [] : [` ${option} ${shellWord(value)}`];
 }
 
-/** Hints end up in the logs of CI systems. */
+/** Masks the value of a secret property, because hints end up in CI logs. */
 export function withoutSecret(property: string): string {
   return property.replace(/^(.*?(?:password|jaas|secret|keystore\.key)[^=]*=).+$/is, '$1…');
 }
 
 /**
- * What the shell in this directory takes for this program. From a clone of the repository it is not on the PATH, and npx knows
- * it only in a project that has it: elsewhere the way to the file that was started is right.
+ * Returns the command that starts this program from the current directory. A repository clone is not on the PATH, and npx finds
+ * the program only in a project that depends on it. In those other cases, the path of the started script is used.
  */
 function programName(env: Env, script: string): string {
   const launcher = join(dirname(script), '..', ...programPath);
@@ -94,7 +94,7 @@ function programName(env: Env, script: string): string {
 
 const programPath = ['packages', 'cli', 'bin', 'jackdaw.js'] as const;
 
-/** Whether npx finds the command from here without asking a registry. */
+/** Whether npx can find the command from the current directory without contacting a registry. */
 function isInProject(): boolean {
   for (let directory = process.cwd(); ; directory = dirname(directory)) {
     if (existsSync(join(directory, 'node_modules', '.bin', 'jackdaw'))) return true;
@@ -102,13 +102,13 @@ function isInProject(): boolean {
   }
 }
 
-/** A file here is only run when its directory is named. */
+/** Returns a shell path for the file. A file in the current directory needs a `./` prefix to be executed. */
 function pathFromHere(file: string): string {
   const path = relativeFromHere(file) ?? file;
   return shellWord(path.includes(sep) ? path : `.${sep}${path}`);
 }
 
-/** Undefined for what is not below this directory. */
+/** Returns the path relative to the current directory, or undefined if the file is outside it. */
 function relativeFromHere(file: string): string | undefined {
   const path = relative(process.cwd(), file);
   return path.startsWith('..') || isAbsolute(path) ? undefined : path;

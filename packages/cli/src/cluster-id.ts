@@ -1,7 +1,7 @@
-/** Ids for clusters and directories, in Kafka's form. */
+/** Generates cluster and directory ids in Kafka's format. */
 import { randomBytes } from 'node:crypto';
 
-/** 128 bits as 22 characters of base64url; never such that a command line could take it for an option. */
+/** Returns 128 random bits as 22 base64url characters. The id never starts with `-`, so it cannot be mistaken for an option. */
 export function randomClusterId(): string {
   for (;;) {
     const id = randomBytes(16).toString('base64url');

@@ -1,15 +1,15 @@
 /**
- * What a command is, and what it is given to run with.
+ * The types that define a command and its execution context.
  *
- * `manifest.ts` names every command with its one-line description; the file of a command is only imported when it is the
- * one that was asked for. A command declares its options to yargs and gets them back typed.
+ * `manifest.ts` lists every command with a one-line description, and a command's module is imported only when that command
+ * runs. Each command declares its options with yargs and receives them typed.
  */
 import type { Argv } from 'yargs';
 import type { Cluster } from '@jackdaw/client';
 import type { ExitCode } from './failure.ts';
 import type { Output } from './output/output.ts';
 
-/** Options that every command takes, as yargs delivers them. */
+/** The global options, as parsed by yargs. */
 export interface GlobalArgs {
   readonly 'bootstrap-server': string | undefined;
   readonly profile: string | undefined;
@@ -24,24 +24,24 @@ export interface GlobalArgs {
 }
 
 export interface ConnectOptions {
-  /** Records will be read or written; loads the compression codecs. */
+  /** Loads the compression codecs, for commands that read or write records. */
   readonly withCodecs?: boolean;
 }
 
-/** The surroundings of one run. */
+/** The environment in which a command runs. */
 export interface Context {
   readonly out: Output;
   readonly globals: GlobalArgs;
-  /** Where commands look for a cluster: flag, environment, profile or localhost:9092. */
+  /** The bootstrap servers, from the flag, the environment or the profile, or localhost:9092 by default. */
   readonly bootstrap: string;
   readonly timeoutMs: number;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly stdin: NodeJS.ReadStream;
-  /** Aborted by the first Ctrl-C, SIGTERM or SIGHUP, for commands that end in order (`endsInOrder` in the manifest). */
+  /** Aborted by the first Ctrl-C, SIGTERM or SIGHUP, for commands that the manifest marks for graceful shutdown. */
   readonly signal: AbortSignal;
-  /** Aborted when nobody reads standard output any more (`| head`), or it cannot be written. */
+  /** Aborted when standard output is closed by its reader (`| head`) or a write to it fails. */
   readonly outputClosed: AbortSignal;
-  /** A connected cluster, closed by `main` after the command. */
+  /** Connects to the cluster. `main` closes the connection after the command finishes. */
   connect(options?: ConnectOptions): Promise<Cluster>;
 }
 
@@ -55,7 +55,7 @@ interface TypedCommand<Args extends GlobalArgs> {
   readonly run: (args: Args, context: Context) => Promise<ExitCode | void>;
 }
 
-/** Ties the options that `build` declares to the type that `run` gets. */
+/** Defines a command whose `run` arguments are typed by the options that `build` declares. */
 export function defineCommand<Args extends GlobalArgs>(command: TypedCommand<Args>): Command {
   return {
     build: (yargs) => command.build(yargs),
@@ -63,14 +63,14 @@ export function defineCommand<Args extends GlobalArgs>(command: TypedCommand<Arg
   };
 }
 
-/** A named command: one word (`produce`) or a group with words of its own (`topic create`). */
+/** A manifest entry for a top-level command (`produce`) or a subcommand of a group (`topic create`). */
 export interface CommandEntry {
-  /** With its positionals, as yargs writes them: `create <topics..>`. */
+  /** The command name and its positional arguments in yargs syntax, such as `create <topics..>`. */
   readonly usage: string;
   readonly aliases?: readonly string[];
   readonly describe: string;
   readonly load: () => Promise<{ readonly command: Command }>;
-  /** Ctrl-C lets it end in order, by the context's signal; the others end at once. */
+  /** If set, Ctrl-C aborts the context's signal so that the command can shut down gracefully. Other commands exit immediately. */
   readonly endsInOrder?: true;
 }
 

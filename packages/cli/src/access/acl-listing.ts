@@ -1,5 +1,5 @@
 /**
- * Access control lists as tables, and as Kafka's tool prints them.
+ * Formats ACLs as tables and in the output format of kafka-acls.
  */
 import type { Acl } from '@jackdaw/client';
 import type { Listing } from '../output/output.ts';
@@ -30,7 +30,7 @@ function sortKey({ principal, resourceType, resourceName, permission, operation,
   return JSON.stringify([principal, resourceType, resourceName, permission, operation, host]);
 }
 
-/** As in `Current ACLs for resource `…`: ` and a line for each entry. */
+/** Formats ACLs like kafka-acls: a "Current ACLs for resource" heading per resource, then one line per entry. */
 export function kafkaLines(verb: 'Current' | 'Adding', acls: readonly Acl[]): string[] {
   const byResource = new Map<string, string[]>();
   for (const acl of acls) {

@@ -1,7 +1,7 @@
 /**
- * Words of the command line about access control lists, turned into entries: who, what, with which resources, from where.
+ * Parses ACL command-line arguments into principals, operations, resources and hosts.
  *
- * A name with a star at its end stands for all names that begin so, as people write it; Kafka's tools need an option for that.
+ * A resource name with a trailing `*` is a prefix pattern. Kafka's tools need a separate option for that.
  */
 import { isIP } from 'node:net';
 import type { Acl } from '@jackdaw/client';
@@ -21,7 +21,7 @@ import { nearestName } from '../input/suggest.ts';
 
 export type Resource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
 
-/** The options that name resources, with the type that each stands for. */
+/** Maps each resource option to its ACL resource type. */
 const resourceOptions = {
   topic: 'TOPIC',
   group: 'GROUP',
@@ -48,7 +48,7 @@ export function withResources<T>(yargs: Argv<T>): Argv<T & ResourceArgs> {
     .option('resource-pattern-type', text('resource-pattern-type', 'literal or prefixed: takes the names as they stand'));
 }
 
-/** In the order of the options. */
+/** Returns the resources named by the options, in the order of `resourceOptions`, with the cluster last. */
 export function resourcesOf(args: ResourceArgs): Resource[] {
   const pattern = patternOf(args['resource-pattern-type']);
   const named = Object.entries(resourceOptions).flatMap(([option, resourceType]) =>
@@ -78,7 +78,7 @@ function resourceOf(resourceType: AclResourceName, name: string, pattern: AclPat
   return { resourceType, resourceName: isPrefix ? name.slice(0, -1) : name, patternType: isPrefix ? 'PREFIXED' : 'LITERAL' };
 }
 
-/** An entry for a host name would never count: brokers see addresses. */
+/** Validates `--host` values. Host names are rejected because brokers match ACLs against IP addresses only. */
 export function hostsOf(given: readonly string[] | undefined): readonly string[] {
   for (const host of given ?? []) {
     const [address = '', bits, ...rest] = host.split('/');
@@ -88,19 +88,19 @@ export function hostsOf(given: readonly string[] | undefined): readonly string[]
   return given ?? ['*'];
 }
 
-/** `alice` is `User:alice`, and `*` is everybody. */
+/** Adds the `User:` prefix unless the name already has a principal type. `*` matches every user. */
 export function principalOf(name: string): string {
   if (name === '') throw new UsageError('the name of the user is empty', 'use "*" for everybody');
   return /^[A-Za-z]+:/.test(name) ? name : `User:${name}`;
 }
 
-/** What Kafka's own tool grants to producers and consumers. */
+/** The operations that kafka-acls grants for `--producer` and `--consumer`. */
 const roles: Readonly<Record<string, Partial<Record<AclResourceName, readonly AclOperationName[]>>>> = {
   produce: { TOPIC: ['WRITE', 'DESCRIBE', 'CREATE'], TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE'], CLUSTER: ['IDEMPOTENT_WRITE'] },
   consume: { TOPIC: ['READ', 'DESCRIBE'], GROUP: ['READ'] },
 };
 
-/** The operations that the words stand for on such a resource. */
+/** Expands operation and role names, which may be comma-separated, into the operations for the given resource type. */
 export function operationsOf(words: readonly string[], resourceType: AclResourceName): AclOperationName[] {
   const found = words
     .flatMap((word) => word.split(','))
@@ -128,12 +128,12 @@ function supportedBy(resourceType: AclResourceName): AclOperationName[] {
   return names.filter((name) => numbers.includes(AclOperation[name]));
 }
 
-/** `DESCRIBE_CONFIGS` → `describe-configs`. */
+/** Converts an enum name to its command-line form, such as `DESCRIBE_CONFIGS` to `describe-configs`. */
 export function wordOf(name: string): string {
   return name.toLowerCase().replaceAll('_', '-');
 }
 
-/** As people write it: `topic orders-*`. */
+/** Formats a resource for display, such as `topic orders-*`. */
 export function resourceText({ resourceType, resourceName, patternType }: Resource): string {
   if (resourceType === 'CLUSTER') return 'cluster';
   return `${wordOf(resourceType)} ${resourceName}${patternType === 'PREFIXED' ? '*' : ''}`;

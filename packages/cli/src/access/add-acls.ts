@@ -1,5 +1,5 @@
 /**
- * What `jackdaw acl allow` and `jackdaw acl deny` share: all but the permission.
+ * The shared implementation of `jackdaw acl allow` and `jackdaw acl deny`, which differ only in the permission type.
  */
 import { createAcls, type Acl } from '@jackdaw/client';
 import { defineCommand, type Command } from '../command.ts';

@@ -1,5 +1,6 @@
 /**
- * What `jackdaw quota set` and `jackdaw quota remove` share: the change, and what is left after it.
+ * The shared implementation of `jackdaw quota set` and `jackdaw quota remove`: applies the change and lists the resulting
+ * quotas.
  */
 import { alterQuotas, listQuotas, type EntityQuotas, type QuotaEntity } from '@jackdaw/client';
 import type { Context } from '../command.ts';
@@ -22,7 +23,7 @@ export async function changeQuotas(
   );
 }
 
-/** Of a user there may be quotas for single clients too. */
+/** Whether a listed entity is exactly the requested one. Listing a user's quotas also returns its per-client-id quotas. */
 function isSame({ entity }: EntityQuotas, wanted: QuotaEntity): boolean {
   return Object.keys(entity).length === Object.keys(wanted).length;
 }

@@ -1,21 +1,21 @@
 /**
- * How the brokers of a cluster decide on requests: what the authorizer of each is set to.
+ * Reads each broker's authorizer settings.
  *
- * Entries of access control lists can be made before there is an authorizer. So whoever changes or reads them is told where they
- * have no effect yet.
+ * ACLs can be created before an authorizer is configured, so the ACL commands use these settings to warn when ACLs are not
+ * enforced.
  */
 import type { AclOptions, Cluster } from '@jackdaw/client';
 import { superUsersOf, type AuthorizerSettings } from '@jackdaw/metadata';
 import { settingsOfBrokers } from '../broker-settings.ts';
 
-/** The commands mean all entries, whether they have an effect or not, and say which it is. */
+/** Makes ACL requests operate on all stored ACLs, even if no authorizer enforces them. */
 export const allAcls: AclOptions = { withoutAuthorizer: true };
 
 const keys = ['authorizer.class.name', 'super.users', 'allow.everyone.if.no.acl.found'];
 
 type Settings = ReadonlyMap<number, AuthorizerSettings | null>;
 
-/** By broker; null for one without an authorizer, which lets everybody do everything. */
+/** Returns the settings by broker id. Null means that the broker has no authorizer and allows everything. */
 export async function authorizers(cluster: Cluster): Promise<Settings> {
   const told = await settingsOfBrokers(cluster, keys);
   return new Map([...told].map(([id, values]) => [id, settingsOf(values)]));
@@ -29,12 +29,12 @@ function settingsOf(values: ReadonlyMap<string, string>): AuthorizerSettings | n
   };
 }
 
-/** Of all brokers that have an authorizer: all have the same. Null where none has. */
+/** Returns the settings of the first broker with an authorizer, assuming that the others match. Null if no broker has one. */
 export function commonSettings(found: Settings): AuthorizerSettings | null {
   return [...found.values()].find((settings) => settings !== null) ?? null;
 }
 
-/** Where ACLs have no effect, as a sentence; null when they have it everywhere. */
+/** Returns a warning that names the brokers that do not enforce ACLs, or null if all of them do. */
 export function withoutEffect(found: Settings): string | null {
   const open = [...found].filter(([, settings]) => settings === null).map(([id]) => id);
   if (open.length === 0) return null;
@@ -44,7 +44,10 @@ export function withoutEffect(found: Settings): string | null {
   return `ACLs are not in force on ${brokers} no authorizer yet`;
 }
 
-/** The same of the cluster itself; null, too, for whoever may not read configurations. */
+/**
+ * Fetches the brokers' settings and returns a warning if ACLs are not enforced. Null if they are, or if the configs cannot be
+ * read.
+ */
 export async function whereWithoutEffect(cluster: Cluster): Promise<string | null> {
   return authorizers(cluster).then(withoutEffect, () => null);
 }

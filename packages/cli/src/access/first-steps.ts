@@ -1,11 +1,11 @@
 /**
- * What comes after a user was made: in a closed cluster nobody may do anything until somebody allows it.
+ * Next-step hints for new users and newly secured clusters, where everything is denied until an ACL allows it.
  */
 import { listAcls, type Cluster } from '@jackdaw/client';
 import { shellWord } from '../call.ts';
 import { allAcls, authorizers, commonSettings } from './authorizer-settings.ts';
 
-/** How to make a user who may do something, for whoever has just got a closed cluster; `options` lead to it. */
+/** Returns example commands that create a user and grant it access. `options` holds the connection options to append. */
 export function firstStepsLines(administrator: string, options: string, command: (words: string) => string): string[] {
   return [
     `${administrator} may do everything, and everybody else nothing until you allow it:`,
@@ -14,7 +14,7 @@ export function firstStepsLines(administrator: string, options: string, command:
   ];
 }
 
-/** What a new user may do, with the next command where that is nothing; null when the cluster does not say. */
+/** Describes a new user's permissions, and suggests an ACL command if there are none. Null if they cannot be determined. */
 export async function rightsOfNewUser(cluster: Cluster, name: string): Promise<string | null> {
   try {
     const settings = commonSettings(await authorizers(cluster));
@@ -27,7 +27,7 @@ export async function rightsOfNewUser(cluster: Cluster, name: string): Promise<s
     if (own.length > 0) return `${own.length} ACL(s) say already what ${name} may do: \`jackdaw acl list ${word}\``;
     return `${name} may do nothing yet. To let ${name} write to a topic: \`jackdaw ${allowing(name)}\``;
   } catch {
-    // Whoever may make users need not be allowed to read this.
+    // A principal that can create users may not be authorized to read configs or ACLs.
     return null;
   }
 }
@@ -36,7 +36,10 @@ function allowing(name: string): string {
   return `acl allow ${principalWord(name)} produce --topic orders`;
 }
 
-/** As `jackdaw acl` reads names: some would be taken for a type of principal, or for an option. */
+/**
+ * Formats a user name as a `jackdaw acl` argument. Adds `User:` if the name could be mistaken for a principal type or an
+ * option.
+ */
 function principalWord(name: string): string {
   return /^\w[\w.@-]*$/.test(name) ? name : shellWord(`User:${name}`);
 }

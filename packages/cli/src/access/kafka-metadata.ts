@@ -1,7 +1,8 @@
 /**
- * Reads the metadata of a Kafka with KRaft from its files: the newest snapshot (KIP-630), then the log from where that ends.
+ * Reads the metadata of a KRaft-mode Kafka cluster from its files: the latest snapshot (KIP-630), then the log from the
+ * snapshot's end offset.
  *
- * Whatever is missing or damaged is an error. A record that is left out could be the one that has deleted a user.
+ * Any missing or corrupt data is an error, because a skipped record could be the one that deleted a user.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -26,20 +27,20 @@ import { readSegment, type SegmentBatch } from '../segment-file.ts';
 export interface KafkaRecord {
   readonly type: number;
   readonly version: number;
-  /** Stands at the record's first field. */
+  /** Positioned at the record's first field. */
   readonly reader: Reader;
 }
 
 export interface MetadataRead {
   readonly files: readonly string[];
-  /** When the last batch was written: later changes are not in these files. */
+  /** The timestamp of the last batch. Later changes are not in these files. */
   readonly writtenMs: number;
 }
 
 interface MetadataFile {
   readonly path: string;
   readonly isSnapshot: boolean;
-  /** Where a segment begins, or a snapshot ends. Null for a snapshot whose name does not say it. */
+  /** A segment's base offset or a snapshot's end offset. Null for a snapshot whose file name does not contain the offset. */
   readonly offset: number | null;
 }
 
@@ -48,14 +49,17 @@ type OnRecord = (record: KafkaRecord) => void;
 const partitionName = '__cluster_metadata-0';
 /** Kafka's ControlRecordType. */
 const controlTypes = { leaderChange: 2, snapshotHeader: 3, snapshotFooter: 4 } as const;
-/** The first field of each record (`AbstractApiMessageSerde`). */
+/** The frame version that starts every metadata record (see Kafka's `AbstractApiMessageSerde`). */
 const frameVersion = 1;
 const whatToGive = `give the directory ${partitionName} of a Kafka controller, or the newest *.checkpoint file in it`;
 const whatToRepeat = 'copy the files again, or take those of another controller';
-/** Kafka does not compress its metadata, and `recordsOf` refuses what is. */
+/** No codecs are needed: Kafka does not compress its metadata, and compressed batches are rejected. */
 const noCodecs = {} as Codecs;
 
-/** `paths` are files, or directories with some. Throws CommandError, also for a ProtocolError of `onRecord`. */
+/**
+ * Calls `onRecord` for each metadata record in the given files or directories. Throws CommandError, including when `onRecord`
+ * throws a ProtocolError.
+ */
 export function readKafkaMetadata(paths: readonly string[], onRecord: OnRecord): MetadataRead {
   const all = paths
     .flatMap((path) => reading(path, () => filesAt(path).map(identify)))
@@ -85,14 +89,14 @@ function filesAt(path: string): string[] {
   const files = readdirSync(path)
     .filter((name) => /^\d{20}(-\d{10}\.checkpoint|\.log)$/.test(name))
     .map((name) => join(path, name))
-    // A segment is empty from its creation to the next record.
+    // A newly rolled segment is empty until the next record is written.
     .filter((file) => !file.endsWith('.log') || statSync(file).size > 0);
   if (files.length === 0)
     throw failure(path, 'it has no snapshot (*.checkpoint) and no segment (*.log) with records', whatToGive);
   return files;
 }
 
-/** By its first batch: people rename what they copy. */
+/** Classifies a file as a snapshot or a segment by its first batch, because copied files may have been renamed. */
 function identify(path: string): MetadataFile {
   if (!statSync(path).isFile()) throw failure(path, 'it is neither a file nor a directory', whatToGive);
   const first: SegmentBatch[] = [];
@@ -112,12 +116,12 @@ function identify(path: string): MetadataFile {
     return { path, isSnapshot: true, offset: named === null ? null : Number(named[1]) };
   }
   const offset = batchBaseOffset(batch.bytes, 0);
-  // The first leader of a quorum says so before anything else.
+  // A metadata log always starts with the first leader's LeaderChange record.
   if (offset === 0 && type !== controlTypes.leaderChange) throw notMetadata(path);
   return { path, isSnapshot: false, offset };
 }
 
-/** Returns when it was written. */
+/** Replays a snapshot's records and returns the timestamp of its last batch. */
 function readSnapshot(path: string, onRecord: OnRecord): number {
   const last = { type: null as number | null, writtenMs: 0 };
   eachBatchOf(path, (batch) => {
@@ -165,10 +169,10 @@ function eachBatchOf(path: string, onBatch: (batch: SegmentBatch) => void): void
   throw failure(path, `it is cut off: the ${trailingBytes} bytes from byte ${validBytes} on are no whole batch`, whatToRepeat);
 }
 
-/** Null for a batch of ordinary records. */
+/** Returns the batch's control record type, or null for a data batch. */
 function controlTypeOf(path: string, batch: SegmentBatch): number | null {
   if (!isControlBatch(batch.bytes, 0)) return null;
-  // A version and the type, of two bytes each.
+  // The key is an int16 version followed by an int16 type.
   const key = recordsOf(path, batch)[0]?.key;
   if (key?.length !== 4) throw notMetadata(path);
   return new Reader(key, 2).int16();
@@ -185,7 +189,7 @@ function unframed(path: string, { key, value }: DecodedRecord): KafkaRecord {
   return { type: reader.unsignedVarint(), version: reader.unsignedVarint(), reader };
 }
 
-/** Errors of the file system, and of a first batch, get the name of the file. */
+/** Runs `read` and converts file system and corrupt-record errors into a CommandError that names the file. */
 function reading<T>(path: string, read: () => T): T {
   try {
     return read();

@@ -1,5 +1,5 @@
 /**
- * The SCRAM users in the metadata files of a Kafka, as they are after the last record. No API of Kafka gives their keys.
+ * Extracts the current SCRAM users from a Kafka cluster's metadata files. No Kafka API exposes their keys.
  */
 import type { StoredUser } from '@jackdaw/client';
 import { decodeWhole, removeUserScramCredentialRecord, userScramCredentialRecord, type MessageSchema } from '@jackdaw/protocol';
@@ -11,14 +11,14 @@ type Credential = StoredUser['credentials'][number];
 interface Change {
   readonly name: string;
   readonly mechanism: number;
-  /** Null: it is removed. */
+  /** Null if the credential is removed. */
   readonly credential: Credential | null;
 }
 
-/** Records between the first and one of the others count together or not at all (KIP-868). */
+/** The record types that delimit a metadata transaction, whose records apply atomically (KIP-868). */
 const transactionRecords = { begin: 23, end: 24, abort: 25 } as const;
 
-/** Sorted by name. Throws CommandError. */
+/** Returns the users sorted by name. Throws CommandError if the files cannot be read. */
 export function readKafkaUsers(paths: readonly string[]): MetadataRead & { readonly users: StoredUser[] } {
   const users = new Map<string, Map<number, Credential>>();
   const apply = ({ name, mechanism, credential }: Change): void => {

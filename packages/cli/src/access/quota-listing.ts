@@ -1,5 +1,5 @@
 /**
- * Quotas as a table, and as Kafka's tool prints them.
+ * Formats quotas as a table and in the output format of kafka-configs.
  */
 import { quotaEntityText, type EntityQuotas, type QuotaEntity } from '@jackdaw/client';
 import type { Listing } from '../output/output.ts';
@@ -39,7 +39,7 @@ function kafkaValues(values: EntityQuotas['values']): string {
     .join(', ');
 }
 
-/** As `Double.toString` has it: 1000.5, 100.0, 1.0E7. */
+/** Formats a number like Java's `Double.toString`: 1000.5, 100.0, 1.0E7. */
 function javaDouble(value: number): string {
   const isPlain = value === 0 || (Math.abs(value) >= 1e-3 && Math.abs(value) < 1e7);
   const [mantissa = '', exponent = ''] = isPlain ? [String(value)] : value.toExponential().split('e');

@@ -1,5 +1,5 @@
 /**
- * Words of the command line about quotas: for whom, and how much. Kafka's keys are taken as well.
+ * Parses quota command-line arguments: the entity and the limits. Accepts both short names and Kafka's config keys.
  */
 import type { QuotaEntity } from '@jackdaw/client';
 import type { Argv } from 'yargs';
@@ -94,7 +94,10 @@ export function expectEntity(args: EntityArgs): QuotaEntity {
   return entity;
 }
 
-/** Addresses have one quota, and only they have it. */
+/**
+ * Throws unless the quota applies to the entity. The connection rate is the only quota for IP addresses, and applies only to
+ * them.
+ */
 export function expectFitting(word: string, entity: QuotaEntity): void {
   const isOfAddresses = word === 'connections';
   if (isOfAddresses === 'ip' in entity) return;

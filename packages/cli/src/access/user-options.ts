@@ -1,5 +1,5 @@
 /**
- * What the commands about users share: mechanisms, iterations, and a user that must be there.
+ * Options and checks shared by the `jackdaw user` commands: SCRAM mechanisms, iteration counts and user lookup.
  */
 import { listUsers, scramMechanismNames, type Cluster, type ScramMechanismName, type User } from '@jackdaw/client';
 import type { Argv } from 'yargs';
@@ -12,7 +12,10 @@ export interface MechanismArgs {
   readonly iterations: number | undefined;
 }
 
-/** As few as RFC 7677 allows, and Kafka's tools take: each login costs the broker nothing, but the client so many rounds. */
+/**
+ * The minimum that RFC 7677 allows, and the default of Kafka's tools. The client, not the broker, pays for the iterations at
+ * each login.
+ */
 export const defaultIterations = 4_096;
 
 export function withMechanisms<T>(yargs: Argv<T>): Argv<T & MechanismArgs> {

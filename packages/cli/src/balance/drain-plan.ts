@@ -1,8 +1,8 @@
 /**
- * What happens when brokers hand over everything they have, and what stands against it. No I/O.
+ * Plans the reassignments for draining brokers, without I/O.
  *
- * The controller leaves a replica where it is when nobody else can take it, and the drain would never end. So that is refused
- * here before anything is changed, with the partition, the limit and what to do.
+ * The controller leaves a replica in place if no other broker can take it, so such a drain would never finish. The plan rejects
+ * it before anything changes, with an error that names the partition, the constraint and a remedy.
  */
 import type { DescribedBroker } from '@jackdaw/client';
 import { planMoves, type Layout, type LayoutPartition, type PlannedMove } from '@jackdaw/metadata';
@@ -14,20 +14,20 @@ import type { Move } from '../moves/plan.ts';
 import { layoutOf, type BalanceSituation } from './situation.ts';
 
 export interface DrainPlan {
-  /** Of partitions that these brokers have. */
+  /** The reassignments of partitions that have a replica on a drained broker. */
   readonly moves: readonly Move[];
-  /** Racks that lose their last broker with it, so that some partitions get two replicas in another one. */
+  /** Racks that lose their last eligible broker, so that some partitions may get two replicas in another rack. */
   readonly lostRacks: readonly string[];
 }
 
 export interface DrainOptions {
   /** `min.insync.replicas` by topic. */
   readonly minIsr: ReadonlyMap<string, number>;
-  /** How a broker is added here, for hints. */
+  /** The hint text that explains how to add a broker to this kind of cluster. */
   readonly toAdd?: string;
 }
 
-/** Throws for a broker that there is not, and for a replica that nobody else can take. */
+/** Plans the drain. Throws if a broker is unknown or a replica cannot be moved to any other broker. */
 export function planDrain(situation: BalanceSituation, ids: readonly number[], options: DrainOptions): DrainPlan {
   for (const id of ids) expectKnown(situation, id);
   const drained = { ...situation, drain: new Set([...situation.drain, ...ids]) };
@@ -38,7 +38,7 @@ export function planDrain(situation: BalanceSituation, ids: readonly number[], o
   return { moves: moves.map(moveOf), lostRacks: lostRacks(situation, drained) };
 }
 
-/** Replicas that stay on these brokers when all moves are made. */
+/** Returns the replicas that would remain on the given brokers after all planned moves. */
 export function stuckReplicas(layout: Layout, moves: readonly PlannedMove[], ids: readonly number[]): Stuck[] {
   const planned = new Map(moves.map((move) => [`${move.topicId}:${move.partitionId}`, move]));
   return [...layout.topics].flatMap((topic) =>
@@ -62,7 +62,7 @@ export function expectKnown({ brokers }: { readonly brokers: readonly DescribedB
   });
 }
 
-/** Brokers that take replicas. */
+/** Returns the brokers that can accept new replicas. */
 function openBrokers({ brokers, drain }: BalanceSituation): BalanceSituation['brokers'] {
   return brokers.filter(({ nodeId, isFenced, isCordoned }) => !drain.has(nodeId) && !isFenced && !isCordoned);
 }
@@ -73,7 +73,7 @@ export interface Stuck {
   readonly id: number;
 }
 
-/** The reason, and what to do about it. */
+/** Builds the error that explains why a replica cannot be moved, with a remedy as its hint. */
 export function whyStuck(situation: BalanceSituation, { topic, partition, id }: Stuck, options: DrainOptions): CommandError {
   const minIsr = options.minIsr.get(topic) ?? 1;
   const name = `${topic}-${partition.partitionId}`;

@@ -1,6 +1,6 @@
 /**
- * Has brokers drained: says so in the metadata, and follows it until they have nothing left. The controller does the work,
- * whether or not anybody watches.
+ * Starts a broker drain by changing the cluster config, and follows its progress. The controller does the work, so the drain
+ * continues if the command exits.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -37,7 +37,7 @@ export async function changeBalance(cluster: Cluster, changes: readonly ConfigCh
   if (error !== undefined) throw error;
 }
 
-/** Whether they are empty in the end: Ctrl-C ends only the watching. */
+/** Displays progress until the brokers are empty. Returns false if Ctrl-C ends the display first; the drain itself continues. */
 export async function followDrain(
   context: Context,
   cluster: Cluster,
@@ -61,7 +61,7 @@ export async function followDrain(
   return left === 0;
 }
 
-/** The same in one line; what it waits for is told when it takes long. */
+/** Waits until the broker has no replicas, and reports what blocks the drain if it takes long. Returns false if aborted. */
 export async function waitForDrain(
   cluster: Cluster,
   id: number,
@@ -81,7 +81,7 @@ export async function waitForDrain(
   }
 }
 
-/** Five seconds. */
+/** The number of polls between checks for obstacles, which amounts to five seconds. */
 const looksUntilWhy = 20;
 
 export function isLeaving({ removing }: OngoingReassignment, ids: readonly number[]): boolean {

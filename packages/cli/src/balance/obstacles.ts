@@ -1,5 +1,5 @@
 /**
- * Why moves do not come to their end, and brokers that are drained still have something; and what to do about it. No I/O.
+ * Explains why reassignments or drains are not finishing, and suggests remedies. Performs no I/O.
  */
 import { planMoves } from '@jackdaw/metadata';
 import { brokersText, namesText, obstacleOfProducers, obstaclesToMoves, type Obstacle } from '../moves/obstacles.ts';
@@ -22,7 +22,7 @@ export function obstaclesIn(situation: BalanceSituation): Obstacle[] {
   ];
 }
 
-/** Unregistered ones, too. */
+/** Whether the broker is unresponsive or not registered. */
 function isDown({ brokers, told }: BalanceSituation, id: number): boolean {
   return told.silent.has(id) || !brokers.some(({ nodeId }) => nodeId === id);
 }

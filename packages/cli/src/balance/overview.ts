@@ -1,5 +1,5 @@
 /**
- * How even a cluster is: what each broker has, and what would have to move for all to have their share. No I/O.
+ * Summarizes a cluster's balance: each broker's load, and the reassignments that would even it out. Performs no I/O.
  */
 import { planMoves } from '@jackdaw/metadata';
 import { formatBytes } from '../input/quantities.ts';
@@ -15,13 +15,16 @@ import { layoutOf, type BalanceSituation } from './situation.ts';
 export interface BrokerShare {
   readonly id: number;
   readonly rack: string | null;
-  /** `filling`: it is getting its share. `draining`: it hands over everything. `cordoned`: it takes no new replicas. */
+  /**
+   * A `filling` broker is receiving its share of replicas, a `draining` one is giving up all of them, and a `cordoned` one
+   * accepts no new ones.
+   */
   readonly state: 'up' | 'down' | 'filling' | 'draining' | 'cordoned';
   readonly replicas: number;
-  /** Partitions of which it is the preferred leader. */
+  /** The number of partitions for which this broker is the preferred leader. */
   readonly leaders: number;
   readonly sizeBytes: number;
-  /** Null when it does not tell. */
+  /** The total disk capacity, or null if the broker does not report it. */
   readonly diskBytes: number | null;
 }
 
@@ -29,14 +32,14 @@ export interface Overview {
   readonly mode: BalanceSituation['mode'];
   readonly isPaused: boolean;
   readonly brokers: readonly BrokerShare[];
-  /** Partitions that are moving now. */
+  /** The number of reassignments in progress. */
   readonly moving: number;
-  /** What would make the cluster even. */
+  /** The reassignments that would balance the cluster. */
   readonly moves: readonly Move[];
-  /** New replicas in these moves, and how much is in them. */
+  /** The number of new replicas that these reassignments create. `copiedBytes` is their total size. */
   readonly copies: number;
   readonly copiedBytes: number;
-  /** Why moves, and brokers that are drained, do not come to their end. */
+  /** The reasons why reassignments or drains are not finishing. */
   readonly obstacles: readonly Obstacle[];
 }
 
@@ -68,7 +71,7 @@ export function overviewOf(situation: BalanceSituation): Overview {
   };
 }
 
-/** The same cluster with every broker being given its share. */
+/** Returns a copy of the cluster state in which every broker is marked to receive its share of replicas. */
 function filled(situation: BalanceSituation): BalanceSituation {
   return { ...situation, fill: new Set(situation.brokers.map(({ nodeId }) => nodeId)) };
 }
@@ -83,7 +86,7 @@ function stateOf(
   return fill.has(nodeId) ? 'filling' : 'up';
 }
 
-/** `typeable` completes the commands in it. */
+/** Builds the overview's output. `typeable` adds the program name and connection options to suggested commands. */
 export function overviewSheet(overview: Overview, typeable: (text: string) => string): Sheet {
   return {
     data: overview,
@@ -97,7 +100,7 @@ export function overviewSheet(overview: Overview, typeable: (text: string) => st
   };
 }
 
-/** What is not as it should be; null when each broker has its share. */
+/** Describes the imbalance, or returns null if the cluster is balanced. */
 function evenness({ moves, copiedBytes, brokers }: Overview): string | null {
   if (moves.length > 0) return `${moves.length} partition(s) would move, ${formatBytes(copiedBytes)} to copy`;
   const left = brokers.filter(({ state, replicas }) => state === 'draining' && replicas > 0);

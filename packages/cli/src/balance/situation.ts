@@ -1,8 +1,7 @@
 /**
- * The cluster as its balancer sees it, from what brokers tell clients: who takes replicas, what is where, and what is still to be
- * done.
+ * Reconstructs the balancer's view of the cluster from client APIs: eligible brokers, replica placement and pending work.
  *
- * The plan is made by the controller's own planner, so that `--dry-run` shows what would happen.
+ * The CLI passes this view to the same planner that the controller uses, so that `--dry-run` shows what would really happen.
  */
 import {
   describeCluster,
@@ -37,9 +36,9 @@ import { readMovingTopics } from '../moves/moving-topics.ts';
 import type { Told } from '../moves/progress.ts';
 
 export interface BalanceBroker extends DescribedBroker {
-  /** All its log directories are cordoned. */
+  /** True if all of the broker's online log directories are cordoned. */
   readonly isCordoned: boolean;
-  /** Null when it does not tell. */
+  /** Null if the broker does not report its disk capacity. */
   readonly disk: LayoutBroker['disk'];
 }
 
@@ -48,13 +47,16 @@ export interface BalanceSituation extends BalanceWishes {
   readonly brokers: readonly BalanceBroker[];
   readonly topics: readonly TopicMetadata[];
   readonly ongoing: readonly OngoingReassignment[];
-  /** Bytes by `partitionKey`, those of the largest replica. */
+  /** The size in bytes of each partition's largest replica, keyed by `partitionKey`. */
   readonly sizes: ReadonlyMap<string, number>;
-  /** What brokers have told about their disks; silent are those that are down or do not answer. */
+  /** The brokers' storage reports, and the ids of the brokers that are down or unresponsive. */
   readonly told: Told;
-  /** Of the moves that may be under way together, the share that producers put up with; null when nobody tells. */
+  /**
+   * The fraction of the concurrent reassignment limit that the balancer allows under the current producer load. Null if not
+   * reported.
+   */
   readonly pace: number | null;
-  /** Replicas that topics of the cluster's own shall have, by name. */
+  /** The configured replication factor of each internal topic, by name. */
   readonly replicaFactors: ReadonlyMap<string, number>;
 }
 
@@ -65,7 +67,10 @@ export const balanceKeys = {
   drain: 'jackdaw.balance.drain',
 } as const;
 
-/** `questions` are those of the last reading, for whoever reads again and again: one that hangs is waited for only once. */
+/**
+ * Reads the balancer's view of the cluster. Callers that poll should reuse one fan-out, so that a hung broker delays only one
+ * poll.
+ */
 export async function readBalance(
   cluster: Cluster,
   questions: BrokerFanOut<BrokerStorage> = storageFanOut(cluster),
@@ -82,7 +87,7 @@ export async function readBalance(
     const online = directories.filter(({ error }) => error === undefined);
     return { ...broker, isCordoned: online.length > 0 && online.every((one) => one.isCordoned), disk: diskOf(online) };
   });
-  // As the controller has them: a configuration file counts, too.
+  // Prefer the controller's configs, because the settings may also come from its config file.
   const asked = up.includes(controllerId) ? controllerId : up.find((id) => !silent.has(id));
   return {
     ...(await readWishes(cluster, asked ?? controllerId)),
@@ -91,7 +96,7 @@ export async function readBalance(
   };
 }
 
-/** Throws when the cluster has no balancer, or must not use it yet. */
+/** Throws if the cluster has no balancer, or if its feature level does not enable the balancer yet. */
 export async function expectBalancer(cluster: Cluster): Promise<void> {
   const feature = (await describeFeatures(cluster, { onSilent: () => undefined })).features.find(
     ({ name }) => name === jackdawVersionFeature,
@@ -136,7 +141,7 @@ function noteSizes(sizes: Map<string, number>, directories: readonly LogDirDescr
   }
 }
 
-/** Directories that lie on one disk say the same of it. */
+/** Sums the directories' capacity. Directories that report identical figures are assumed to share a disk and count once. */
 function diskOf(directories: readonly LogDirDescription[]): LayoutBroker['disk'] {
   const known = directories.filter(({ totalBytes }) => totalBytes >= 0);
   if (known.length === 0) return null;
@@ -147,7 +152,7 @@ function diskOf(directories: readonly LogDirDescription[]): LayoutBroker['disk']
   return { totalBytes: sum('totalBytes'), freeBytes: sum('usableBytes') };
 }
 
-/** What the planner plans with. */
+/** Converts the cluster state into the planner's input. */
 export function layoutOf(situation: BalanceSituation): Layout {
   const { brokers, topics } = situation;
   const isMending = mendsUnasked(situation);

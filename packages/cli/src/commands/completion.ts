@@ -1,5 +1,5 @@
 /**
- * `jackdaw completion SHELL`: prints the script; without a shell, the one that $SHELL names.
+ * `jackdaw completion SHELL`: prints a shell completion script. The shell defaults to $SHELL.
  */
 import { basename } from 'node:path';
 import { defineCommand } from '../command.ts';

@@ -1,7 +1,8 @@
 /**
- * `jackdaw consume`: prints records, of some partitions from a place, or as a member of a group or share group.
+ * `jackdaw consume`: prints records, either from given partitions and offsets or as a member of a consumer group or share
+ * group.
  *
- * Goes on until Ctrl-C, --max-messages, the end of the log (--exit), or silence for --timeout-ms.
+ * Runs until Ctrl-C, --max-messages, the end of the log (--exit), or --timeout-ms without a record.
  */
 import { listOffsets, listTopics, partitionKey, type Cluster, type ConsumedRecord, type TopicPartition } from '@jackdaw/client';
 import { defineCommand, type Context } from '../command.ts';

@@ -1,8 +1,8 @@
 /**
- * `jackdaw doctor`: follows a client's way into the cluster step by step, and says where it ends and what to change.
+ * `jackdaw doctor`: repeats the steps that a client takes to connect, and reports which step fails and how to fix it.
  *
- * The usual trouble is an advertised address that works only from where the broker runs; so every advertised address is
- * resolved and dialled from here.
+ * The most common problem is an advertised address that works only on the broker's own host, so the command resolves and
+ * connects to every advertised address.
  */
 import { lookup } from 'node:dns/promises';
 import { missingDependencies } from '@jackdaw/broker/codecs';
@@ -68,7 +68,7 @@ function clientOptions(context: Context): Parameters<typeof Cluster.connect>[0] 
   };
 }
 
-/** Dials every bootstrap address; true when one of them speaks Kafka. */
+/** Connects to every bootstrap address. Returns true if at least one speaks the Kafka protocol. */
 async function checkBootstrap(context: Context, findings: Finding[]): Promise<boolean> {
   let isReached = false;
   for (const address of parseBootstrap(context.bootstrap)) {
@@ -82,7 +82,7 @@ async function checkBootstrap(context: Context, findings: Finding[]): Promise<bo
   return isReached;
 }
 
-/** A broker that waits for others takes connections and ends them. */
+/** Whether the error indicates an accepted and then closed connection, as from a broker that is waiting for its peers. */
 function isHungUp(text: string): boolean {
   return text.includes('closed the connection') || text.includes('reset') || text.includes('ECONNRESET');
 }

@@ -1,5 +1,5 @@
 /**
- * `jackdaw acl allow`: lets a user do something.
+ * `jackdaw acl allow`: creates ACLs that allow operations.
  */
 import { addingCommand } from '../../access/add-acls.ts';
 

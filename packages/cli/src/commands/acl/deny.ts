@@ -1,5 +1,5 @@
 /**
- * `jackdaw acl deny`: forbids something, whatever else is allowed.
+ * `jackdaw acl deny`: creates ACLs that deny operations. They take precedence over allow ACLs.
  */
 import { addingCommand } from '../../access/add-acls.ts';
 

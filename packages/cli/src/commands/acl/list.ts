@@ -1,5 +1,5 @@
 /**
- * `jackdaw acl list`: who may do what.
+ * `jackdaw acl list`: lists ACLs, optionally filtered by user or resource.
  */
 import { listAcls, type AclFilter } from '@jackdaw/client';
 import { allAcls, whereWithoutEffect } from '../../access/authorizer-settings.ts';
@@ -11,7 +11,7 @@ export const command = defineCommand({
   build: (yargs) => withResources(yargs).positional('user', { type: 'string', describe: 'Only entries that name this user' }),
   run: async (args, context) => {
     const principal = args.user === undefined ? {} : { principal: principalOf(args.user) };
-    // Of a resource, everything that bears on it: entries for prefixes of its name and for all names too.
+    // MATCH returns every ACL that applies to the resource, including prefixed and wildcard ACLs.
     const filters: AclFilter[] = resourcesOf(args).map((resource) => ({
       ...resource,
       ...principal,

@@ -1,5 +1,5 @@
 /**
- * `jackdaw acl remove`: takes entries away, those that allow as well as those that deny.
+ * `jackdaw acl remove`: deletes the matching allow and deny ACLs.
  */
 import { deleteAcls, listAcls, type AclFilter } from '@jackdaw/client';
 import { allAcls } from '../../access/authorizer-settings.ts';

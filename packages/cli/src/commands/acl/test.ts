@@ -1,8 +1,9 @@
 /**
- * `jackdaw acl test`: may this user do that, and which entry says so. Exit code 1 when not, for scripts.
+ * `jackdaw acl test`: reports whether a user is authorized for an operation, and which ACL decides it. Exits with code 1 if
+ * denied.
  *
- * The entries and the settings of the cluster are read and put to the authorizer that the brokers have, so that the answer is
- * theirs; nothing is tried.
+ * The command reads the cluster's ACLs and settings and evaluates them locally with the brokers' authorizer code. It does not
+ * attempt the operation.
  */
 import { listAcls, type Acl } from '@jackdaw/client';
 import { Authorizer, clientHost, type AclEntry, type AuthorizerSettings, type Decision } from '@jackdaw/metadata';
@@ -74,7 +75,7 @@ export const command = defineCommand({
   },
 });
 
-/** Before there is an authorizer, nobody has said who they are. */
+/** The settings to assume when the cluster has no authorizer, and therefore no configured super users. */
 const withoutSuperUsers: AuthorizerSettings = { superUsers: new Set(), allowsWithoutAcl: false };
 
 function expectOneName({ resourceType, resourceName, patternType }: Resource): void {

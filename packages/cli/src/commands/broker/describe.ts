@@ -1,5 +1,5 @@
 /**
- * `jackdaw broker describe ID`: address, what it leads and holds, its disks, its configs.
+ * `jackdaw broker describe ID`: shows a broker's address, leader and replica counts, log directories and configs.
  */
 import { describeCluster, describeConfigs, describeLogDirs, listTopics, type Cluster } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
@@ -42,7 +42,7 @@ async function readBroker(cluster: Cluster, id: number, options: { allConfigs: b
     throw new CommandError('BROKER_NOT_AVAILABLE', `there is no broker ${id}`, { hint: `the brokers are ${known}` });
   }
   const partitions = (await listTopics(cluster)).flatMap((topic) => topic.partitions);
-  // Nobody else knows what a broker has that is down.
+  // Only the broker itself can report its log directories and configs, so skip them if it is down.
   const dirs = broker.isFenced ? [] : await describeLogDirs(cluster, id);
   const [configs] = broker.isFenced ? [] : await describeConfigs(cluster, [{ type: 'broker', name: String(id) }]);
   return {

@@ -1,5 +1,6 @@
 /**
- * `jackdaw broker disks [ID]`: the log directories of one broker, or of all: size, free space, partitions, state.
+ * `jackdaw broker disks [ID]`: lists the log directories of one or all brokers, with size, free space, partition count and
+ * state.
  */
 import { describeCluster, storageFanOut, type Cluster, type LogDirDescription } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
@@ -14,10 +15,10 @@ interface Disk {
   readonly path: string;
   readonly totalBytes: number;
   readonly freeBytes: number;
-  /** Of the replicas in it. */
+  /** The total size of the replicas in this directory. */
   readonly usedBytes: number;
   readonly partitions: number;
-  /** Replicas that are on their way here from another directory of the broker. */
+  /** The number of future replicas being moved here from another of the broker's directories. */
   readonly arriving: number;
   readonly state: 'online' | 'cordoned' | 'failed' | 'unknown';
 }

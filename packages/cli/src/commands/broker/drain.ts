@@ -1,5 +1,5 @@
 /**
- * `jackdaw broker drain ID…`: a broker hands over its replicas and leaderships, and gets no new ones.
+ * `jackdaw broker drain ID…`: moves all replicas and leaderships off the given brokers and assigns them no new ones.
  */
 import { alterReassignments, listReassignments, type Cluster } from '@jackdaw/client';
 import { beginDrain, changeBalance, followDrain, isLeaving } from '../../balance/drain.ts';
@@ -59,7 +59,10 @@ interface Cancelled {
   readonly ids: readonly number[];
 }
 
-/** What has moved already comes back as the broker's share, of these partitions or others. */
+/**
+ * Cancels a drain. Unless balancing is off, the broker is refilled, though not necessarily with the partitions that it had
+ * before.
+ */
 async function cancel({ out }: Context, { cluster, situation, ids }: Cancelled): Promise<void> {
   for (const id of ids) expectKnown(situation, id);
   const { drain, mode } = situation;

@@ -1,5 +1,5 @@
 /**
- * `jackdaw broker list`: the registered brokers and what they lead.
+ * `jackdaw broker list`: lists the registered brokers with their leader and replica counts.
  */
 import { describeCluster, listTopics } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

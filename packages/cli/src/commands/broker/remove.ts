@@ -1,6 +1,5 @@
 /**
- * `jackdaw broker remove ID`: the cluster forgets a broker that is empty and stopped. If it was a voter, the quorum does
- * without it.
+ * `jackdaw broker remove ID`: unregisters an empty, stopped broker, and removes it from the metadata quorum if it is a voter.
  */
 import {
   describeCluster,
@@ -16,7 +15,7 @@ import { CommandError } from '../../failure.ts';
 import { parseInteger } from '../../input/quantities.ts';
 import { confirmRemoval, dropVoter } from '../../quorum/change-voters.ts';
 
-/** A voter that was not heard for so long does not count as running. */
+/** A voter that has not fetched for this long is considered down. */
 const silentAfterMs = 10_000;
 
 export const command = defineCommand({
@@ -48,7 +47,10 @@ async function expectEmpty(cluster: Cluster, id: number): Promise<void> {
   });
 }
 
-/** What to do about it; a voter that many others depend on leaves the quorum while it runs. */
+/**
+ * Builds the error for a broker that is still running. If stopping it would cost the quorum its majority, the hint says to
+ * remove it from the quorum first.
+ */
 function running({ voters, leaderId }: QuorumDescription, id: number): CommandError {
   const message = `broker ${id} is running, and would register again at once`;
   const isUp = ({ replicaId, lastFetchTimestamp }: QuorumDescription['voters'][number]): boolean =>

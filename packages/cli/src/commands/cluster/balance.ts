@@ -1,7 +1,9 @@
 /**
- * `jackdaw cluster balance`: how even the cluster is and what moves; evens it out, or pauses and resumes the balancer.
+ * `jackdaw cluster balance`: shows the cluster's balance and ongoing reassignments, starts rebalancing, or pauses and resumes
+ * the balancer.
  *
- * All of it is configuration in the metadata, so that every controller sees it and no command has to stay.
+ * All balancer state is stored as configs in the metadata, so it survives controller failover and the command need not keep
+ * running.
  */
 import { storageFanOut, type Cluster } from '@jackdaw/client';
 import { changeBalance } from '../../balance/drain.ts';

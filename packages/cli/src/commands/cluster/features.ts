@@ -1,5 +1,5 @@
 /**
- * `jackdaw cluster features [upgrade]`: the levels that the cluster works with, and the step that ends a rolling upgrade.
+ * `jackdaw cluster features [upgrade]`: lists the finalized feature levels, or raises them to complete a rolling upgrade.
  */
 import { describeFeatures, updateFeatures, type FeatureDescription } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
@@ -81,7 +81,7 @@ function meaning({ name, level }: FeatureDescription): string {
   return '';
 }
 
-/** A line of `kafka-features describe`. */
+/** Formats a feature like `kafka-features describe`. */
 function kafkaLine({ name, level, minSupported, maxSupported }: FeatureDescription, epoch: number): string {
   const text = (value: number): string => (name === 'metadata.version' ? metadataVersionName(value) : String(value));
   const columns: readonly (readonly [text: string, width: number])[] = [

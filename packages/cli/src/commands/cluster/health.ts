@@ -1,9 +1,9 @@
 /**
- * `jackdaw cluster health`: one word, and what is behind it.
+ * `jackdaw cluster health`: reports whether the cluster is healthy, with details.
  *
- * Healthy means: every broker is up and all its disks work, there is a controller, every partition has a leader, all its replicas
- * are in sync and at least min.insync.replicas of them. Replicas that a move is only bringing do not count. `--exit-code` makes
- * an unhealthy cluster a failure, for scripts and health checks. A quorum that no voter may leave is healthy, with a warning.
+ * A cluster is healthy if every broker is up with no failed disk, there is a controller, and every partition has a leader, a
+ * full ISR and at least min.insync.replicas in sync. Replicas still being added by a reassignment are ignored. A quorum that
+ * cannot lose a voter is healthy, but causes a warning. With `--exit-code`, an unhealthy cluster makes the command fail.
  */
 import { describeCluster, describeQuorum, quorumRisk, storageFanOut, type BrokerStorage, type Cluster } from '@jackdaw/client';
 import { settingsOfBrokers } from '../../broker-settings.ts';
@@ -23,22 +23,22 @@ interface Health {
   readonly controllerId: number;
   readonly brokers: readonly number[];
   readonly fencedBrokers: readonly number[];
-  /** Log directories that have failed, as `broker:path`. */
+  /** The failed log directories, as `broker:path`. */
   readonly failedDisks: readonly string[];
   readonly leaderless: readonly string[];
   readonly underReplicated: readonly string[];
   readonly underMinIsr: readonly string[];
-  /** Settings that let more people in than the rest of the configuration, meant for the time of a change. */
+  /** Enabled settings that relax security and are meant only for the duration of a migration. */
   readonly openDoors: readonly OpenDoor[];
-  /** Of the metadata quorum; empty when this user may not see them. */
+  /** The metadata quorum's voters. Empty if the user is not authorized to describe the quorum. */
   readonly voters: readonly number[];
-  /** What is well now, and would not survive the next failure. */
+  /** Risks that cause no harm now but would after the next failure. */
   readonly warnings: readonly string[];
 }
 
 interface OpenDoor {
   readonly setting: string;
-  /** Where it is on. */
+  /** The brokers on which the setting is enabled. */
   readonly brokers: readonly number[];
 }
 
@@ -107,19 +107,19 @@ async function votersOf(cluster: Cluster): Promise<number[]> {
   return quorum?.voters.map(({ replicaId }) => replicaId) ?? [];
 }
 
-/** Each with what it lets happen. */
+/** The settings that relax security, each with a description of what it permits. */
 const doors: ReadonlyMap<string, string> = new Map([
   ['jackdaw.plaintext.brokers.allowed', 'whoever reaches the port between brokers can join without any secret'],
   ['allow.everyone.if.no.acl.found', 'everybody may use what no ACL names'],
   ['jackdaw.ignored.guards', 'these guards of the configuration are not obeyed'],
 ]);
 
-/** A switch that is on, or a list that is not empty. */
+/** Whether a config value is a true boolean or a non-empty list. */
 function isOn(value = ''): boolean {
   return value !== '' && value !== 'false';
 }
 
-/** None where this user may not read configurations. */
+/** Finds the enabled settings that relax security. Returns none if the user is not authorized to describe configs. */
 async function findOpenDoors(cluster: Cluster): Promise<OpenDoor[]> {
   const told = await settingsOfBrokers(cluster, [...doors.keys()]).catch(() => new Map<number, ReadonlyMap<string, string>>());
   return [...doors.keys()].flatMap((setting) => {
@@ -128,7 +128,7 @@ async function findOpenDoors(cluster: Cluster): Promise<OpenDoor[]> {
   });
 }
 
-/** Nothing of a broker that has just gone or hangs, and nothing where this user is told nothing. */
+/** Returns the failed log directories. Skips unresponsive brokers, and returns none if the request fails. */
 async function failedDisksOn(cluster: Cluster, brokers: readonly number[]): Promise<string[]> {
   const told = await storageFanOut(cluster)
     .ask(brokers, () => undefined)
@@ -138,7 +138,7 @@ async function failedDisksOn(cluster: Cluster, brokers: readonly number[]): Prom
   );
 }
 
-/** Partitions that are named in the text; json has all. */
+/** The maximum number of partitions named in text output. JSON output lists all of them. */
 const shownPartitions = 10;
 
 function toSheet(health: Health): Sheet {

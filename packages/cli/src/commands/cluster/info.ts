@@ -1,5 +1,5 @@
 /**
- * `jackdaw cluster info`: who and how many.
+ * `jackdaw cluster info`: shows the cluster id, controller and brokers, and counts topics, partitions and groups.
  */
 import { describeCluster, listGroups, listTopics } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

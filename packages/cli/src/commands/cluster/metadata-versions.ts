@@ -1,5 +1,5 @@
 /**
- * Kafka's names for the levels of `metadata.version`: a release and its step on the way to it.
+ * Kafka's names for the `metadata.version` levels, each made of a release and an internal version, such as `3.9-IV0`.
  */
 const oldestLevel = 7;
 const names = [
@@ -9,7 +9,7 @@ const names = [
   ...['4.4-IV0', '4.4-IV1', '4.4-IV2'],
 ];
 
-/** The number itself for a level that has no name here. */
+/** Returns the level's name, or its number if the level is unknown. */
 export function metadataVersionName(level: number): string {
   return names[level - oldestLevel] ?? String(level);
 }

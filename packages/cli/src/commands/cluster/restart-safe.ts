@@ -1,8 +1,8 @@
 /**
- * `jackdaw cluster restart-safe [ID]`: whether a broker may be stopped now, for scripts that restart brokers one by one.
+ * `jackdaw cluster restart-safe [ID]`: checks whether a broker can be stopped now, for rolling-restart scripts.
  *
- * The answer is the exit code: 0 when every partition keeps `min.insync.replicas` without the broker, and the quorum a majority.
- * Partitions that no restart can spare do not count, and are named.
+ * Exits with code 0 if, without the broker, every partition keeps `min.insync.replicas` and the quorum keeps a majority.
+ * Partitions that any restart would interrupt are listed but do not affect the result.
  */
 import { describeCluster, describeQuorum, type Cluster, type QuorumDescription } from '@jackdaw/client';
 import { hasVoterToSpare, restartVerdict, someNames, votersThatSpareOne, type SyncedPartition } from '@jackdaw/metadata';
@@ -17,13 +17,13 @@ import { minIsrByTopic } from '../topic/list.ts';
 
 interface Verdict {
   readonly safe: boolean;
-  /** Null: any one of them. */
+  /** The broker that was checked. Null if the check covers any single broker. */
   readonly broker: number | null;
-  /** Partitions that would have too few replicas in sync. */
+  /** Partitions that would fall below `min.insync.replicas`. */
   readonly atRisk: readonly string[];
-  /** Partitions that every restart of their broker interrupts. */
+  /** Partitions with too few replicas to stay available during any restart of their broker. */
   readonly interrupted: readonly string[];
-  /** Why the quorum has no voter to spare; null when it has one. */
+  /** The reason why the quorum cannot lose a voter, or null if it can. */
   readonly quorum: string | null;
 }
 
@@ -74,7 +74,7 @@ async function syncedPartitions(cluster: Cluster): Promise<(SyncedPartition & { 
   const arriving = arrivalsOf(ongoing);
   return topics.flatMap(({ name, partitions }) =>
     partitions.map((one) => {
-      // Those that are in sync and those that are missed: all but the ones that a move is only bringing.
+      // Count all replicas except those that a reassignment is still adding.
       const replicaCount = one.isr.length + missingReplicas(name, one, arriving).length;
       const minIsr = Math.max(1, Math.min(minima.get(name) ?? 1, replicaCount));
       return { name: `${name}-${one.partition}`, replicaCount, isr: one.isr, minIsr };
@@ -92,7 +92,10 @@ async function quorumObstacle(cluster: Cluster, broker: number | null, fenced: R
   return `${away.size} of ${voters.length} voters down: ${[...away].join(', ')}`;
 }
 
-/** A voter asks its leader several times a second. A node that is only a controller is told of nowhere else. */
+/**
+ * A voter that has not fetched for this long is considered down; voters normally fetch several times a second. Controller-only
+ * nodes have no other liveness signal.
+ */
 const silentMs = 5_000;
 
 export function silentVoters({ voters }: Pick<QuorumDescription, 'voters'>): number[] {

@@ -1,5 +1,5 @@
 /**
- * `jackdaw dev add [N]`: more brokers for a development cluster that runs; returns when they serve.
+ * `jackdaw dev add [N]`: adds brokers to a running development cluster and waits until they serve clients.
  */
 import { expectBalancer } from '../../balance/situation.ts';
 import { defineCommand, type Context } from '../../command.ts';

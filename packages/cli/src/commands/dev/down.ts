@@ -1,5 +1,5 @@
 /**
- * `jackdaw dev down`: stops every broker; with --clean the data goes too.
+ * `jackdaw dev down`: stops every broker. With --clean, also deletes their data.
  */
 import { join } from 'node:path';
 import { insist, removeFile, removeTree } from '@jackdaw/log/system-files';
@@ -36,7 +36,7 @@ export const command = defineCommand({
     });
     for (const broker of live) updateBroker(directory, broker.id, { process: null });
     if (args.clean) {
-      // Only what `dev up` has made, in case the directory is shared with something else.
+      // Delete only what `dev up` created, in case the directory contains other files.
       for (const broker of state.brokers) {
         insist(() => removeTree(broker.dataDir));
         insist(() => removeFile(broker.logFile));
@@ -49,14 +49,16 @@ export const command = defineCommand({
   },
 });
 
-/** Data is removed of the usual cluster, or of one that was named. */
+/**
+ * Returns the directory to clean. Only the default or an explicitly named cluster may be deleted, never one found by searching.
+ */
 function expectNamed(found: string, usual: string): string {
   if (found === usual || readState(usual) !== undefined) return usual;
   const hint = 'if you mean that one: `jackdaw dev down --clean`';
   throw new CommandError('NO_CLUSTER', `there is no development cluster in ${usual}, but one in ${found}`, { hint });
 }
 
-/** Scripts have always removed clusters without a question, so only a person is asked. */
+/** Asks for confirmation only on a terminal, so that existing scripts keep working. */
 async function confirmRemoval(context: Context, directory: string, { brokers }: DevState): Promise<void> {
   const { topics, text } = contentsOf(brokers);
   const warning = `the data of ${brokers.length} broker(s) in ${directory} will be gone for good: ${text}`;

@@ -1,5 +1,5 @@
 /**
- * `jackdaw dev kill ID`: as a crash would, with SIGKILL; returns when the process is gone.
+ * `jackdaw dev kill ID`: simulates a crash with SIGKILL and waits until the process has exited.
  */
 import { defineCommand } from '../../command.ts';
 import { killBroker } from '../../dev/broker-process.ts';

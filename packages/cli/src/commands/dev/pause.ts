@@ -1,5 +1,5 @@
 /**
- * `jackdaw dev pause ID`: freezes a broker (SIGSTOP): to the others it looks like a very long pause.
+ * `jackdaw dev pause ID`: suspends a broker with SIGSTOP, which its peers see as a very long stall.
  */
 import { defineCommand } from '../../command.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';

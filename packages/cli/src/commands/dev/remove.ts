@@ -1,7 +1,7 @@
 /**
- * `jackdaw dev remove ID`: a broker of a development cluster hands over what it has, stops, and is gone with its directory.
+ * `jackdaw dev remove ID`: drains a development broker, stops it and deletes its directory.
  *
- * The steps are those of `broker drain`, `quorum add`, `quorum remove` and `broker remove`.
+ * Combines the steps of `broker drain`, `quorum add`, `quorum remove` and `broker remove`.
  */
 import { describeCluster, describeQuorum, quorumRisk, unregisterBroker, type Cluster } from '@jackdaw/client';
 import { beginDrain, waitForDrain } from '../../balance/drain.ts';
@@ -52,11 +52,11 @@ export const command = defineCommand({
   },
 });
 
-/** Whether it is empty; not when Ctrl-C ended the wait. */
+/** Drains the broker. Returns false if Ctrl-C interrupts the wait. */
 async function drain(context: Context, cluster: Cluster, id: number): Promise<boolean> {
   await expectBalancer(cluster);
   const situation = await readBalance(cluster);
-  // One that never registered has nothing.
+  // A broker that never registered has no replicas.
   if (!situation.brokers.some(({ nodeId }) => nodeId === id)) return true;
   const names = situation.topics.map(({ name }) => name);
   const { moves } = planDrain(situation, [id], { minIsr: await minIsrByTopic(cluster, names), toAdd });
@@ -73,7 +73,7 @@ async function drain(context: Context, cluster: Cluster, id: number): Promise<bo
   return false;
 }
 
-/** Another broker votes in its place, where there is one that can. */
+/** Removes the broker from the quorum, first promoting a running observer to replace it if possible. */
 async function leaveQuorum(
   { out }: Context,
   cluster: Cluster,
@@ -86,7 +86,7 @@ async function leaveQuorum(
   const left = voters.map(({ replicaId }) => replicaId).filter((nodeId) => nodeId !== id);
   const successors = observers.map(({ replicaId }) => replicaId).filter((nodeId) => nodeId !== id && isRunning(nodeId));
   for (const successor of successors) {
-    // Those that `dev up` has started without the controller role are refused.
+    // This fails for brokers that `dev up` started without the controller role.
     const isVoter = await makeVoter(cluster, successor).then(
       () => true,
       () => false,

@@ -1,5 +1,5 @@
 /**
- * `jackdaw dev resume ID`: lets a frozen broker go on (SIGCONT).
+ * `jackdaw dev resume ID`: resumes a suspended broker with SIGCONT.
  */
 import { defineCommand } from '../../command.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';

@@ -1,6 +1,6 @@
 /**
- * `jackdaw dev start [ID]`: starts a stopped broker again on its data, or all that are stopped; returns when the cluster has them
- * back, or says what else has to run.
+ * `jackdaw dev start [ID]`: restarts one or all stopped brokers on their existing data. Waits until they rejoin the cluster, or
+ * reports which other brokers must be started first.
  */
 import { defineCommand, type Context } from '../../command.ts';
 import { surroundingsOf } from '../../dev/broker-environment.ts';
@@ -55,11 +55,11 @@ function stoppedBrokers(state: DevState, id: string | undefined): readonly DevBr
   throw new CommandError('ALREADY_RUNNING', `broker ${broker.id} runs already (pid ${broker.process?.pid ?? '?'})`);
 }
 
-/** Without enough voters it would be in vain to wait until they serve. */
+/** Waits until the brokers serve clients. If too few voters are running for that, waits only until they listen. */
 async function waitFor({ timeoutMs, signal }: Context, state: DevState, brokers: readonly DevBroker[]): Promise<void> {
   if (missingVoters(state) !== null) return waitUntilListening({ brokers, timeoutMs, signal });
   const isWhole = state.brokers.every(({ process }) => stateOf(process) === 'running');
-  // Who votes is not known here once brokers were added or removed.
+  // Once brokers have been added or removed, the state file no longer tells which of them are voters.
   const mayLackVoters = state.hasChanged === true && !isWhole;
   try {
     await waitUntilServing(state, { brokers, signal, timeoutMs: mayLackVoters ? Math.min(timeoutMs, quietMs) : timeoutMs });

@@ -1,5 +1,5 @@
 /**
- * `jackdaw dev status`: the brokers of a development cluster and whether they live.
+ * `jackdaw dev status`: lists the brokers of a development cluster and their process states.
  */
 import { defineCommand } from '../../command.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';

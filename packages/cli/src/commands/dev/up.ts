@@ -1,5 +1,6 @@
 /**
- * `jackdaw dev up`: starts the brokers, waits until they serve, and stays until Ctrl-C (or leaves them with --detach).
+ * `jackdaw dev up`: starts the brokers, waits until they serve clients, and runs until Ctrl-C. With --detach, exits and leaves
+ * them running.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -100,7 +101,10 @@ async function noteOldPassword(context: Context, directory: string, state: DevSt
   context.out.warn(`the login in ${file} is not valid any more: write the new password there, for the commands that read it`);
 }
 
-/** `--set admin.port=97{id}` names the admin ports as much as --admin-port does; only a plain number can be planned with. */
+/**
+ * Returns the first broker's admin port from a `--set admin.port=97{id}` option. Undefined if the value does not expand to a
+ * number.
+ */
 function adminPortIn(sets: readonly string[]): number | undefined {
   const given = sets.findLast((set) => set.startsWith('admin.port='))?.slice('admin.port='.length);
   if (given === undefined) return undefined;
@@ -117,7 +121,7 @@ interface Wanted {
   readonly sets: readonly string[];
 }
 
-/** A new state, or that of the stopped cluster whose data is in the directory. */
+/** Returns the state of the stopped cluster in the directory, or a new state if there is none. */
 async function prepare(directory: string, wanted: Wanted): Promise<DevState> {
   const existing = readState(directory);
   if (existing === undefined) return createState(directory, { ...wanted, count: wanted.count ?? defaultBrokers });
@@ -139,7 +143,7 @@ async function prepare(directory: string, wanted: Wanted): Promise<DevState> {
   const sets = wanted.sets.length > 0 ? wanted.sets : existing.sets;
   if (samePorts) {
     for (const broker of existing.brokers) await expectFree(broker.port, 'Kafka', 'stop what uses it, or give --port');
-    // Something else may have taken a port since, and a cluster of an earlier release has none for it.
+    // The registry port may have been taken since the last run, and clusters from earlier releases have none.
     const taken = new Set(existing.brokers.flatMap(({ port, grpcPort, adminPort }) => [port, grpcPort, adminPort]));
     return { ...existing, sets, brokers: await withRegistryPorts(existing.brokers, { taken, explicit: registryPort }) };
   }
@@ -149,7 +153,7 @@ async function prepare(directory: string, wanted: Wanted): Promise<DevState> {
   return { ...existing, sets, formerPorts, brokers: existing.brokers.map((broker, i) => ({ ...broker, ...ports[i] })) };
 }
 
-/** A remembered `--set log.dirs=…` leads out of the directory: in a copy of it, to the original's data. */
+/** Rejects a copied cluster directory whose saved `--set log.dirs=…` still points to the original cluster's data. */
 function expectOwnData(directory: string, state: DevState, newSets: readonly string[]): void {
   const original = newSets.length > 0 ? undefined : originalOf(directory, state);
   const foreign = state.sets.find((set) => /^(log\.dirs?|metadata\.log\.dir)=/.test(set));
@@ -175,7 +179,7 @@ async function createState(directory: string, wanted: Wanted & { readonly count:
   };
 }
 
-/** What is secured once stays so: its data may be worth it. */
+/** Enables security if requested. A secured cluster stays secured, because its data may be sensitive. */
 function secured(directory: string, state: DevState, isWanted: boolean): DevState {
   if (!isWanted && state.isSecure !== true) return state;
   prepareSecurity(directory, state);
@@ -198,7 +202,7 @@ function startAll(directory: string, state: DevState, around: Surroundings): Dev
 
 const checkIntervalMs = 500;
 
-/** Says when a broker goes or comes (killed from another terminal, crashed, started again), until Ctrl-C. */
+/** Reports broker state changes, such as a crash, a kill from another terminal or a restart, until Ctrl-C. */
 async function watchUntilStopped(context: Context, directory: string): Promise<void> {
   const known = new Map<number, string>();
   while (!context.signal.aborted) {
@@ -213,7 +217,7 @@ async function watchUntilStopped(context: Context, directory: string): Promise<v
   }
 }
 
-/** Stops every broker that runs from the directory, those that `dev start` has started since among them. */
+/** Stops every broker of the cluster, including those started later by `dev start`. */
 async function stopAll(context: Context, directory: string): Promise<void> {
   const state = readState(directory);
   if (state === undefined) return;
@@ -226,12 +230,14 @@ async function stopAll(context: Context, directory: string): Promise<void> {
   for (const broker of state.brokers) updateBroker(directory, broker.id, { process: null });
 }
 
-/** The last resort at the end of this process, when it has no time for anything else. */
+/** Kills all brokers synchronously. Used on process exit, when there is no time for a graceful shutdown. */
 function endAll(directory: string): void {
   for (const broker of readState(directory)?.brokers ?? []) signalProcess(broker.process, 'SIGKILL');
 }
 
-/** Clusters that 0.2.0 has made let every user do everything, and stay as they are. */
+/**
+ * Returns the banner lines about authorization. Clusters created by 0.2.0 allow every user everything, and are left unchanged.
+ */
 function rightsLines(state: DevState, directory: string, { options, command }: Hints): string[] {
   if (isClosed(directory, state)) return firstStepsLines(administrator, options, command);
   const closing = closedTo([administrator]).map(([key, value]) => `${key}=${value}`);
@@ -240,7 +246,7 @@ function rightsLines(state: DevState, directory: string, { options, command }: H
 }
 
 interface Hints {
-  /** How a command gets in. */
+  /** The connection and authentication options to append to suggested commands. */
   readonly options: string;
   readonly command: (words: string) => string;
 }

@@ -1,5 +1,6 @@
 /**
- * `jackdaw group config get|set|unset GROUP …`: configs key by key, with where each value comes from. A group need not exist yet.
+ * `jackdaw group config get|set|unset GROUP …`: reads or changes group configs and shows each value's source. The group need
+ * not exist yet.
  */
 import { defineCommand } from '../../command.ts';
 import { carryOutConfig } from '../../config-entries.ts';

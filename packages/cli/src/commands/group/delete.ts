@@ -1,5 +1,5 @@
 /**
- * `jackdaw group delete`: groups without members, with their offsets.
+ * `jackdaw group delete`: deletes empty groups and their committed offsets.
  */
 import { deleteGroups, describeShareGroup, fetchGroupPositions, type Cluster } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
@@ -33,7 +33,7 @@ export const command = defineCommand({
   },
 });
 
-/** Scripts have always deleted groups without a question, as with Kafka's tool, so only a person is asked. */
+/** Asks for confirmation only on a terminal, so that scripts can delete groups without a prompt, as with Kafka's tool. */
 async function confirmGroup(context: Context, cluster: Cluster, name: string): Promise<void> {
   const committed = await fetchGroupPositions(cluster, name).catch(() => []);
   if (committed.length === 0) return;

@@ -1,5 +1,5 @@
 /**
- * `jackdaw group describe`: offsets and lag by partition, or the members, or the state.
+ * `jackdaw group describe`: shows a group's offsets and lag per partition, its members, or its state.
  */
 import { listGroups, type Cluster } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
@@ -87,7 +87,7 @@ async function printViews(context: Context, views: readonly GroupView[], { aspec
   for (const line of await listingLines(membersListing(views), out.format, out.paint)) out.line(line);
 }
 
-/** Partitions that are named in one remark. */
+/** The maximum number of partitions named in one message. */
 const mostNamed = 10;
 
 function noteUncommitted({ out }: Context, { group, rows }: GroupView): void {
@@ -135,7 +135,7 @@ function offsetsListing(views: readonly GroupView[]): Listing<GroupRow> {
 type MemberRow = GroupView['group']['members'][number] & { readonly group: string };
 
 function membersListing(views: readonly GroupView[]): Listing<MemberRow> {
-  // Classic groups know no epochs and no targets.
+  // Classic groups have no member epochs or target assignments.
   const assigned: readonly Column<MemberRow>[] = [
     { header: 'EPOCH', align: 'right', value: (row) => row.assigned?.memberEpoch ?? null },
     {

@@ -1,5 +1,5 @@
 /**
- * `jackdaw group list`: the groups of all coordinators.
+ * `jackdaw group list`: lists the groups of all coordinators.
  */
 import { listGroups } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

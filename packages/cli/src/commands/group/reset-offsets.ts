@@ -1,7 +1,7 @@
 /**
- * `jackdaw group reset-offsets`: shows where each partition would go; `--execute` commits it.
+ * `jackdaw group reset-offsets`: shows the new offset for each partition, and commits them with `--execute`.
  *
- * The group must have no members, as with Kafka's tool: a member would commit over the reset right away.
+ * As with Kafka's tool, the group must be empty, because an active member would immediately overwrite the reset offsets.
  */
 import {
   alterShareOffsets,
@@ -122,7 +122,7 @@ function targetOf(args: TargetArgs): ResetTarget {
   return target;
 }
 
-/** The partitions named by --topic, or all that the group has committed. */
+/** Returns the partitions selected by --topic, --from-file or --all-topics. */
 async function partitionsOf(
   cluster: Cluster,
   args: {

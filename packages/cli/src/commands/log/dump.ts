@@ -1,7 +1,8 @@
 /**
- * `jackdaw log dump`: the batches of segment files, and with --print-data-log their records.
+ * `jackdaw log dump`: prints the batches in segment files, and their records with --print-data-log.
  *
- * With `-o kafka` the lines are those of kafka-dump-log. `--verify` makes a bad checksum, or bytes that are no batch, a failure.
+ * `-o kafka` matches the output of kafka-dump-log. With `--verify`, a bad checksum or bytes that do not form a batch make the
+ * command fail.
  */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -49,12 +50,12 @@ export const command = defineCommand({
 });
 
 interface DumpOptions {
-  /** Present when records are to be printed. */
+  /** Defined only when records are printed. */
   readonly codecs: Codecs | undefined;
   readonly maxBytes: number;
 }
 
-/** Prints one file and returns how many things are wrong with it. */
+/** Prints one file and returns the number of problems found in it. */
 async function dumpFile(context: Context, file: string, options: DumpOptions): Promise<number> {
   const match = /^(\d+)\.(log|index|timeindex)$/.exec(basename(file));
   if (match === null)

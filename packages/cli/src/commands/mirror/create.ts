@@ -1,5 +1,5 @@
 /**
- * `jackdaw mirror create`: copies topics from a running Kafka, at the same offsets.
+ * `jackdaw mirror create`: starts copying topics from a running Kafka cluster, preserving offsets.
  */
 import { alterConfigs, Cluster, listMirrors, type ConfigChange } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

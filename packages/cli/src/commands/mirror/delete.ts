@@ -1,5 +1,5 @@
 /**
- * `jackdaw mirror delete`: deletes a mirror. Topics that it still copies would stay read-only for ever, so there must be none.
+ * `jackdaw mirror delete`: deletes a mirror. Fails if it still copies any topics, because they would stay read-only forever.
  */
 import { describeConfigs, mirroredTopics } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

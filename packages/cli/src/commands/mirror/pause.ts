@@ -1,5 +1,5 @@
 /**
- * `jackdaw mirror pause`: the mirror stops copying; its topics stay read-only.
+ * `jackdaw mirror pause`: pauses copying. The mirrored topics stay read-only.
  */
 import { defineCommand } from '../../command.ts';
 import { changeMirror } from '../../mirror/change-mirror.ts';

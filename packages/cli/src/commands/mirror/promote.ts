@@ -1,6 +1,6 @@
 /**
- * `jackdaw mirror promote`: ends the copy of topics, and opens them to clients. It waits for the last record of the source,
- * unless `--now` says that what is missing may be given up.
+ * `jackdaw mirror promote`: stops mirroring topics and makes them writable. Waits until all source records have been copied,
+ * unless `--now` accepts losing the remainder.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -51,7 +51,7 @@ function chosen(copied: readonly MirroredTopic[], names: readonly string[], mirr
   return names.length === 0 ? copied : copied.filter(({ topic }) => names.includes(topic));
 }
 
-/** A mirror that is paused never comes to the last record. */
+/** Throws if the mirror is paused, because it would never catch up with the source. */
 async function expectRunning(cluster: Cluster, mirror: string): Promise<void> {
   const [configs] = await describeConfigs(cluster, [{ type: 'mirror', name: mirror }], { keys: ['mirror.state'] });
   if (configs?.entries[0]?.value !== 'paused') return;
@@ -76,7 +76,10 @@ async function end(cluster: Cluster, topic: string, state: 'promoting' | 'finish
   return alterConfigs(cluster, { type: 'topic', name: topic }, [{ key: 'mirror.topic.state', value: state, operation: 'set' }]);
 }
 
-/** Says now and then what is still missing, so that nobody waits for a producer that goes on writing to the source. */
+/**
+ * Waits until the topics are promoted. Reports the remaining lag periodically, so that the user notices producers still writing
+ * to the source.
+ */
 async function whenOpen(
   context: Context,
   cluster: Cluster,
@@ -100,7 +103,7 @@ async function whenOpen(
 
 function whatIsMissing(topic: MirroredTopic): string {
   const records = mirrorLag(topic);
-  // If that takes long, the brokers' logs say why.
+  // If syncing the group offsets takes long, the broker logs give the reason.
   if (records === 0) return 'all records are there; the last committed offsets of groups follow';
   return `${records ?? 'unknown'} record(s) missing`;
 }

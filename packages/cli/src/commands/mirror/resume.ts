@@ -1,5 +1,5 @@
 /**
- * `jackdaw mirror resume`: the mirror goes on copying.
+ * `jackdaw mirror resume`: resumes a paused mirror.
  */
 import { defineCommand } from '../../command.ts';
 import { changeMirror } from '../../mirror/change-mirror.ts';

@@ -1,5 +1,5 @@
 /**
- * `jackdaw mirror status`: what is copied, how much is missing, and how long that will take.
+ * `jackdaw mirror status`: shows the mirrored topics, their lag and the estimated time to catch up.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mirroredTopics, type MirroredTopic } from '@jackdaw/client';
@@ -33,7 +33,7 @@ export const command = defineCommand({
       await watch(context, intervalMs, async (paint) => listingLines(mirrorListing(await next()), context.out.format, paint));
       return;
     }
-    // A rate needs two looks.
+    // Computing a rate requires two samples.
     if (before.length > 0) await sleep(intervalMs, undefined, { signal: context.signal });
     await context.out.listing(mirrorListing(before.length > 0 ? await next() : []));
   },

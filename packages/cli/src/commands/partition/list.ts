@@ -1,5 +1,5 @@
 /**
- * `jackdaw partition list`: the partitions that are moving, how far they are, and how long it takes yet.
+ * `jackdaw partition list`: lists ongoing reassignments with their progress and estimated remaining time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listReassignments, type Cluster, type OngoingReassignment } from '@jackdaw/client';
@@ -17,7 +17,7 @@ import { MovesWatch, type MovesLook } from '../../moves/watch-moves.ts';
 import { listingLines } from '../../output/output.ts';
 import { watch } from '../../output/watch.ts';
 
-/** Between two looks, of which the rate is made. */
+/** The interval between the two samples from which the copy rate is computed. */
 const lookMs = 1_000;
 
 export const command = defineCommand({
@@ -77,7 +77,7 @@ async function changeLimit(context: Context, cluster: Cluster, throttle: number 
   context.out.note(`each broker gives and takes at most ${formatBytes(throttle)}/s for moves now`);
 }
 
-/** Configuration outlives the moves for which it was made. */
+/** Reports a replication throttle that is still set, because its configs outlive the reassignments. */
 async function tellLimit(context: Context, cluster: Cluster): Promise<void> {
   const { brokers } = await currentLimits(cluster);
   if (brokers.size === 0) return;

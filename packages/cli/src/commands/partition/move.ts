@@ -1,5 +1,5 @@
 /**
- * `jackdaw partition move`: partitions to other brokers, or what is on one broker to another.
+ * `jackdaw partition move`: reassigns partitions to other brokers, or moves one broker's replicas to another.
  */
 import { defineCommand, type Context } from '../../command.ts';
 import { UsageError, type ExitCode } from '../../failure.ts';

@@ -1,5 +1,5 @@
 /**
- * `jackdaw partition reassign`: a plan in the JSON of kafka-reassign-partitions.
+ * `jackdaw partition reassign`: executes a plan in the JSON format of kafka-reassign-partitions.
  */
 import { buffer } from 'node:stream/consumers';
 import { writeFileSync } from 'node:fs';
