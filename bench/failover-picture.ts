@@ -1,9 +1,10 @@
 /**
- * Program: kills the leader of a partition while a producer writes to it, and draws what the producer saw, for the README.
+ * Generates the README's failover chart. Kills a partition's leader while a producer is writing, and plots the
+ * acknowledgements.
  *
  *   node dist/bench/failover-picture.js
  *
- * Of five fail-overs it draws the one in the middle, into docs/failover.svg.
+ * Runs five failovers and writes the median one to docs/failover.svg.
  */
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,7 +20,7 @@ const cycles = 5;
 const recordsPerSecond = 200;
 const shownMs = 1_000;
 const topic = 'orders';
-/** The first one leads. */
+/** The first replica is the preferred leader. */
 const replicas = [2, 3, 1];
 
 async function failOver(cluster: BenchCluster): Promise<Failover> {

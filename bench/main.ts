@@ -1,6 +1,6 @@
 /**
- * The benchmark: rows P1 to P22 of docs/performance.md, each side in turn, by the same clients; a table, and the JSON that
- * it is made from. `npm run bench -- --help` says how it is called.
+ * The benchmark's entry point. Runs rows P1 to P22 of docs/performance.md against each side in turn, with the same clients, and
+ * writes a results table and the underlying JSON. See `npm run bench -- --help` for usage.
  */
 import { join } from 'node:path';
 import { installJava } from '../test/peer/java.ts';
@@ -18,7 +18,7 @@ import { runRounds } from './run/rounds.ts';
 import { shortWarmUp } from './run/warm-up.ts';
 import type { Work } from './run/work.ts';
 
-/** A quarter of P1's records, once: some ten seconds. */
+/** The workload scale for `--quick`, which shortens P1 to about ten seconds. */
 const quickScale = 0.15;
 
 try {
@@ -56,7 +56,7 @@ async function run(request: Request, chosen: readonly Work[]): Promise<number> {
   return record.failures.length === 0 ? 0 : 1;
 }
 
-/** For CI: short, without the peer, and nothing of it can fail for being slow. */
+/** Runs a short benchmark for CI, without Kafka. Slow results do not fail the run. */
 async function quick(request: Request): Promise<number> {
   const progress = new Progress();
   const micro = await runMicros(progress);

@@ -1,10 +1,10 @@
 /**
- * How long a mirror of many partitions holds up the event loop of a broker: while its topics come, while it copies, and while it
- * is promoted. One broker leads all partitions, and copies from another Jackdaw.
+ * Measures how long a mirror with many partitions blocks a broker's event loop in three phases: topic creation, replication and
+ * promotion. One broker leads all partitions and replicates from another Jackdaw cluster.
  *
  *   node dist/bench/mirror-stalls.js [--topics 10000] [--partitions 1] [--limit-ms 20] [--profile directory]
  *
- * The figures are those of stalls.ts. Exit code 1: a turn was above the limit.
+ * Reports the same metrics as stalls.ts. Exits with code 1 if an event-loop turn exceeded the limit.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ const topics = Array.from({ length: Number(values.topics) }, (_, i) => `orders-$
 const partitions = Number(values.partitions);
 const isProfiled = values.profile !== undefined;
 const side = { ...jackdawPageCache, startTimeoutMs: 900_000 };
-/** Two rounds in which topics and settings are compared. */
+/** Long enough for the mirror to sync its topic list and configs twice. */
 const copyingMs = 22_000;
 
 async function writeToEach(cluster: Cluster): Promise<void> {

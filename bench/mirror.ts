@@ -1,12 +1,12 @@
 /**
- * Bytes copied for each CPU-second: a mirror of Jackdaw beside MirrorMaker 2, in one run.
+ * Compares Jackdaw's mirroring with MirrorMaker 2, in bytes replicated per CPU-second.
  *
  *   node dist/bench/mirror.js [--mib 256] [--warm-seconds 110] [--rounds 3]
  *
- * The source is one broker of Kafka, with a topic for each side. In a round the sides take turns: the same records are written to
- * a side's topic, and its CPU time counts until its three replicas have them all. One side is three brokers of Jackdaw, which
- * sync to disk. The other is MirrorMaker and three brokers of Kafka, which do not. The source and the producer count for
- * neither. Rounds that begin within `--warm-seconds` are printed and not counted. Exit code 1: below the goal.
+ * The source is one Kafka broker with a topic for each side. In each round, the sides take turns: the same records are produced
+ * to a side's topic, and its CPU time is measured until all three target replicas have them. One side is three Jackdaw brokers,
+ * which fsync. The other is MirrorMaker plus three Kafka brokers, which do not. The CPU time of the source and the producer is
+ * excluded. Rounds that start within `--warm-seconds` are printed but not counted. Exits with code 1 if the goal is missed.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -36,11 +36,14 @@ const partitions = 6;
 const recordBytes = 1_024;
 const recordsPerMib = 2 ** 20 / recordBytes;
 const batchBytes = 128 * 1_024;
-/** Sent before the producer waits for its answers. */
+/** How much the producer sends before it waits for acknowledgements. */
 const mibAtOnce = 16;
-/** For a start or a copy: five JVMs start slowly on a busy machine. */
+/** The timeout for startup and for replication. Five JVMs start slowly on a busy machine. */
 const patienceMs = 600_000;
-/** Old records go, so that the disk does not fill; a partition keeps more than a round brings. Both mirrors copy these. */
+/**
+ * The retention size per partition: more than one round's data, but small enough not to fill the disk. Both mirrors copy this
+ * config to their targets.
+ */
 const keptBytes = String(Math.max(64, Math.ceil(mib / 4)) * 2 ** 20);
 const topicConfigs = { 'segment.bytes': keptBytes, 'retention.bytes': keptBytes, 'file.delete.delay.ms': '1000' };
 const settings = ['log.retention.check.interval.ms=5000', 'default.replication.factor=3', 'auto.create.topics.enable=false'];
@@ -48,13 +51,13 @@ const settings = ['log.retention.check.interval.ms=5000', 'default.replication.f
 interface Copy {
   readonly topic: string;
   readonly target: BenchCluster;
-  /** Null: the brokers copy. */
+  /** The MirrorMaker process, or null if the target brokers replicate by themselves. */
   readonly worker: BrokerProcess | null;
-  /** Records that the source's topic has got. */
+  /** The number of records produced to the source topic so far. */
   written: number;
 }
 
-/** In seconds. */
+/** The CPU time and elapsed time of a measurement, in seconds. */
 interface Cost {
   readonly brokers: number;
   readonly worker: number;
@@ -84,7 +87,7 @@ async function write(source: BenchCluster, copy: Copy, amountMib: number): Promi
   await producer.close();
 }
 
-/** The latest offset is the high watermark: all replicas in sync have what lies below. */
+/** Waits until the target has all records. The latest offset is the high watermark, so every in-sync replica has them too. */
 async function whenCopied({ topic, target, worker, written }: Copy): Promise<void> {
   const queries = Array.from({ length: partitions }, (_, partition) => ({ topic, partition, at: 'latest' as const }));
   const deadlineMs = performance.now() + patienceMs;
@@ -108,7 +111,7 @@ async function measure(source: BenchCluster, copy: Copy): Promise<Cost> {
     worker: cpuOf(copy.worker === null ? [] : [copy.worker.pid]),
     elapsed: performance.now() / 1_000,
   });
-  // With a replica out of sync, a side would do less.
+  // A side with an out-of-sync replica would do less work.
   await copy.target.whenInSync([copy.topic]);
   const before = now();
   await write(source, copy, mib);
@@ -122,7 +125,7 @@ async function measure(source: BenchCluster, copy: Copy): Promise<Cost> {
   };
 }
 
-/** Resolves when both sides have copied their first records. */
+/** Starts both mirrors and waits until each has replicated its first records. */
 async function startCopies([source, ofJackdaw, ofKafka]: Clusters, libraries: string): Promise<readonly [Copy, Copy]> {
   const [ownTopic, peerTopic] = ['to-jackdaw', 'to-kafka'];
   await source.createTopics(
@@ -166,7 +169,7 @@ function lineOf(round: Round): string {
   return `Jackdaw ${ofOwn} CPU-s; MirrorMaker ${ofWorker} and Kafka ${ofPeer} CPU-s; ${ratioOf(round).toFixed(2)} x`;
 }
 
-/** Returns the ratio of all counted rounds together. */
+/** Prints the results table and returns the overall efficiency ratio of the counted rounds. */
 function report(counted: readonly Round[]): number {
   const sumOf = (side: keyof Round): Cost => {
     const sum = (part: keyof Cost): number => counted.reduce((total, round) => total + round[side][part], 0);
@@ -216,5 +219,5 @@ async function main(): Promise<number> {
   return ratio >= goal ? 0 : 1;
 }
 
-// An error ends the program, and leftovers.ts then ends what it has started.
+// If an error ends the program, the exit handler kills the child processes.
 process.exitCode = await main();

@@ -1,8 +1,8 @@
 /**
- * The least that serving records can cost in Node: a program that only reads a file from the page cache and writes it to a
- * socket, a megabyte for each request. It prints the CPU time for each GB, to hold beside rows P5 and P20.
+ * Measures the lower bound on the cost of serving records in Node. The server only reads a file from the page cache and writes
+ * it to a socket, one megabyte per request. It prints the CPU time per GB, for comparison with rows P5 and P20.
  *
- * The reader is a second process of this program, whose CPU time does not count.
+ * The client runs in a child process, so its CPU time is not counted.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,11 +1,11 @@
 /**
- * The schema registry with a large `_schemas`: what a start costs, and how many schemas it registers in a second.
+ * Measures the schema registry's startup cost and registration rate with a large `_schemas` topic.
  *
  *   node dist/bench/registry.js [--records 1000000] [--schemas 100000] [--registrations 20000] [--callers 64] [--profile DIR]
  *
- * A producer fills the topic on three brokers. They are started again without a registry, and then with one: the difference is
- * what the registry costs. Then callers register new schemas, at all brokers, each caller one after another. Each schema must
- * get a new id. `--profile` leaves a CPU profile of each broker with a registry in a directory.
+ * A producer fills the topic on three brokers. They are restarted first without the registry and then with it; the difference
+ * is the registry's cost. Then concurrent callers, spread over all brokers, register new schemas, each of which must get a new
+ * id. `--profile` writes a CPU profile of each broker, with the registry enabled, to the directory.
  */
 import { mkdirSync } from 'node:fs';
 import { Agent, request } from 'node:http';
@@ -59,7 +59,7 @@ function registryPortOf(nodeId: number): number {
   return ports[4 * nodeId - 1] ?? 0;
 }
 
-/** Record `i` of the topic. Subjects grow side by side, so that neighbours in the topic are far apart in memory. */
+/** Returns record `i` of the topic. Subjects are interleaved, so that adjacent records are far apart in memory. */
 function versionAt(i: number): Version & { readonly subject: string } {
   const subjects = Math.ceil(records / versionsOfSubject);
   const [subject, version] = [i % subjects, Math.floor(i / subjects) + 1];
@@ -67,7 +67,7 @@ function versionAt(i: number): Version & { readonly subject: string } {
   return { subject: `topic-${subject}-value`, version, id, schema: schemaText(id) };
 }
 
-/** Avro, about 400 bytes. Each can read the data of all others. */
+/** Returns an Avro schema of about 400 bytes. All of these schemas are compatible with each other. */
 function schemaText(n: number): string {
   const fields = ['id', 'customer', 'article', 'currency', 'note', `extra${n}`].map(
     (name) => `{"name":"${name}","type":["null","string"],"default":null}`,
@@ -87,7 +87,7 @@ async function ask(port: number, path: string, body?: unknown): Promise<string> 
   });
 }
 
-/** Tries again until `attempt` does not throw. */
+/** Retries `attempt` until it succeeds or the deadline passes. */
 async function until<Result>(what: string, attempt: () => Promise<Result>): Promise<Result> {
   const deadline = performance.now() + deadlineMs;
   for (;;) {
@@ -102,7 +102,10 @@ async function until<Result>(what: string, attempt: () => Promise<Result>): Prom
   }
 }
 
-/** Stops the brokers that run, and starts three on their data. Resolves with the time of the start, when they are ready. */
+/**
+ * Stops any running brokers and restarts all three on their data. Once they are ready, returns the time at which they were
+ * started.
+ */
 async function start({ hasRegistry }: { readonly hasRegistry: boolean }): Promise<number> {
   await Promise.all(brokers.map((broker) => broker.stop('SIGTERM')));
   const isProfiled = hasRegistry && values.profile !== undefined;
@@ -124,7 +127,7 @@ async function start({ hasRegistry }: { readonly hasRegistry: boolean }): Promis
 
 async function fill(): Promise<void> {
   const cluster = await Cluster.connect({ bootstrapServers: nodes.map(({ port }) => `127.0.0.1:${port}`).join(',') });
-  // The cleaner would find nothing to remove, and its work would be counted.
+  // Delay compaction: it would remove nothing, but its CPU time would be counted.
   const configs = { 'cleanup.policy': 'compact', 'min.insync.replicas': '2', 'min.compaction.lag.ms': '3600000' };
   const [created] = await createTopics(cluster, [{ name: topic, partitions: 1, replicationFactor: nodes.length, configs }]);
   if (created?.error !== undefined) throw new BenchError(`${topic}: ${created.error.message}`);
@@ -142,7 +145,7 @@ async function fill(): Promise<void> {
   await cluster.close();
 }
 
-/** Each broker is asked for the last record of the topic. */
+/** Waits until every broker's registry serves the last record of the topic. */
 async function whenAnswering(): Promise<void> {
   const { subject, id, schema } = versionAt(records - 1);
   const path = `/subjects/${subject}/versions/latest`;
@@ -152,7 +155,7 @@ async function whenAnswering(): Promise<void> {
   }
 }
 
-/** New schemas from number `first` on, each as the next version of a subject; so each is compared with the version before. */
+/** Registers new schemas, numbered from `first`. Each is added to an existing subject, so it needs a compatibility check. */
 async function register({ first, count, callers }: Record<'first' | 'count' | 'callers', number>): Promise<void> {
   const ids = new Set<number>();
   let next = 0;
@@ -161,7 +164,7 @@ async function register({ first, count, callers }: Record<'first' | 'count' | 'c
       const n = first + next++;
       const path = `/subjects/${versionAt(n % records).subject}/versions`;
       const port = registryPortOf((caller % nodes.length) + 1);
-      // As clients do: on a busy machine the leader may change.
+      // Retry as real clients do, because the leader may change on a busy machine.
       const answer = await until(path, () => ask(port, path, { schema: schemaText(n) }));
       const { id } = JSON.parse(answer) as Version;
       if (id >= first) ids.add(id);

@@ -1,11 +1,11 @@
 /**
- * How long a broker is away when it is killed: SIGKILL with much data and many partitions, restart, until it serves.
+ * Measures a broker's downtime after SIGKILL, with a lot of data and many partitions.
  *
  *   node dist/bench/restart.js [--brokers 1] [--partitions 1000] [--mib 1024] [--cycles 3] [--checkpoint-ms 60000] [--keep]
  *
- * Every broker holds all partitions and all data. Each cycle writes on until the kill, kills broker 1, starts it again,
- * and prints the milliseconds from the start of the process to: ready (the health endpoint), the first record produced
- * and read (one broker), all partitions produced to, and the broker back in every ISR (several brokers).
+ * Every broker has a replica of every partition. Each cycle produces records, kills broker 1 and restarts it. It prints the
+ * milliseconds from process start until the health endpoint reports ready. With one broker, it also times the first produce,
+ * the first read and a produce to all partitions. With several, it times the broker's return to every ISR.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { openSync } from 'node:fs';
@@ -64,7 +64,7 @@ async function kill(broker: number): Promise<void> {
   children.delete(broker);
 }
 
-/** Tries again until `attempt` does not throw. */
+/** Retries `attempt` until it succeeds or the deadline passes. */
 async function until<T>(what: string, attempt: () => Promise<T>): Promise<T> {
   const deadline = performance.now() + deadlineMs;
   for (;;) {
@@ -89,7 +89,7 @@ function connect(): Promise<Cluster> {
   return until('connection', () => Cluster.connect({ bootstrapServers, deadlineMs: 2_000 }));
 }
 
-/** `rounds` records to each partition, acknowledged by all. */
+/** Produces `rounds` records to each partition with acks=all. */
 async function produce(cluster: Cluster, rounds: number): Promise<void> {
   const producer = new Producer(cluster, { acks: -1, idempotent: false, batchSizeBytes: valueBytes });
   const value = Buffer.alloc(valueBytes, 'jackdaw ');

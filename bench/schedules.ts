@@ -1,11 +1,11 @@
 /**
- * Ten million records that wait in one partition of a schedule topic, on three brokers: what they cost, how long deliveries stop
- * after SIGKILL, how fast due records leave, and what an ordinary topic notices of them.
+ * Benchmarks ten million pending records in one partition of a schedule topic on three brokers. Measures their resource cost,
+ * the delivery outage after SIGKILL, the delivery rate of due records, and the impact on an ordinary topic.
  *
  *   node dist/bench/schedules.js [--pending 10000000] [--due 100000] [--batch 200] [--ids] [--seconds 8] [--profile directory]
  *
- * They are due at random times of the next year, and come `--batch` in a request; with `--ids` each has a `deliver-id`. Each step
- * prints the CPU time of all brokers, and that of the longest turn of an event loop without garbage collection.
+ * The records are due at random times over the next year, and each request carries `--batch` of them. With `--ids`, each has a
+ * `deliver-id`. Each step prints the total CPU time of the brokers and that of the longest event-loop turn, excluding GC.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -38,7 +38,7 @@ const [topic, target, ordinary] = ['later', 'reminders', 'ordinary'];
 const targetPartitions = 6;
 const dayMs = 86_400_000;
 const patienceMs = 600_000;
-/** So that the leader looks for what retention may take within each step; by default it does every five minutes. */
+/** Makes the leader run its retention check during every step. The default interval is five minutes. */
 const upkeep = 'log.retention.check.interval.ms=5000';
 
 function countOf(name: 'pending' | 'due' | 'batch' | 'seconds'): number {
@@ -59,7 +59,7 @@ const cluster = await BenchCluster.start(
 );
 let expected = 0;
 
-/** Prints what `work` says of itself, and what it has cost the brokers that run. */
+/** Runs `work`, then prints the summary that it returns and the CPU usage of the running brokers. */
 async function step(name: string, work: () => Promise<string>): Promise<void> {
   const children = cluster.brokers.flatMap(({ probed }) => probed ?? []);
   const pids = children.flatMap(({ pid }) => pid ?? []);
@@ -104,7 +104,7 @@ async function writePending(): Promise<string> {
   return `${shown(pending)} in ${secondsSince(beganMs).toFixed(1)} s`;
 }
 
-/** Until the target has `count` more. Throws when it has more than were due. */
+/** Waits until `count` more records have reached the target topic. Throws if more were delivered than were due. */
 async function whenDelivered(count: number): Promise<void> {
   expected += count;
   const ends = Array.from({ length: targetPartitions }, (_, partition) => ({ topic: target, partition, at: 'latest' as const }));
@@ -117,7 +117,7 @@ async function whenDelivered(count: number): Promise<void> {
   throw new BenchError(`${expected} records were not delivered within ${patienceMs} ms`);
 }
 
-/** They were due within `spreadMs` before now, and leave in that order. */
+/** Writes records with due times in the last `spreadMs`, and waits until they are delivered. */
 async function deliver(count: number, spreadMs = 0): Promise<void> {
   const nowMs = Date.now();
   const dueMs = (): number => nowMs - Math.floor(Math.random() * spreadMs);
@@ -131,7 +131,7 @@ async function deliverMany(spreadMs: number): Promise<string> {
   return `${shown(due / secondsSince(beganMs))} records/s`;
 }
 
-/** The two that are due last of the first hundred: one is delivered, and one dropped. */
+/** Lists the first 100 pending records, then delivers the last one early and drops the one before it. */
 async function operate(): Promise<string> {
   const beganMs = performance.now();
   const admin = await cluster.admin();
@@ -173,14 +173,14 @@ async function killAll(): Promise<void> {
 }
 
 try {
-  // One broker leads both: it is there that the ordinary topic could notice.
+  // Put both leaders on one broker, where the schedule topic is most likely to affect the ordinary one.
   const assignments = [[1, 2, 3]];
   await cluster.createTopics([
     { name: topic, assignments, configs: { 'jackdaw.schedule.enable': 'true' } },
     { name: ordinary, assignments },
     { name: target, partitions: targetPartitions, replicationFactor: 3 },
   ]);
-  // Until the code is compiled.
+  // Warm up the JIT compiler.
   await produceOrdinary();
   await step('ordinary topic, nothing waits', produceOrdinary);
   await printMemory('before');

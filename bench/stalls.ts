@@ -1,13 +1,13 @@
 /**
- * Who holds up the event loop of a broker, and for how long: everything that an operator can ask for, one after the other, in a
- * cluster with 10,000 topics and nothing else to do.
+ * Finds the operations that block a broker's event loop. Runs every kind of admin operation, one at a time, against an
+ * otherwise idle cluster with 10,000 topics.
  *
  *   node dist/bench/stalls.js [--topics 10000] [--brokers 2] [--rounds 3] [--only word,word] [--quick] [--profile directory]
  *                             [--program jackdaw.js] [--limit-ms 20] [--out file.json]
  *
- * Each broker has a replica of every partition, and the last one is stopped and started. For each operation the program prints
- * the CPU time of the longest turn of any broker, and that of the longest garbage collection, each the least of the rounds: a
- * turn that takes long every time. `--program` measures the `packages/cli/bin/jackdaw.js` of another release.
+ * Each broker has a replica of every partition, and the last broker is stopped and restarted. For each operation, the program
+ * prints the CPU time of the longest event-loop turn and of the longest GC on any broker. It takes the minimum over all rounds,
+ * so that only reproducible stalls show. `--program` measures the `packages/cli/bin/jackdaw.js` of another release.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -40,9 +40,9 @@ const limitMs = Number(values['limit-ms'] ?? (values.quick ? 100 : 20));
 const words = values.only.split(',').filter((word) => word !== '');
 const chosen = operations.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)));
 const groupsAtOnce = 50;
-/** What an operation has set off is measured with it. */
+/** How long to keep measuring after an operation, to include the background work that it triggers. */
 const settleMs = 500;
-/** How often the event loop is looked at: a turn may seem longer by so much. */
+/** The event-loop sampling interval. A turn's duration can be overestimated by this much. */
 const lookMs = 2;
 
 interface Longest {

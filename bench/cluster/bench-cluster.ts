@@ -1,8 +1,8 @@
 /**
- * A cluster of one side while it is measured: its processes, its data in a temporary directory, a client for its admin.
+ * A cluster under benchmark: its broker processes, their data in a temporary directory, and an admin client.
  *
- * `start` resolves when the cluster serves: all of its brokers are in the metadata that a broker gives, and it has a
- * controller. That is the moment that the rows about starting take.
+ * `start` resolves once the cluster is serving, which means that a broker's metadata lists all brokers and a controller. The
+ * startup benchmarks measure the time to that point.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,21 +17,21 @@ import type { ClusterPlan, NodePlan, Side } from './side.ts';
 
 export interface ClusterShape {
   readonly nodes: number;
-  /** How many of them are controllers, too; default all. */
+  /** The number of nodes that are also controllers. Defaults to all of them. */
   readonly voters?: number;
   readonly settings?: readonly string[];
-  /** Default true. */
+  /** Whether to load the measurement probe into each broker. Defaults to true. */
   readonly hasProbe?: boolean;
-  /** Default false. */
+  /** Whether the brokers will be profiled. Defaults to false. */
   readonly isProfiled?: boolean;
-  /** Default false. */
+  /** Whether clients and brokers use TLS. Defaults to false. */
   readonly isEncrypted?: boolean;
-  /** Default false. */
+  /** Whether the brokers serve the web console. Defaults to false. */
   readonly hasConsole?: boolean;
 }
 
 const pauseMs = 10;
-/** A start seems to take up to this longer than it does. */
+/** The polling interval during startup. A measured startup time can be too high by this much. */
 const servingPauseMs = 2;
 const stopTimeoutMs = 60_000;
 
@@ -39,16 +39,16 @@ export class BenchCluster {
   readonly side: Side;
   readonly brokers: readonly BrokerProcess[];
   readonly bootstrap: string;
-  /** What preparing the directories took; part of the start. */
+  /** The time spent formatting the data directories. It is included in `startMs`. */
   readonly formatMs: number;
-  /** From nothing to serving. */
+  /** The time from empty directories until the cluster was serving. */
   readonly startMs: number;
-  /** Null: nothing is encrypted. */
+  /** The TLS settings, or null for a plaintext cluster. */
   readonly encryption: Encryption | null;
-  /** Of the first broker; null without the option. */
+  /** The first broker's console URL, or null if the console is disabled. */
   readonly consoleUrl: string | null;
   readonly #directory: string;
-  /** Those that are still there, of the ones that were made here. */
+  /** The topics created through this object that have not been deleted yet. */
   readonly #topics = new Set<string>();
   readonly #killed = new Set<BrokerProcess>();
   #admin: Cluster | undefined;
@@ -94,7 +94,7 @@ export class BenchCluster {
     return this.brokers.map(({ pid }) => pid);
   }
 
-  /** Connected on first use; `close` closes it. */
+  /** Returns the admin client, connecting on first use. It is closed with the cluster. */
   async admin(): Promise<Cluster> {
     this.#admin ??= await Cluster.connect({ bootstrapServers: this.bootstrap, clientId: 'bench', ...this.encryption?.client });
     return this.#admin;
@@ -106,7 +106,7 @@ export class BenchCluster {
     return found;
   }
 
-  /** Creates the topics and waits until every partition has its leader and all of its replicas in sync. */
+  /** Creates the topics and waits until every partition has a leader and a full ISR. */
   async createTopics(topics: readonly NewTopic[]): Promise<void> {
     const admin = await this.admin();
     const perRequest = 200;
@@ -119,7 +119,7 @@ export class BenchCluster {
     await this.whenInSync(topics.map(({ name }) => name));
   }
 
-  /** Deletes what was created, so that a cluster that stays up for hours does not fill the disk. */
+  /** Deletes the topics created so far, so that a long-running cluster does not fill the disk. */
   async dropTopics(): Promise<void> {
     if (this.#topics.size > 0) await deleteTopics(await this.admin(), [...this.#topics]);
     this.#topics.clear();
@@ -134,7 +134,7 @@ export class BenchCluster {
     );
   }
 
-  /** Asks until what a broker says of the topics is as wanted. */
+  /** Polls the topics' metadata until it satisfies the predicate. Throws on timeout. */
   async whenMetadata(
     topics: readonly string[],
     what: string,
@@ -157,7 +157,7 @@ export class BenchCluster {
     throw new BenchError(`${this.side.title}: ${what}: not within ${this.side.startTimeoutMs} ms (${last})`);
   }
 
-  /** Until the brokers together take less than half a core, or for as long as a start may take. */
+  /** Waits until the brokers together use less than half a core, or until the startup timeout expires. */
   async whenQuiet(): Promise<void> {
     const used = (): number => {
       const { user, system } = cpuSeconds(this.pids);
@@ -170,19 +170,19 @@ export class BenchCluster {
     }
   }
 
-  /** SIGKILL for one, which stays away. */
+  /** Kills one broker with SIGKILL and does not restart it. */
   async kill(nodeId: number): Promise<void> {
     this.#killed.add(this.broker(nodeId));
     await this.broker(nodeId).stop('SIGKILL');
   }
 
-  /** SIGTERM for all, then a start on the data that they left; resolves when the cluster serves again. */
+  /** Stops all brokers with SIGTERM and restarts them on the same data. Resolves once the cluster is serving again. */
   async restart(): Promise<void> {
     await this.stopAll('SIGTERM');
     await this.startAll();
   }
 
-  /** What does not end by SIGTERM in time is killed. */
+  /** Sends the signal to all brokers. Any broker that has not exited within the timeout is killed with SIGKILL. */
   async stopAll(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     await this.#closeAdmin();
     const patience = setTimeout(() => {

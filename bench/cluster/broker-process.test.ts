@@ -1,4 +1,4 @@
-/** A broker's process: its end, asked for or not. The processes here are small programs of Node. */
+/** Tests how BrokerProcess handles requested and unexpected exits. Small Node programs stand in for brokers. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
- * One broker as a process of its own, which can be stopped, killed and started again; its output goes to a file.
+ * Runs one broker as a child process that can be stopped, killed and restarted. Its output goes to a file.
  *
- * A broker that ends by itself makes whoever waits for it fail with the end of that file.
+ * If the broker exits unexpectedly, `expectAlive` throws an error that includes the end of that file.
  */
 import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,9 +12,9 @@ import { adopt } from './leftovers.ts';
 export interface LaunchCommand {
   readonly file: string;
   readonly args: readonly string[];
-  /** What this side's own way to start a broker adds to the environment. */
+  /** Extra environment variables that this broker implementation is normally started with. */
   readonly environment?: NodeJS.ProcessEnv;
-  /** The process understands the messages of measure/probe-link.ts. */
+  /** Whether the process handles the IPC messages defined in measure/probe-link.ts. */
   readonly hasProbe: boolean;
 }
 
@@ -25,7 +25,7 @@ export class BrokerProcess {
   readonly #outputFile: string;
   readonly #command: LaunchCommand;
   #child: ChildProcess | undefined;
-  /** Has been told to end and has not yet. */
+  /** The process that has been signalled to stop but has not exited yet. */
   #ending: ChildProcess | undefined;
   #crash: BenchError | undefined;
 
@@ -39,12 +39,12 @@ export class BrokerProcess {
     return this.#child !== undefined;
   }
 
-  /** The channel to its probe, when it has one and runs. */
+  /** The child process to send probe messages to. Undefined if the broker has no probe or is not running. */
   get probed(): ChildProcess | undefined {
     return this.#command.hasProbe ? this.#child : undefined;
   }
 
-  /** Throws when it does not run. */
+  /** The process id. Throws if the broker is not running. */
   get pid(): number {
     this.expectAlive();
     const pid = this.#child?.pid;
@@ -65,7 +65,7 @@ export class BrokerProcess {
     child.on('exit', (code, signal) => this.#onEnd(child, signal ?? `exit code ${code}`));
   }
 
-  /** Sends the signal and waits for the end, also of a process that another signal has not ended yet. */
+  /** Sends the signal and waits for the process to exit. May be called again while an earlier stop is pending. */
   async stop(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     const child = this.#child ?? this.#ending;
     if (child === undefined) return;
@@ -77,7 +77,7 @@ export class BrokerProcess {
     if (this.#ending === child) this.#ending = undefined;
   }
 
-  /** Throws when it ended and nobody had asked for that. */
+  /** Throws if the process has exited unexpectedly. */
   expectAlive(): void {
     if (this.#crash !== undefined) throw this.#crash;
   }
@@ -91,8 +91,8 @@ export class BrokerProcess {
 }
 
 /**
- * This process's environment without what configures the runtimes or the brokers: a list of certificates alone, for Node to
- * read, can be an eighth of a node's start.
+ * Returns this process's environment without the variables that configure Node, Java or the brokers. They would distort
+ * measurements: loading extra CA certificates alone can take an eighth of a node's startup time.
  */
 function brokerEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(NODE|JAVA|JDK|KAFKA|JACKDAW)_/.test(name)));

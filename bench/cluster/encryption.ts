@@ -1,7 +1,7 @@
 /**
- * A cluster whose clients and brokers speak TLS, the same for both sides: certificates in files, as both read them.
+ * TLS setup for a benchmark cluster. Certificates are PEM files, which both Jackdaw and Kafka can read.
  *
- * The listener for clients keeps its name; the protocol behind it is another one.
+ * The client listener keeps the name PLAINTEXT, but is mapped to the SSL protocol.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,11 +9,11 @@ import type { ClientOptions } from '@jackdaw/client';
 import { newAuthority, newCertificate } from '@jackdaw/client/security';
 
 export interface Encryption {
-  /** Of each broker. */
+  /** The settings to add to each broker's config. */
   readonly settings: readonly string[];
-  /** Of the benchmark's own client. */
+  /** The TLS options for the benchmark's client. */
   readonly client: Pick<ClientOptions, 'tls'>;
-  /** Of Kafka's tools: their `--command-config`. */
+  /** The path of the file to pass to Kafka's tools as `--command-config`. */
   readonly toolConfig: string;
 }
 

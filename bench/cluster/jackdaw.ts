@@ -1,5 +1,6 @@
 /**
- * Jackdaw's brokers, twice: as it ships, with every acknowledged record on disk, and in page-cache mode, as Kafka ships.
+ * The Jackdaw configurations under benchmark: the default, which fsyncs every record before acknowledging it, and page-cache
+ * mode, which matches Kafka's default.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,10 +11,10 @@ import { nodeSettings, type Side } from './side.ts';
 
 const binaries = new URL('../../../packages/cli/bin/', import.meta.url);
 export const jackdawProgram = fileURLToPath(new URL('jackdaw.js', binaries));
-/** The same from its single modules. */
+/** The unbundled entry point, which lets a profile attribute time to packages. */
 const profiledProgram = fileURLToPath(new URL('modules.js', binaries));
 
-/** As the image and `jackdaw dev up` set it. */
+/** The environment that the container image and `jackdaw dev up` set. */
 const shippedEnvironment = { MALLOC_ARENA_MAX: '1' };
 
 export const jackdaw: Side = {
@@ -32,7 +33,7 @@ export const jackdawPageCache: Side = {
   syncs: 'records when a segment is sealed, after they are acknowledged; the metadata log at every commit',
 };
 
-/** Another release as the peer: its tree, built. */
+/** Uses another Jackdaw release as the baseline. `directory` is a built checkout of that release. */
 export function releaseIn(directory: string): Side {
   const program = join(directory, 'packages/cli/bin/jackdaw.js');
   return {

@@ -1,5 +1,5 @@
 /**
- * The peer: Apache Kafka's brokers, as test/peer starts them.
+ * Apache Kafka as the baseline for comparison (the "peer"). Its brokers are started in the same way as in test/peer.
  */
 import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ export const kafka: Side = {
   command: (node) => ({ file: 'java', args: kafkaBrokerArguments(propertiesFile(node)), hasProbe: false }),
 };
 
-/** As durable as Jackdaw is by default. */
+/** Kafka configured to fsync every batch, which makes it as durable as Jackdaw's default mode. */
 export const kafkaFsync: Side = {
   ...kafka,
   id: 'kafka-fsync',

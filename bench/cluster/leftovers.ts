@@ -1,8 +1,8 @@
 /**
- * What a benchmark leaves on the machine unless it is taken away: processes and directories. Each is registered here when
- * it is made, so that it goes however the program ends: at its end, by Ctrl-C, by an error that nobody catches.
+ * Cleans up the processes and directories that a benchmark creates. Each is registered here on creation and removed when the
+ * program exits, whether normally, on Ctrl-C or after an uncaught error.
  *
- * Processes are ended by the handles of their own children, never by a name.
+ * Processes are killed through their child process handles, never by name.
  */
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -31,7 +31,7 @@ export function makeDirectory(): string {
   return directory;
 }
 
-/** It stays when the program ends. */
+/** Excludes the directory from cleanup at exit. */
 export function keepDirectory(directory: string): void {
   directories.delete(directory);
 }
@@ -41,7 +41,7 @@ export function removeDirectory(directory: string): void {
   directories.delete(directory);
 }
 
-/** Again and again for a moment: a process that was killed just now may still be writing there. */
+/** Removes the directory, retrying briefly because a process that was just killed may still be writing to it. */
 function remove(directory: string): void {
   rmSync(directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
 }

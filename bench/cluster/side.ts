@@ -1,6 +1,6 @@
 /**
- * Whose brokers are measured: a column of the table. A side knows which command makes one of its brokers and what has to be
- * there before; everything else about a cluster is the same for all (bench-cluster.ts).
+ * A "side" is a broker implementation and configuration under benchmark, shown as one column of the results table. It defines
+ * how to install, format and launch a broker. Everything else about a cluster is common to all sides (bench-cluster.ts).
  */
 import type { LaunchCommand } from './broker-process.ts';
 
@@ -8,44 +8,44 @@ export interface NodePlan {
   readonly nodeId: number;
   readonly port: number;
   readonly controllerPort: number;
-  /** Of the console; null: it has none. */
+  /** The admin port, which serves the console. Null if the console is disabled. */
   readonly adminPort: number | null;
   readonly dataDir: string;
-  /** Of this node alone, beside its data: for files that configure it. */
+  /** The node's working directory, for its config files. */
   readonly directory: string;
 }
 
 export interface ClusterPlan {
   readonly nodes: readonly NodePlan[];
-  /** How many of the nodes, the first ones, are controllers beside brokers; the others are brokers alone. */
+  /** The first `voters` nodes are both controllers and brokers. The rest are brokers only. */
   readonly voters: number;
-  /** "key=value" in Kafka's names, over what the side sets by itself. */
+  /** Overrides of the side's default settings, as "key=value" with Kafka's config names. */
   readonly settings: readonly string[];
-  /** Whether Jackdaw's brokers carry the probe for the event loop and for profiles: not where the start is timed. */
+  /** Whether Jackdaw brokers load the probe that measures the event loop and takes profiles. Disabled when startup is timed. */
   readonly hasProbe: boolean;
-  /** Whether profiles are taken: then brokers run from their single modules, so that a profile can tell packages apart. */
+  /** Whether profiles are taken. If so, brokers run unbundled, so that a profile can attribute time to packages. */
   readonly isProfiled: boolean;
 }
 
 export interface Side {
-  /** For the command line and the JSON. */
+  /** The identifier used on the command line and in the JSON results. */
   readonly id: SideId;
-  /** For the head of a column. */
+  /** The column heading in the results table. */
   readonly title: string;
   readonly isPeer: boolean;
-  /** What is on disk when a record has been acknowledged. */
+  /** Describes what has been fsynced by the time that a record is acknowledged. */
   readonly syncs: string;
   readonly startTimeoutMs: number;
-  /** Fetches and checks what is needed on this machine, once. Throws BenchError with a hint. */
+  /** Downloads and verifies the side's prerequisites. Throws a BenchError with a hint on failure. */
   install(): Promise<void>;
-  /** What a node needs before its first start; part of "from nothing". */
+  /** Prepares a node's storage before its first start. This counts toward the measured startup time. */
   format(node: NodePlan, plan: ClusterPlan): Promise<void>;
   command(node: NodePlan, plan: ClusterPlan): LaunchCommand;
 }
 
 export type SideId = 'jackdaw' | 'page-cache' | 'kafka' | 'kafka-fsync' | 'release';
 
-/** The settings of a node, in the words that both sides understand. */
+/** Returns a node's settings, using only config keys that both Jackdaw and Kafka support. */
 export function nodeSettings(node: NodePlan, { nodes, voters, settings }: ClusterPlan): string[] {
   const quorum = nodes.slice(0, voters).map(({ nodeId, controllerPort }) => `${nodeId}@127.0.0.1:${controllerPort}`);
   const isVoter = node.nodeId <= voters;

@@ -1,8 +1,8 @@
 /**
- * Loaded into a broker's process before its own code (`node --import`): what can be seen only from inside is measured here,
- * between two messages from the benchmark: turns of the event loop, garbage collection, CPU and heap profiles.
+ * A probe that is preloaded into a broker's process with `node --import`. Between a begin and an end message from the
+ * benchmark, it measures event-loop turns and garbage collection, and optionally takes CPU and heap profiles.
  *
- * Costs a timer while it measures, each 10 ms unless more is asked for, and nothing otherwise. The broker does not know of it.
+ * While measuring, it runs one timer, every 10 ms by default. Otherwise it has no overhead. The broker's code is unaware of it.
  */
 import { writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector';
@@ -21,7 +21,7 @@ process.on('message', (question: ProbeQuestion) => {
     (error: unknown) => process.send?.({ id: question.id, error: String(error) }),
   );
 });
-// The broker's end must not wait for this channel.
+// The IPC channel must not keep the broker's process alive.
 process.channel?.unref();
 
 async function answer(question: ProbeQuestion): Promise<ProbeAnswer> {
@@ -42,13 +42,16 @@ async function beginProfile(): Promise<void> {
   session.connect();
   await post(session, 'Profiler.enable');
   await post(session, 'Profiler.setSamplingInterval', { interval: cpuSampleMicros });
-  // What has been collected again by the end is what costs: it is kept in the profile.
+  // Include objects that have already been collected, because short-lived allocations cost CPU time too.
   const includes = { includeObjectsCollectedByMajorGC: true, includeObjectsCollectedByMinorGC: true };
   await post(session, 'HeapProfiler.startSampling', { samplingInterval: heapSampleBytes, ...includes });
   await post(session, 'Profiler.start');
 }
 
-/** The longest turns are told beside the profile, in milliseconds since it began: in a profile they look like any others. */
+/**
+ * Stops profiling and writes the profiles. A profile does not show turn boundaries, so the longest event-loop turns are written
+ * to a separate file, in milliseconds from the profile's start.
+ */
 async function endProfile(open: Session, name: string, longest: readonly LongTurn[]): Promise<string[]> {
   const cpu = await post(open, 'Profiler.stop');
   const heap = await post(open, 'HeapProfiler.stopSampling');
@@ -58,7 +61,7 @@ async function endProfile(open: Session, name: string, longest: readonly LongTur
     [`${name}.cpuprofile`, cpu],
     [`${name}.heapprofile`, heap],
   ];
-  // Profiles go by the clock of `hrtime`, in microseconds.
+  // Profile timestamps use the `hrtime` clock, in microseconds.
   const { startTime } = (cpu as { profile: { startTime: number } }).profile;
   const beganMs = performance.now() - (Number(process.hrtime.bigint() / 1_000n) - startTime) / 1_000;
   const turnsAt = longest.map(({ sinceMs, untilMs, computingMs }) =>

@@ -1,6 +1,6 @@
 /**
- * Profiles of the peer: Java's flight recorder, started and stopped from outside by `jcmd`, which a JDK has and a bare runtime
- * has not. A recording holds samples of the CPU and of allocations; `jfr print` and JDK Mission Control read it.
+ * Profiles Kafka brokers with Java Flight Recorder. It is controlled through `jcmd`, which requires a JDK rather than a JRE. A
+ * recording holds CPU and allocation samples, and can be read with `jfr print` or JDK Mission Control.
  */
 import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
@@ -14,7 +14,7 @@ export async function beginRecordings(pids: readonly number[]): Promise<void> {
   await Promise.all(pids.map((pid) => jcmd(pid, 'JFR.start', `name=${recordingName}`, 'settings=profile')));
 }
 
-/** The files that were written. */
+/** Stops the recordings and returns the paths of the written files. */
 export async function endRecordings(processes: readonly { readonly pid: number; readonly file: string }[]): Promise<string[]> {
   const written = processes.map(async ({ pid, file }) => {
     const path = resolve(`${file}.jfr`);

@@ -1,5 +1,6 @@
 /**
- * The benchmark's end of the channel to the probe inside a broker (broker-probe.ts): a question, an answer, by number.
+ * The benchmark's side of the IPC channel to the probe inside a broker (broker-probe.ts). Responses are matched to requests by
+ * id.
  */
 import type { ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -10,14 +11,14 @@ export const probeFile = fileURLToPath(new URL('./broker-probe.js', import.meta.
 
 export type ProbeQuestion =
   | { readonly id: number; readonly ask: 'begin'; readonly isProfiled: boolean; readonly everyMs: number }
-  /** `profileName`: path of the profiles without their ending. */
+  /** `profileName` is the path for the profile files, without an extension. */
   | { readonly id: number; readonly ask: 'end'; readonly profileName: string };
 
 export interface ProbeReport {
   readonly turns: TurnReport;
-  /** Bytes. */
+  /** The broker's memory usage in bytes. */
   readonly heap: { readonly heapUsed: number; readonly external: number; readonly arrayBuffers: number };
-  /** Files that were written. */
+  /** The paths of the profile files that were written. */
   readonly profiles: readonly string[];
 }
 
@@ -30,7 +31,7 @@ export interface ProbeAnswer {
 const answerTimeoutMs = 60_000;
 let nextId = 1;
 
-/** `everyMs`: how often the event loop is looked at. */
+/** Starts a measurement in the broker. `everyMs` is the event-loop sampling interval. */
 export async function beginProbe(child: ChildProcess, { isProfiled = false, everyMs = 10 } = {}): Promise<void> {
   await ask(child, { id: nextId++, ask: 'begin', isProfiled, everyMs });
 }

@@ -1,10 +1,10 @@
 /**
- * What Linux says of a process: CPU seconds and memory, from /proc. And how busy the whole machine is.
+ * Reads per-process CPU time and memory usage, and machine-wide CPU load, from Linux's /proc.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { BenchError } from '../run/bench-error.ts';
 
-/** USER_HZ, which is 100 on every Linux that Node runs on. */
+/** USER_HZ, which is 100 on every Linux platform that Node supports. */
 const clockTicksPerSecond = 100;
 
 export interface CpuSeconds {
@@ -17,7 +17,7 @@ export function expectProc(): void {
   throw new BenchError('there is no /proc here', 'the rows read CPU time and memory from it: run them on Linux');
 }
 
-/** Of these processes together, so far. */
+/** Returns the total CPU time that these processes have used so far. */
 export function cpuSeconds(pids: readonly number[]): CpuSeconds {
   let user = 0;
   let system = 0;
@@ -29,28 +29,28 @@ export function cpuSeconds(pids: readonly number[]): CpuSeconds {
   return { user: user / clockTicksPerSecond, system: system / clockTicksPerSecond };
 }
 
-/** The fields behind the name, which may hold spaces and parentheses itself. */
+/** Returns the fields after the process name, which may itself contain spaces and parentheses. */
 export function statFields(stat: string): string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
-/** Resident now, and the most that was resident since the last reset; in MB of the process. */
+/** Returns the process's current resident memory and its peak since the last reset, in MB. */
 export function memoryMb(pid: number): { resident: number; peak: number } {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   const kb = (name: string): number => Number(new RegExp(`${name}:\\s+(\\d+) kB`).exec(status)?.[1] ?? 0);
   return { resident: kb('VmRSS') / 1024, peak: kb('VmHWM') / 1024 };
 }
 
-/** The peak of the process's memory counts from now on. */
+/** Resets the process's peak resident memory. */
 export function resetPeakMemory(pid: number): void {
   try {
     writeFileSync(`/proc/${pid}/clear_refs`, '5');
   } catch {
-    // Not ours to reset: then the peak is that of its whole life.
+    // If the reset is not permitted, the peak covers the process's whole lifetime.
   }
 }
 
-/** Cores that the machine kept busy over the next `overMs`, whoever did it. */
+/** Returns the average number of busy cores on the whole machine over the next `overMs`. */
 export async function busyCores(overMs: number): Promise<number> {
   const before = busySeconds();
   const began = performance.now();

@@ -1,13 +1,13 @@
 /**
- * Memory that is really there: a virtual machine may be given its memory only page by page, when each is first touched, and a
- * hypervisor may take back what lies idle. Such a touch was seen to cost 2 CPU seconds for each GiB, charged to whoever
- * writes next: at replication factor 3 that is 6 s for each GB produced, on top of some 20. So the free memory is touched
- * before each piece of work, by a process that ends at once: Linux hands out first what was freed last.
+ * Pre-faults the machine's free memory. A hypervisor may back a VM's pages only on first access, and may reclaim idle ones.
+ * That was seen to cost 2 CPU seconds per GiB, charged to the next process that writes. At replication factor 3, it adds 6 s to
+ * about 20 s per GB produced. So before each workload, a short-lived process touches the free memory. Linux reuses the most
+ * recently freed pages first.
  */
 import { spawn } from 'node:child_process';
 import { freemem } from 'node:os';
 
-/** Of what is free: the rest is left alone, so that nothing has to be swapped or killed for this. */
+/** The fraction of free memory to touch. The rest is headroom against swapping and the OOM killer. */
 const share = 0.6;
 const mostMib = 6 * 1024;
 const chunkMib = 256;
@@ -17,13 +17,13 @@ const program = `
   for (let left = Number(process.argv[1]); left > 0; left--) kept.push(Buffer.allocUnsafeSlow(${chunkMib} << 20).fill(1));
 `;
 
-/** Seconds that it took. */
+/** Touches the free memory and returns the elapsed seconds. */
 export async function touchFreeMemory(): Promise<number> {
   const allowedMib = Math.min(freemem(), process.constrainedMemory() || Infinity) / 2 ** 20;
   const chunks = Math.floor(Math.min(allowedMib * share, mostMib) / chunkMib);
   const began = performance.now();
   const child = spawn(process.execPath, ['--eval', program, String(chunks)], { stdio: 'ignore' });
-  // One that is refused memory has touched what it got.
+  // Ignore failures: a child that ran out of memory has still touched what it could allocate.
   await new Promise<void>((resolve) => child.on('exit', () => resolve()).on('error', () => resolve()));
   return (performance.now() - began) / 1000;
 }

@@ -1,22 +1,23 @@
 /**
- * Records the turns of an event loop from inside: how late its timers run, and the CPU time of the longest turns. Garbage
- * collection is told apart; waiting for a CPU, which a busy machine makes longer, is left out.
+ * Measures event-loop turns from inside the process: timer delay, and the CPU time of the longest turns. Garbage collection is
+ * reported separately. Time spent waiting for a CPU on a busy machine is excluded from the CPU time.
  *
- * A turn cannot last longer than the time between two looks of a timer, and only a long one makes that time long.
+ * A timer takes samples. The interval between two samples bounds the length of any turn in it, and only a long turn makes that
+ * interval long.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { performance, PerformanceObserver } from 'node:perf_hooks';
 
 export interface TurnReport {
-  /** Milliseconds by which timers were late. */
+  /** How late the sampling timer fired, in milliseconds. */
   readonly lateness: { readonly maxMs: number; readonly p99Ms: number; readonly p50Ms: number };
-  /** CPU time of the longest turn without garbage collection, too long by one look at most. */
+  /** The CPU time of the longest turn, excluding GC. It can be too high by up to one sampling interval. */
   readonly longestMs: number;
-  /** CPU time of the longest collection, or of several in one turn. */
+  /** The most CPU time spent on garbage collection in a single turn. */
   readonly longestGarbageMs: number;
-  /** The longest first. */
+  /** The longest turns, in descending order of CPU time. */
   readonly longest: readonly LongTurn[];
-  /** Of all collections. */
+  /** The total duration of all garbage collections. */
   readonly garbageMs: number;
 }
 
@@ -27,7 +28,7 @@ interface Look {
 }
 
 export interface LongTurn {
-  /** Of `performance.now()`. */
+  /** The start of the turn, on the `performance.now()` clock. */
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly computingMs: number;
@@ -38,11 +39,11 @@ interface Collection {
   readonly durationMs: number;
 }
 
-/** Collections are told a moment after they end. */
+/** How long to wait for the last GC events, which Node reports with a short delay. */
 const settleMs = 30;
-/** Turns that are told by their time. */
+/** The number of longest turns to include in the report. */
 const maxLongest = 20;
-/** Looks with less CPU time are forgotten. */
+/** Samples with less CPU time than this are discarded. */
 const leastCpuMs = 4;
 
 export class TurnRecorder {
@@ -99,7 +100,7 @@ export class TurnRecorder {
     this.#lastCpuMs = cpuMs;
   }
 
-  /** A collection is interrupted by others as often as the rest of its turn. */
+  /** Splits a sample's CPU time into GC and other work. Assumes that both were preempted to the same degree. */
   #withoutGarbage({ sinceMs, untilMs, cpuMs }: Look): LongTurn & { readonly garbageMs: number } {
     const collected = this.#collections.filter(({ startMs }) => startMs >= sinceMs && startMs < untilMs);
     const collectedMs = collected.reduce((sum, { durationMs }) => sum + durationMs, 0);
@@ -108,7 +109,7 @@ export class TurnRecorder {
   }
 
   #cpuMs(): number {
-    // Linux brings the time of a running thread up to date for whoever asks for it in this way.
+    // This call makes Linux update the running thread's CPU time in schedstat.
     process.cpuUsage();
     const length = readSync(this.#statistics, this.#text, 0, this.#text.length, 0);
     return Number.parseInt(this.#text.toString('latin1', 0, length), 10) / 1e6;

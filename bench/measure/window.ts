@@ -1,6 +1,5 @@
 /**
- * What a piece of work costs the brokers: CPU seconds, memory and event-loop delay between its begin and its end, and their
- * profiles when they are asked for.
+ * Measures the brokers' resource usage while a workload runs: CPU time, memory and event-loop delay, and optionally profiles.
  */
 import { join } from 'node:path';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
@@ -10,21 +9,21 @@ import { cpuSeconds, memoryMb, resetPeakMemory } from './proc.ts';
 
 export interface Usage {
   readonly seconds: number;
-  /** Of all brokers together. */
+  /** The total CPU time of all brokers. */
   readonly cpuSeconds: number;
   readonly systemSeconds: number;
-  /** Of the largest broker. */
+  /** The highest peak resident memory of any broker. */
   readonly peakMb: number;
   readonly residentMb: number;
-  /** Of the worst broker; null where the brokers have no event loop that could be asked. */
+  /** The worst event-loop delay of any broker. Null if the brokers have no probe. */
   readonly eventLoop: { readonly maxMs: number; readonly p99Ms: number } | null;
-  /** Milliseconds of garbage collection of all brokers; null as above. */
+  /** The total GC time of all brokers. Null if the brokers have no probe. */
   readonly gcMs: number | null;
   readonly profiles: readonly string[];
 }
 
 export interface WindowOptions {
-  /** Where profiles go, and how their files begin; absent: none are taken. */
+  /** The directory and file name prefix for profiles. If omitted, no profiles are taken. */
   readonly profile?: { readonly directory: string; readonly name: string };
 }
 

@@ -1,5 +1,5 @@
 /**
- * Micro-benchmarks of access control: what each topic of each request costs once there is an authorizer.
+ * Micro-benchmarks of authorization, which runs for every topic in every request when an authorizer is configured.
  */
 import { Authorizer, clientHost, type AclEntry } from '@jackdaw/metadata';
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
@@ -14,7 +14,7 @@ export function accessMicros(): Micro[] {
   return [decision()];
 }
 
-/** Each user may write to topics of its own, by name and by prefix, and some hosts are shut out. */
+/** Benchmarks an ACL set in which each user may write to its own topics, by literal name or prefix, and some hosts are denied. */
 function decision(): Micro {
   const authorizer = new Authorizer({ superUsers: new Set(['User:admin']), allowsWithoutAcl: false });
   for (let i = 0; i < aclCount; i++) authorizer.update(String(i), entry(i));

@@ -1,5 +1,5 @@
 /**
- * Micro-benchmarks of record batches: their sum, the walk over their headers, what a leader checks.
+ * Micro-benchmarks of record batches: checksums, header iteration and the leader's validation.
  */
 import { createRequire } from 'node:module';
 import { installNodeRsCrc32c, nodeCodecs } from '@jackdaw/broker/codecs';
@@ -8,7 +8,7 @@ import { BenchError } from '../run/bench-error.ts';
 import type { Micro } from './micro-bench.ts';
 import { repeat } from './wire.ts';
 
-/** A batch of `count` records of 1 KiB. */
+/** Returns an encoded batch of `count` 1 KiB records. */
 export function batchOf(count: number): Uint8Array {
   const value = Buffer.alloc(1024, 'jackdaw ');
   const records = Array.from({ length: count }, () => ({ key: null, value, timestamp: 1_700_000_000_000 }));
@@ -22,7 +22,7 @@ export function batchMicros(): Micro[] {
 
 type Sum = (bytes: Uint8Array) => number;
 
-/** The package by itself: what the broker's own function is measured against. */
+/** Returns the native package's CRC function, as the baseline for the broker's wrapper. */
 function nativeCrc32c(): Sum {
   if (!installNodeRsCrc32c())
     throw new BenchError('@node-rs/crc32 has no binary for this platform, so there is no limit for CRC');

@@ -1,14 +1,14 @@
 /**
- * Code that a package keeps to itself and that is hot all the same: it is measured where it stands.
+ * Loads modules that a package does not export, so that their hot paths can be benchmarked.
  *
- * The compiled file is loaded by its place, and the caller says which source that is by its type:
- * `await internal<typeof FrameReaderModule>('broker/net/frame-reader')`.
+ * The compiled file is imported by path, and the caller supplies its type: `await internal<typeof
+ * FrameReaderModule>('broker/net/frame-reader')`.
  */
 
-/** Compiled files of this directory lie two directories below the root's `dist`. */
+/** This file is compiled to dist/bench/micro, three levels below the repository root. */
 const packages = new URL('../../../packages/', import.meta.url);
 
-/** The module at `packages/<package>/src/<place>.ts`, given as `<package>/<place>`. */
+/** Imports the compiled form of `packages/<package>/src/<path>.ts`, given as `<package>/<path>`. */
 export async function internal<Module>(place: string): Promise<Module> {
   const slash = place.indexOf('/');
   const url = new URL(`${place.slice(0, slash)}/dist/src/${place.slice(slash + 1)}.js`, packages);

@@ -1,5 +1,5 @@
 /**
- * Micro-benchmarks of the log: appends to the page cache of a real disk, and the offset index.
+ * Micro-benchmarks of the log: appends to a real file through the page cache, and the offset index.
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { repeat } from './wire.ts';
 const { OffsetIndex } = await internal<typeof OffsetIndexModule>('log/segment/offset-index');
 
 const tailBytes = 8 << 20;
-/** Bytes that one sample may append: all samples together stay far below a segment. */
+/** The maximum bytes appended per sample, so that all samples together stay well within one segment. */
 const maxSampleBytes = 32 << 20;
 
 export async function logMicros(): Promise<Micro[]> {

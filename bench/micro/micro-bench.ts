@@ -1,20 +1,20 @@
 /**
- * A micro-benchmark: a hot function and its limit, the plainest code that does what cannot be left out. Both are timed in
- * turn, so that what the machine does meanwhile meets both; the best of several samples counts.
+ * The micro-benchmark harness. A hot function is compared with its "limit": a baseline that does only the unavoidable work. The
+ * two are timed alternately, so that background load affects both, and the best of several samples is reported.
  */
 import type { MicroResult } from '../report/bench-record.ts';
 
 export interface Micro {
   readonly name: string;
-  /** What is timed: `calls` calls. Its result is kept, so that none can be left out. */
+  /** Calls the benchmarked function `calls` times. The result is retained, so that the calls cannot be optimized away. */
   run(calls: number): unknown;
-  /** The same for the limit. */
+  /** Calls the baseline function `calls` times. */
   runLimit(calls: number): unknown;
-  /** What the limit does, in a few words. */
+  /** A short description of the baseline. */
   readonly limit: string;
-  /** Bytes that one call handles; absent where they do not matter. */
+  /** The number of bytes processed per call, if throughput is meaningful. */
   readonly bytes?: number;
-  /** Most calls in a sample: where a call leaves something behind. */
+  /** Caps the calls per sample, for functions that consume a resource such as disk space. */
   readonly maxCalls?: number;
   close?(): Promise<void>;
 }
@@ -42,7 +42,7 @@ export function measureMicro(micro: Micro): MicroResult {
   };
 }
 
-/** So many that a sample is long enough for the clock; finding it warms the code up. */
+/** Finds a call count that makes a sample long enough to time accurately. This also warms up the code. */
 function callsFor({ maxCalls = Infinity }: Micro, run: (calls: number) => unknown): number {
   let calls = 1;
   for (;;) {
@@ -58,7 +58,7 @@ function nanosecondsOf(work: () => unknown): number {
   return Number(process.hrtime.bigint() - began);
 }
 
-/** What the last call gave: read by nobody, so that the compiler cannot know that. */
+/** Exposes the last result, so that the compiler cannot treat it as unused. It has no callers. */
 export function lastResult(): unknown {
   return sink;
 }

@@ -1,5 +1,5 @@
 /**
- * Runs all micro-benchmarks, one after the other.
+ * Runs all micro-benchmarks sequentially.
  */
 import type { MicroResult } from '../report/bench-record.ts';
 import type { Progress } from '../run/progress.ts';

@@ -1,5 +1,5 @@
 /**
- * Micro-benchmarks of the wire: frames out of chunks, requests out of frames, responses into bytes.
+ * Micro-benchmarks of the wire protocol: framing, request decoding and response encoding.
  */
 import {
   decodeBody,

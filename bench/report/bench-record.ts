@@ -1,6 +1,6 @@
 /**
- * What a run leaves behind: everything that was measured, on what, with what. The JSON beside the table is this and nothing
- * else; results.md, the pictures and the comparison with the last run are made from it.
+ * The stored result of a benchmark run: all measurements, the machine and the options. It is written as JSON. results.md, the
+ * charts and the comparison with the previous run are generated from it.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -16,20 +16,20 @@ export interface SideInfo {
 }
 
 export interface MeasuredFigure extends FigureSpec {
-  /** A value for each round, by side; a side that cannot do it has none. */
+  /** One value per round, keyed by side. Sides that were not measured are absent. */
   readonly values: Partial<Record<SideId, readonly number[]>>;
 }
 
 export interface MicroResult {
   readonly name: string;
   readonly unit: string;
-  /** Nanoseconds of one call. */
+  /** The duration of one call. */
   readonly nanoseconds: number;
-  /** Of the least that this machine could do it in. */
+  /** The duration of one call of the baseline, which does only the unavoidable work. */
   readonly limitNanoseconds: number;
-  /** What the limit is. */
+  /** A short description of the baseline. */
   readonly limit: string;
-  /** Bytes that one call handles; 0 where bytes do not matter. */
+  /** The number of bytes processed per call, or 0 if throughput is not meaningful. */
   readonly bytes: number;
 }
 
@@ -40,23 +40,23 @@ export interface Failure {
   readonly message: string;
 }
 
-/** What was written to a side's cluster before anything was measured on it. */
+/** The load that was produced to a side's cluster before measurements began. */
 export interface WarmUp {
   readonly gigabytes: number;
-  /** Of each run of producer-perf. */
+  /** The throughput of each warm-up run of producer-perf. */
   readonly mbPerSecond: readonly number[];
-  /** The last runs were as fast as each other. */
+  /** Whether the throughput had stabilized in the last runs. */
   readonly isSteady: boolean;
 }
 
 export interface BenchRecord {
   readonly schema: 1;
-  /** ISO 8601, UTC. */
+  /** An ISO 8601 timestamp in UTC. */
   readonly startedAt: string;
   readonly finishedAt: string;
   readonly command: string;
   readonly commit: string;
-  /** The tree had changes that no commit has. */
+  /** Whether the working tree had uncommitted changes. */
   readonly isDirty: boolean;
   readonly machine: Machine;
   readonly scale: number;
@@ -65,10 +65,10 @@ export interface BenchRecord {
   readonly works: readonly { readonly name: string; readonly title: string }[];
   readonly figures: readonly MeasuredFigure[];
   readonly micro: readonly MicroResult[];
-  /** Cores that others kept busy before each side of each round: a quiet machine has some hundredths. */
+  /** The cores used by other processes, sampled before each side's turn in each round. An idle machine shows a few hundredths. */
   readonly otherBusyCores: readonly number[];
   readonly failures: readonly Failure[];
-  /** Absent in records of before December 2026, whose clusters had 0.3 GB at most. */
+  /** Absent in results from before December 2026, whose warm-up was at most 0.3 GB. */
   readonly warmUps?: Partial<Record<SideId, WarmUp>>;
 }
 
@@ -77,7 +77,7 @@ export function writeRecord(path: string, record: BenchRecord): void {
   writeFileSync(path, `${JSON.stringify(record, null, 1)}\n`);
 }
 
-/** All of a directory, newest first. */
+/** Reads all benchmark results in a directory, newest first. */
 export function readRecords(directory: string): BenchRecord[] {
   if (!existsSync(directory)) return [];
   return readdirSync(directory)

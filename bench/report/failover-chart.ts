@@ -1,15 +1,15 @@
 /**
- * What a producer saw of a fail-over, as SVG: a line for each acknowledged record, and the gap. Text and lines follow what the
- * reader's system prefers, light or dark, and the background is the page's.
+ * Renders a failover from the producer's point of view as SVG, with a line for each acknowledged record. The colours follow the
+ * reader's light or dark theme, and the background is transparent.
  */
 
 export interface Failover {
   readonly killed: number;
   readonly newLeader: number;
   readonly gapMs: number;
-  /** From the kill on; before it, negative. */
+  /** The acknowledgement times relative to the kill. Earlier ones are negative. */
   readonly acksMs: readonly number[];
-  /** So much before and after the kill. */
+  /** The time span shown on each side of the kill. */
   readonly shownMs: number;
   readonly recordsPerSecond: number;
 }

@@ -1,12 +1,12 @@
 /**
- * The pictures for the README, from a sweep of loads: what came of what was asked for, and what it cost in latency.
+ * Renders the README's charts from a load sweep: achieved throughput and latency against offered load.
  */
 import { offeredMb } from '../rows/load-sweep.ts';
 import type { BenchRecord } from './bench-record.ts';
 import { median } from './statistics.ts';
 import { renderChart, type Series } from './svg-chart.ts';
 
-/** File name without its ending → SVG. */
+/** Returns each chart's SVG, keyed by its file name without the extension. */
 export function loadCharts(record: BenchRecord): Map<string, string> {
   const x = { label: 'asked for, MB/s (1 KiB records, 3 nodes, acks=all)', scale: 'log' } as const;
   return new Map([
@@ -33,7 +33,7 @@ function seriesOf(record: BenchRecord, what: string): Series[] {
     name: title,
     points: offeredMb.flatMap((mb) => {
       const values = byKey.get(`load.${mb}.${what}`)?.values[id] ?? [];
-      // The tools count whole milliseconds, and 0 has no place on a logarithmic axis.
+      // Kafka's tools report whole milliseconds, and 0 cannot be plotted on a logarithmic axis.
       return values.length === 0 ? [] : [{ x: mb, y: Math.max(0.5, median(values)) }];
     }),
   }));

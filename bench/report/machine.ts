@@ -1,5 +1,5 @@
 /**
- * The machine that a run ran on, and its class: results of one class can be compared, those of two cannot.
+ * Describes the machine that a benchmark ran on. Results are comparable only within the same machine class.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ export interface Machine {
   readonly memoryGib: number;
   readonly kernel: string;
   readonly node: string;
-  /** Empty where no Java took part. */
+  /** The Java version, or an empty string if the run did not use Java. */
   readonly java: string;
   readonly class: string;
 }
@@ -25,7 +25,7 @@ export function thisMachine(java: string): Machine {
   return { cpu, cores, memoryGib, kernel: kernel(), node, java, class: machineClass({ cpu, cores, memoryGib, node }) };
 }
 
-/** Same processor, as many cores, about as much memory, same major version of Node. */
+/** Machines are in the same class if they have the same CPU model, core count and Node major version, and similar memory. */
 export function machineClass(machine: { cpu: string; cores: number; memoryGib: number; node: string }): string {
   const memory = 2 ** Math.round(Math.log2(Math.max(1, machine.memoryGib)));
   const major = /^v(\d+)/.exec(machine.node)?.[1] ?? '?';
@@ -40,7 +40,7 @@ function kernel(): string {
   }
 }
 
-/** Short name of the commit that the tree stands on, and whether it has other changes. */
+/** Returns the short hash of HEAD, and whether there are uncommitted changes. */
 export function commitOfTree(): { commit: string; isDirty: boolean } {
   const cwd = fileURLToPath(new URL('../../../', import.meta.url));
   const git = (...args: string[]): string => spawnSync('git', args, { cwd, encoding: 'utf8' }).stdout?.trim() ?? '';

@@ -1,4 +1,4 @@
-/** Where the time of CPU profiles went, and what heap profiles have seen allocated. */
+/** Tests the summaries of CPU and heap profiles. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { summariseCpu, summariseHeap, type CpuProfile, type HeapProfile } from './profile-summary.ts';

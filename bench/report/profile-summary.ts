@@ -1,6 +1,6 @@
 /**
- * What the profiles of a run say in a few lines: where the time went and what was allocated, by package and by function, over
- * all brokers of a side. The files themselves open in Chrome's DevTools or in speedscope.
+ * Summarizes a run's CPU time and allocations by package and by function, over all brokers of a side. For details, open the
+ * profiles in Chrome DevTools or speedscope.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,34 +11,34 @@ interface Frame {
   readonly lineNumber: number;
 }
 
-/** The parts of a .cpuprofile that matter here. */
+/** The fields of a .cpuprofile file that the summary uses. */
 export interface CpuProfile {
   readonly nodes: readonly { readonly id: number; readonly callFrame: Frame }[];
   readonly samples: readonly number[];
-  /** Microseconds from one sample to the next. */
+  /** The microseconds between consecutive samples. */
   readonly timeDeltas: readonly number[];
 }
 
-/** The parts of a .heapprofile. */
+/** The fields of a .heapprofile file that the summary uses. */
 export interface HeapProfile {
   readonly head: HeapNode;
 }
 
 interface HeapNode {
   readonly callFrame: Frame;
-  /** Bytes. */
+  /** The bytes allocated by this function, excluding its callees. */
   readonly selfSize: number;
   readonly children: readonly HeapNode[];
 }
 
 export interface Share {
   readonly name: string;
-  /** 0 to 1. */
+  /** A fraction between 0 and 1. */
   readonly share: number;
 }
 
 export interface ProfileSummary {
-  /** Microseconds or bytes. */
+  /** In microseconds for a CPU profile, and in bytes for a heap profile. */
   readonly total: number;
   readonly byPlace: readonly Share[];
   readonly byFunction: readonly Share[];
@@ -46,10 +46,10 @@ export interface ProfileSummary {
 
 const shownFunctions = { cpu: 20, heap: 8 };
 const leastShown = 0.01;
-/** V8's own time, and what the probe costs while it starts and ends a profile (`dispatch` of the inspector). */
+/** Frames to ignore: idle time, and the inspector's `dispatch`, which is the overhead of starting and stopping a profile. */
 const notBusy: ReadonlySet<string> = new Set(['(idle)', 'dispatch']);
 
-/** One paragraph for each window and side that has profiles in the directory. */
+/** Returns one summary for each measurement window and side that has profiles in the directory. */
 export function profileSummaries(directory: string): string {
   const texts: string[] = [];
   for (const [window, names] of byWindow(readdirSync(directory))) {
@@ -90,7 +90,7 @@ export function summariseHeap(profiles: readonly HeapProfile[]): ProfileSummary 
   return spent.summary();
 }
 
-/** What was spent, by package and by function. */
+/** Accumulates CPU time or allocated bytes by package and by function. */
 class Spending {
   readonly #places = new Map<string, number>();
   readonly #functions = new Map<string, number>();
@@ -111,7 +111,7 @@ class Spending {
   }
 }
 
-/** `P1-jackdaw-node-2.cpuprofile` belongs to `P1-jackdaw`. */
+/** Groups profile files by measurement window. For example, `P1-jackdaw-node-2.cpuprofile` belongs to `P1-jackdaw`. */
 function byWindow(names: readonly string[]): Map<string, string[]> {
   const windows = new Map<string, string[]>();
   for (const name of names.toSorted()) {
@@ -130,7 +130,7 @@ function linesOf({ byFunction }: ProfileSummary, count: number): string[] {
   return byFunction.slice(0, count).map(({ name, share }) => `  ${(share * 100).toFixed(1).padStart(5)} %  ${name}`);
 }
 
-/** The package that a function is of; V8's own names for what is none, such as the garbage collector. */
+/** Returns the package that a function belongs to, or a category such as the garbage collector if it has none. */
 function placeOf({ functionName, url }: Frame): string {
   if (functionName.startsWith('(') && url === '') return functionName === '(program)' ? 'system calls and V8' : functionName;
   if (url === '') return 'native functions';

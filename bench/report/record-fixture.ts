@@ -1,4 +1,4 @@
-/** A record of a run that never was, for the tests of what is made from one. */
+/** A fake benchmark result for the report tests. */
 import type { BenchRecord } from './bench-record.ts';
 
 export function recordOf(changes: Partial<BenchRecord> = {}): BenchRecord {

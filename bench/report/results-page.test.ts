@@ -1,4 +1,4 @@
-/** An entry of results.md: what a sceptic has to know of a run. */
+/** Tests the entries of results.md, which must disclose the conditions of each run. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recordOf } from './record-fixture.ts';

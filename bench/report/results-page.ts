@@ -1,6 +1,5 @@
 /**
- * bench/results.md and the pictures, made from the records in bench/results: nothing in them is written by hand. The page has the
- * newest run of each figure.
+ * Generates bench/results.md and the charts from the JSON files in bench/results. The page shows the newest run of each metric.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,10 +21,10 @@ const preamble = [
   '',
 ].join('\n');
 
-/** Busier than this, by others, and a machine is not quiet. */
+/** A run is flagged as noisy if other processes used more cores than this. */
 const quietCores = 0.15;
 
-/** Writes results.md, and the pictures when a record has a sweep of loads. Gives the paths. */
+/** Writes results.md, and the charts if any run includes a load sweep. Returns the written paths. */
 export function writeResultsPage(): string[] {
   const records = readRecords(resultsDirectory);
   const page = join(benchDirectory, 'results.md');
@@ -35,9 +34,8 @@ export function writeResultsPage(): string[] {
 }
 
 /**
- * Of each figure its newest values, in the record that they are from. A run beside the peer says more than a later one
- * without it.
- * `records`: newest first.
+ * Reduces each run to the metrics for which it has the newest values. A run that includes a baseline takes precedence over a
+ * later one without. `records` must be sorted newest first.
  */
 export function newestOf(records: readonly BenchRecord[]): BenchRecord[] {
   const seen = new Set<string>();

@@ -1,4 +1,4 @@
-/** The few numbers that every figure is summed up by. */
+/** Tests the summary statistics: median, percentiles and spread. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';

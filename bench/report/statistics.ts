@@ -1,5 +1,5 @@
 /**
- * Medians, percentiles and spread of a few measured values.
+ * Summary statistics for small samples: median, percentiles and spread.
  */
 
 export interface Summary {
@@ -9,7 +9,7 @@ export interface Summary {
   readonly count: number;
 }
 
-/** Throws RangeError on no values at all. */
+/** Throws a RangeError if `values` is empty. */
 export function summarise(values: readonly number[]): Summary {
   const sorted = values.toSorted((a, b) => a - b);
   const least = sorted[0];
@@ -22,7 +22,7 @@ export function median(values: readonly number[]): number {
   return summarise(values).median;
 }
 
-/** The nearest-rank percentile: the least value that is not below `percent` per cent of all. */
+/** Returns the nearest-rank percentile: the smallest value that is at least as large as `percent` per cent of the values. */
 export function percentile(values: readonly number[], percent: number): number {
   const sorted = values.toSorted((a, b) => a - b);
   const rank = Math.max(1, Math.ceil((percent / 100) * sorted.length));
@@ -31,12 +31,12 @@ export function percentile(values: readonly number[], percent: number): number {
   return found;
 }
 
-/** How far the values lie apart, as a share of their median; 0 for one value. */
+/** Returns the range of the values as a fraction of their median. */
 export function spread({ median: middle, least, most }: Summary): number {
   return middle === 0 ? 0 : (most - least) / Math.abs(middle);
 }
 
-/** Of an even count: the mean of the two in the middle. */
+/** For an even count, returns the mean of the two middle values. */
 function medianOfSorted(sorted: readonly number[]): number {
   const upper = sorted[Math.floor(sorted.length / 2)] as number;
   const lower = sorted[Math.floor((sorted.length - 1) / 2)] as number;

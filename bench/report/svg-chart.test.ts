@@ -1,4 +1,4 @@
-/** Pictures: ticks around the values, lines where the values are, text that is escaped, colours for light and dark. */
+/** Tests SVG charts: axis ticks, plotted points, text escaping, and light and dark themes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -25,7 +25,7 @@ test('ticks of a linear axis begin at 0 and end at or past the greatest value', 
 test('ticks of a logarithmic axis are 1, 2, 5 around the values', () => {
   assert.deepEqual(logTicks([3, 40]), [2, 5, 10, 20, 50]);
   assert.deepEqual(logTicks([1]), [1, 2]);
-  // Its logarithm is rounded up to 2.
+  // The logarithm of this value rounds up to exactly 2.
   assert.deepEqual(logTicks([99.99999999999999]), [100, 200]);
   assert.deepEqual(logTicks([0, 0.5, 8]), [0.5, 1, 2, 5, 10]);
 });

@@ -1,11 +1,11 @@
 /**
- * A line chart as SVG, written by hand: no library, no script, readable on a light and on a dark page, since its colours follow
- * what the reader's system prefers and its background is the page's.
+ * Renders a line chart as plain SVG, without libraries or scripts. The colours follow the reader's light or dark theme, and the
+ * background is transparent.
  */
 
 export interface Series {
   readonly name: string;
-  /** Ascending by x; all positive on a logarithmic axis. */
+  /** Sorted by ascending x. Values on a logarithmic axis must be positive. */
   readonly points: readonly { readonly x: number; readonly y: number }[];
 }
 
@@ -26,7 +26,7 @@ const height = 360;
 const plot = { left: 62, right: 22, top: 44, bottom: 74 };
 const wantedTicks = 6;
 
-/** Told apart by colour, by dashes and by the shape of their points; light and dark. */
+/** Each series has a light colour, a dark colour and a dash pattern. The marker shapes differ too. */
 const looks = [
   { light: '#0b62c4', dark: '#6cb2ff', dash: '' },
   { light: '#0a7d4f', dark: '#56d39b', dash: '7 4' },
@@ -77,7 +77,7 @@ function scaleOf({ scale }: Axis, values: readonly number[], [from, to]: readonl
   return { ticks, place: (value) => round(from + position(value) * (to - from)) };
 }
 
-/** From 0 in steps of 1, 2 or 5 times a power of ten, past the greatest value. */
+/** Returns ticks from 0 up to at least the largest value, in steps of 1, 2 or 5 times a power of ten. */
 export function linearTicks(values: readonly number[]): number[] {
   const greatest = Math.max(0, ...values.filter(Number.isFinite)) || 1;
   const rough = greatest / wantedTicks;
@@ -87,7 +87,7 @@ export function linearTicks(values: readonly number[]): number[] {
   return Array.from({ length: count + 1 }, (_, i) => Number((i * step).toPrecision(12)));
 }
 
-/** 1, 2, 5, 10 … around all values; values at or below 0 have no place. */
+/** Returns ticks from the sequence 1, 2, 5, 10, … that cover all positive values. Other values are ignored. */
 export function logTicks(values: readonly number[]): number[] {
   const positive = values.filter((value) => value > 0 && Number.isFinite(value));
   const least = Math.min(...positive, positive.length === 0 ? 1 : Infinity);
@@ -96,7 +96,7 @@ export function logTicks(values: readonly number[]): number[] {
   for (let power = Math.floor(Math.log10(least)); power <= Math.ceil(Math.log10(greatest)) + 1; power++) {
     for (const factor of [1, 2, 5]) all.push(Number((factor * 10 ** power).toPrecision(12)));
   }
-  // A value just below a power of ten may have that power's logarithm: then no tick is below it.
+  // The logarithm of a value just below a power of ten may round up, which leaves no tick below the value.
   const first = Math.max(
     0,
     all.findLastIndex((tick) => tick <= least),

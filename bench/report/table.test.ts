@@ -1,4 +1,4 @@
-/** The table of a run: columns, ratios, goals, verdicts. */
+/** Tests the results table: columns, ratios, goals and verdicts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MeasuredFigure } from './bench-record.ts';

@@ -1,11 +1,11 @@
 /**
- * The table of a run, in Markdown: a line for each figure, a column for each side, ratios, goals and whether they are reached.
+ * Renders a run as a Markdown table, with a line for each metric and columns for the sides, ratios, goals and verdicts.
  */
 import type { Goal } from '../run/work.ts';
 import type { BenchRecord, MeasuredFigure, MicroResult, SideInfo } from './bench-record.ts';
 import { median, spread, summarise } from './statistics.ts';
 
-/** One of our sides, and whom it is compared with. */
+/** A Jackdaw configuration and the baseline that it is compared with. */
 interface Pair {
   readonly side: SideInfo;
   readonly peer: SideInfo | undefined;
@@ -31,7 +31,10 @@ export function figureTable(record: BenchRecord): string {
   return markdown([head, ...lines]);
 }
 
-/** Page-cache mode is not compared with a Kafka that syncs: it would win by promising less. */
+/**
+ * Pairs each Jackdaw configuration with each baseline. Page-cache mode is not compared with Kafka with fsync, because its
+ * weaker durability would give it an unfair advantage.
+ */
 function pairsOf(sides: readonly SideInfo[]): Pair[] {
   const peers = sides.filter(({ isPeer }) => isPeer);
   const ours = sides.filter(({ isPeer }) => !isPeer);
@@ -41,7 +44,7 @@ function pairsOf(sides: readonly SideInfo[]): Pair[] {
   );
 }
 
-/** P2 before P11, what has no number last. */
+/** Returns a sort key that puts P2 before P11, and unnumbered rows last. */
 function rowNumber({ row }: MeasuredFigure): number {
   return row.startsWith('P') ? Number(row.slice(1)) : Number.MAX_SAFE_INTEGER;
 }
@@ -59,7 +62,7 @@ export function microTable(results: readonly MicroResult[]): string {
   return markdown([head, ...lines]);
 }
 
-/** Of medians; undefined where one of them is missing. */
+/** Returns the ratio of the two sides' medians, or undefined if either has no values. */
 export function ratio(figure: MeasuredFigure, side: SideInfo, peer: SideInfo): number | undefined {
   const own = figure.values[side.id] ?? [];
   const theirs = figure.values[peer.id] ?? [];
@@ -67,7 +70,7 @@ export function ratio(figure: MeasuredFigure, side: SideInfo, peer: SideInfo): n
   return median(own) / median(theirs);
 }
 
-/** Whether the side reaches what the figure is meant to reach; undefined where nothing is meant or known. */
+/** Whether the side meets the metric's goal. Undefined if there is no goal or not enough data. */
 export function isReached(figure: MeasuredFigure, side: SideInfo, peer: SideInfo | undefined): boolean | undefined {
   const own = figure.values[side.id] ?? [];
   if (figure.goal === undefined || figure.better === 'neither' || own.length === 0) return undefined;
@@ -100,7 +103,7 @@ function goalText({ goal, better }: MeasuredFigure): string {
   return parts.join('; ');
 }
 
-/** The median, and behind it how far the rounds lie apart. */
+/** Formats the median, followed by the spread across rounds. */
 function cell(values: readonly number[]): string {
   if (values.length === 0) return '–';
   const summary = summarise(values);
@@ -112,7 +115,7 @@ function ratioCell(value: number | undefined): string {
   return value === undefined || !Number.isFinite(value) ? '–' : value.toFixed(2);
 }
 
-/** Three digits that count. */
+/** Formats a number with at least three significant digits. */
 export function short(value: number): string {
   if (!Number.isFinite(value)) return '–';
   const size = Math.abs(value);

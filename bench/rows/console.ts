@@ -1,6 +1,6 @@
 /**
- * The console with 10,000 topics and 1,000 groups: how soon a browser shows it, how soon each of its pages, how many bytes it
- * loads, and what a tab costs that nobody touches. docs/performance.md has the goals.
+ * Benchmarks the web console with 10,000 topics and 1,000 groups: initial load time, page navigation time, download size, and
+ * the CPU usage of an idle tab. The goals are in docs/performance.md.
  */
 import { commitOffsets } from '@jackdaw/client';
 import { openPage } from '../../test/console/browser.ts';
@@ -18,7 +18,7 @@ const views = 5;
 const rounds = 3;
 const idleSeconds = 15;
 const settleMs = 10_000;
-/** Brokers exchange figures for some seconds after the last page was closed. */
+/** Brokers keep exchanging statistics for several seconds after the last page is closed. */
 const lingerMs = 18_000;
 const topicName = 'orders-0';
 const groupName = 'billing-0';
@@ -52,7 +52,7 @@ export const consolePages: Work = {
     },
   ],
   async run(context) {
-    // Before the cluster: where there is no browser, that is said at once.
+    // Open the browser before starting the cluster, to fail fast if none is installed.
     const browser = await openBrowser();
     try {
       const cluster = await context.own({ nodes: 3, hasConsole: true, hasProbe: false });
@@ -87,7 +87,7 @@ export const consolePages: Work = {
         context.record('console.tab', 100 * (await shareOfCore(browser, idleSeconds * 1000)));
       });
       await browser.close();
-      // What brokers do after so many new topics becomes less with time.
+      // Average the baselines from before and after, because background work from topic creation declines over time.
       const without = (before + (await coresWithoutTab(cluster))) / 2;
       context.record('console.brokers', Math.max(0, 100 * (withTab - without)));
     } finally {
@@ -117,7 +117,7 @@ async function coresWithoutTab(cluster: BenchCluster): Promise<number> {
   return await coresOf(cluster, () => pause(idleSeconds * 1000));
 }
 
-/** Cores that the brokers use meanwhile. */
+/** Returns the average number of cores that the brokers use while `work` runs. */
 async function coresOf(cluster: BenchCluster, work: () => Promise<void>): Promise<number> {
   const seconds = (): number => {
     const { user, system } = cpuSeconds(cluster.pids);

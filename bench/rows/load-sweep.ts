@@ -1,6 +1,6 @@
 /**
- * Where does it bend? P1's records at a rate that is doubled until the cluster no longer follows: what was asked for, what
- * came, and how long acknowledgements took. The pictures of the README are drawn from this.
+ * Finds the saturation point. Produces P1's records at a rate that roughly doubles until the cluster cannot keep up, and
+ * records the achieved throughput and acknowledgement latency at each step. The README's charts are drawn from this.
  */
 import { produce } from '../tools/kafka-tools.ts';
 import { everySide, type FigureSpec, type Work } from '../run/work.ts';
@@ -11,7 +11,7 @@ const recordBytes = 1024;
 const bytesPerMb = 1 << 20;
 const stepSeconds = 10;
 const warmupSeconds = 2;
-/** Below this share of what was asked for, the cluster does not follow, and more would say no more. */
+/** The sweep stops once the achieved throughput falls below this fraction of the offered load. */
 const keepsUp = 0.85;
 
 export const offeredMb = [1, 2, 5, 10, 20, 40, 80, 160, 320] as const;

@@ -1,5 +1,5 @@
 /**
- * P1 and P2: producer-perf with records of 1 KiB in batches of 128 KiB, as fast as it goes; the brokers' CPU for each GB.
+ * P1 and P2: maximum throughput of producer-perf with 1 KiB records in 128 KiB batches, and the brokers' CPU time per GB.
  */
 import { produce } from '../tools/kafka-tools.ts';
 import { everySide, type Work } from '../run/work.ts';
@@ -10,7 +10,7 @@ export const largeBatches = ['linger.ms=5', 'batch.size=131072'] as const;
 
 const recordBytes = 1024;
 const records = 1_000_000;
-/** Until the client's and the brokers' code is compiled; not part of the rate, but of the CPU. */
+/** Records for JIT warm-up of the client and the brokers. They are excluded from the throughput but included in the CPU time. */
 const warmupRecords = 100_000;
 const what = 'produce 1 KiB';
 

@@ -1,5 +1,5 @@
 /**
- * P3: producer-perf with records of 100 bytes, where the count of records costs more than their bytes.
+ * P3: producer-perf with 100-byte records, where per-record overhead dominates.
  */
 import { produce } from '../tools/kafka-tools.ts';
 import { everySide, type Work } from '../run/work.ts';
@@ -10,7 +10,7 @@ import { recordUsage, usageFigures } from './usage-figures.ts';
 const recordBytes = 100;
 const records = 4_000_000;
 const warmupRecords = 400_000;
-/** Fewer are over while both sides' compilers still take part of the cores: 1.6 million gave a quarter less than four. */
+/** A shorter run ends while JIT compilation is still using CPU: 1.6 million records gave 25% less throughput than 4 million. */
 const leastRecords = 2_500_000;
 const what = 'produce 100 B';
 

@@ -1,5 +1,5 @@
 /**
- * P4: producer-perf with one record in a request, where a request costs more than what is in it.
+ * P4: producer-perf with one record per request, where per-request overhead dominates.
  */
 import { produce } from '../tools/kafka-tools.ts';
 import { everySide, type Work } from '../run/work.ts';

@@ -1,6 +1,6 @@
 /**
- * P5: consumer-perf over records of 1 KiB: just produced, by brokers that have been running for a while; and after a restart of
- * all brokers, when their own caches are empty and their code is cold (the operating system's cache is neither).
+ * P5: consumer-perf with 1 KiB records, in two cases: right after producing on warm brokers, and after restarting all brokers.
+ * After a restart, the brokers' caches and JIT state are cold, but the OS page cache is still warm.
  */
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { median } from '../report/statistics.ts';
@@ -58,7 +58,10 @@ async function filledTopic(context: WorkContext, cluster: BenchCluster): Promise
   return topic;
 }
 
-/** Each time by a new process: one is over after two or three seconds, of which its JIT compiler takes a good part. */
+/**
+ * Consumes the whole topic `times` times, each in a new process. A run takes only two or three seconds, much of it JIT
+ * compilation.
+ */
 async function consumeAll(
   context: WorkContext,
   cluster: BenchCluster,

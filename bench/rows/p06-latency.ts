@@ -1,12 +1,13 @@
 /**
- * P6: latency under a light load: end to end one record at a time, and acknowledgements at 1,000 records a second.
+ * P6: latency under light load. Measures end-to-end latency one record at a time, and acknowledgement latency at 1,000
+ * records/s.
  */
 import { endToEnd, produce } from '../tools/kafka-tools.ts';
 import { everySide, type Work } from '../run/work.ts';
 import { freshTopic } from './topics.ts';
 
 const recordBytes = 100;
-/** No fewer: their 99th percentile would be that of the first ones, before the client's code is compiled. */
+/** With fewer records, the p99 would be dominated by the first ones, which are sent before the client's JIT has warmed up. */
 const endToEndRecords = 10_000;
 const rate = 1_000;
 const steadySeconds = 20;

@@ -1,6 +1,6 @@
 /**
- * P7: a thousand partitions, as 1,000 topics of one and as one topic of 1,000: what they cost when nothing happens, and
- * latency with 20 MB/s over all of them. For the many topics the load is ours, since producer-perf writes to one.
+ * P7: 1,000 partitions, both as 1,000 single-partition topics and as one topic. Measures idle resource usage, and latency at 20
+ * MB/s across all partitions. The many-topics case uses a custom producer, because producer-perf writes to only one topic.
  */
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { produce } from '../tools/kafka-tools.ts';
@@ -90,7 +90,7 @@ async function oneTopic(context: WorkContext): Promise<void> {
 
 async function idle(context: WorkContext, cluster: BenchCluster, prefix: string): Promise<void> {
   context.progress('idle');
-  // The metadata has the partitions before their replicas have directories.
+  // Partitions appear in the metadata before their replica directories have been created.
   await cluster.whenQuiet();
   const seconds = Math.max(3, Math.round(idleSeconds * Math.min(1, context.scale)));
   const { usage } = await context.measured(cluster, `P7-${prefix}-idle`, () => pause(seconds * 1000));

@@ -1,6 +1,6 @@
 /**
- * A program of its own, so that no other row has warmed its code: starts a cluster as a test does, and prints how many
- * milliseconds that took.
+ * Starts an in-process cluster as a test would, and prints the startup time in milliseconds. It is a separate program so that
+ * no other benchmark has warmed up its code.
  *
  *   node dist/bench/rows/p08-in-process.js BROKERS
  */

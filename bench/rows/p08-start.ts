@@ -1,8 +1,9 @@
 /**
- * P8: from nothing to serving, one node and three, formatting included where a side needs it; and a cluster inside a test.
+ * P8: startup time from empty directories for one and three nodes, including storage formatting where a side needs it. Also
+ * measures the in-process cluster used by tests.
  *
- * The moment is that of BenchCluster.start. Inside a process the time runs from the call that starts the cluster: the
- * modules are loaded by then, as in a test file.
+ * Startup ends when BenchCluster.start resolves. The in-process time begins at the call that starts the cluster, after the
+ * modules have been loaded, as in a test file.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +13,9 @@ import { shippedSides, type Goal, type Work, type WorkContext } from '../run/wor
 
 const program = fileURLToPath(new URL('./p08-in-process.js', import.meta.url));
 const timeoutMs = 60_000;
-/** The same start takes 0.2 or 0.33 s, as the machine is busy; a round's value is the median of so many. */
+/**
+ * The number of starts per round, of which the median is reported. A single start varies from 0.2 to 0.33 s with machine load.
+ */
 const starts = 5;
 
 const sizes = [

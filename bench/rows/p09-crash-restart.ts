@@ -1,6 +1,6 @@
 /**
- * P9: all nodes are killed with 1,000 partitions and 1 GiB of data on each, and started again: until every partition has a
- * leader that is alive, and until every partition has taken a record from a producer that wants all acknowledgements.
+ * P9: crash recovery. All nodes are killed, with 1,000 partitions and 1 GiB of data each, and then restarted. Measures the time
+ * until every partition has a live leader, and until every partition has accepted a record with acks=all.
  */
 import { Cluster, Producer } from '@jackdaw/client';
 import { produce } from '../tools/kafka-tools.ts';

@@ -1,8 +1,8 @@
 /**
- * P10: SIGKILL of the broker that leads a partition, and of the active controller: the longest time between two
- * acknowledgements of a producer that writes to that partition (for the controller: to one that another broker leads).
+ * P10: failover time after SIGKILL of a partition leader or of the active controller. Measures the longest gap between a
+ * producer's acknowledgements. In the controller case, the producer writes to a partition that another broker leads.
  *
- * Each topic has one partition with a preferred leader of its own; before each cycle all leaders are the preferred ones.
+ * Each topic has one partition, with a different preferred leader. Preferred leaders are restored before each cycle.
  */
 import { describeQuorum, electLeaders } from '@jackdaw/client';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
@@ -15,7 +15,7 @@ import { uniqueName } from './topics.ts';
 const cycles = 20;
 const nodeIds = [1, 2, 3];
 const acksBefore = 200;
-/** So many acknowledgements after the kill, at 200 a second, that the gap is behind. */
+/** The number of acknowledgements to wait for after the kill. At 200 records/s, this is enough to get past the outage. */
 const acksAfter = 300;
 const gapTimeoutMs = 120_000;
 
@@ -52,7 +52,7 @@ interface Cycle {
   readonly victimKind: 'leader' | 'controller';
 }
 
-/** Milliseconds of the gap. */
+/** Runs one failover and returns the longest gap between acknowledgements, in milliseconds. */
 async function gapOf(cluster: BenchCluster, { topics, victimKind }: Cycle): Promise<number> {
   await preferredLeaders(cluster, [...topics.values()]);
   const { leaderId: controller } = await describeQuorum(await cluster.admin());

@@ -1,6 +1,6 @@
 /**
- * P11: memory of a node that does nothing, and of one with 10,000 connections that do nothing. (Memory under P1 and with
- * 1,000 partitions is measured by those rows.)
+ * P11: memory usage of an idle node, with and without 10,000 idle connections. P1 and P7 measure memory under load and with
+ * 1,000 partitions.
  */
 import { memoryMb } from '../measure/proc.ts';
 import { IdleConnections } from '../tools/idle-connections.ts';

@@ -1,5 +1,5 @@
 /**
- * P12: consumer groups: 100 members that join at once, and 50,000 commits. The client is ours, the same for both sides.
+ * P12: consumer groups. Measures 100 members joining at once, and 50,000 offset commits. Both sides use Jackdaw's client.
  */
 import { commitMany, joinAtOnce } from '../tools/group-members.ts';
 import { shippedSides, type Work } from '../run/work.ts';
@@ -25,7 +25,7 @@ export const groups: Work = {
     const topic = await freshTopic(cluster, { name: 'p12', partitions: members });
     const { bootstrap } = cluster;
     context.progress('the first group');
-    // The first commit of a cluster creates the topic of offsets.
+    // A cluster's first commit creates the offsets topic, so keep it out of the measurement.
     await commitMany({ bootstrap, topic, count: committingGroups, groups: committingGroups });
     context.progress(`${members} members join`);
     const group = uniqueName('group');

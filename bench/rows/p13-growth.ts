@@ -1,6 +1,7 @@
 /**
- * P13: does it stay fast when it grows? P1's load with 1, 100 and 1,000 partitions, with logs of 1 and 100 segments, and with
- * 1 and 1,000 connections that each ask for something every second. A step is the rate before over the rate after.
+ * P13: scalability. Runs P1's load with 1, 100 and 1,000 partitions, with logs of 1 and 100 segments, and with 1 and 1,000
+ * connections that each send one request per second. A "step" is the throughput at the previous size divided by that at the
+ * current size.
  */
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { IdleConnections } from '../tools/idle-connections.ts';
@@ -12,7 +13,7 @@ import { freshTopic } from './topics.ts';
 const recordBytes = 1024;
 const records = 500_000;
 const smallestSegmentBytes = 1 << 20;
-/** One for each leader: the log before the load is 300 MB on every node. */
+/** One partition per broker, which pre-fills each node with 300 MB at 100 segments. */
 const partitionsOfSegments = 3;
 const worstStep = 1.3;
 

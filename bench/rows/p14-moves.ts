@@ -1,6 +1,6 @@
 /**
- * P14: a thousand partitions get another broker each for one of their two replicas, while somebody produces: how long it
- * takes, and what the producer notices of it. The client is ours, the same for both sides; nothing limits the copying.
+ * P14: reassigns one of the two replicas of each of 1,000 partitions while a producer is running. Measures the duration and the
+ * impact on produce latency. Both sides use Jackdaw's client, and replication is not throttled.
  */
 import { alterReassignments, listReassignments, type Cluster, type Reassignment } from '@jackdaw/client';
 import { produce } from '../tools/kafka-tools.ts';
@@ -12,7 +12,7 @@ import { freshTopic, newTopic, uniqueName } from './topics.ts';
 
 const partitions = 1_000;
 const recordBytes = 1024;
-/** 10 GB. */
+/** About 10 GB of data. */
 const records = 10_000_000;
 const recordsPerSecond = 1_000;
 const calmSeconds = 20;
@@ -62,7 +62,7 @@ async function filled(context: WorkContext): Promise<string> {
   return name;
 }
 
-/** The partition's leader, and the first or the second broker after it. */
+/** Returns the partition's replica list: its leader, and the broker `distance` positions after the leader. */
 function replicasOf(partition: number, distance: 1 | 2): number[] {
   return [(partition % 3) + 1, ((partition + distance) % 3) + 1];
 }

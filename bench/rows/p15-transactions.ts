@@ -1,6 +1,6 @@
 /**
- * P15: a producer that commits every 100 ms, and one that commits every 10 ms: what they write as fast as it goes, and how long
- * `commitTransaction` takes, then and at a steady 1,000 records a second.
+ * P15: a transactional producer that commits every 100 ms or every 10 ms. Measures maximum throughput, and the latency of
+ * `commitTransaction` both at full load and at a steady 1,000 records/s.
  */
 import { produceInTransactions } from '../tools/transactional-load.ts';
 import { everySide, type FigureSpec, type Work } from '../run/work.ts';

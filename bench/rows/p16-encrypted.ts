@@ -1,5 +1,5 @@
 /**
- * P16: P1 and P5 with TLS between clients and brokers, and between brokers, on a cluster that is warmed up like the shared one.
+ * P16: repeats P1 and P5 with TLS on client and inter-broker connections, after the same warm-up as the shared cluster.
  */
 import { fullWarmUp, warmUp } from '../run/warm-up.ts';
 import { everySide, type Work } from '../run/work.ts';

@@ -1,5 +1,5 @@
 /**
- * P17: single records for a thousand topics: each append is small, and each partition has files of its own to sync.
+ * P17: single records spread over 1,000 topics. Every append is small, and every partition has separate files to fsync.
  */
 import { produceSteadily } from '../tools/steady-producer.ts';
 import { everySide, type Work } from '../run/work.ts';

@@ -1,9 +1,9 @@
 /**
- * P18: a consumer group of KIP-848 with 1,000 members: they join at once, each of them is restarted, and their coordinator is
- * killed. The client is ours, the same for both sides; the group's settings are the default ones.
+ * P18: a KIP-848 consumer group with 1,000 members. Measures a simultaneous join, a rolling restart and a coordinator failure.
+ * Both sides use Jackdaw's client and the default group settings.
  *
- * The topic has no replicas, so that next to nothing but the group keeps the brokers busy. What is killed is not warm
- * afterwards: this cluster is the row's own, and groups that come before the measured one warm up every coordinator.
+ * The topic has replication factor 1, so that group coordination is almost the only load. Killing a broker would spoil the
+ * shared warm cluster, so this row starts its own and warms up every coordinator with earlier groups.
  */
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { cpuSeconds } from '../measure/proc.ts';
@@ -49,7 +49,7 @@ export const largeGroup: Work = {
   },
 };
 
-/** A group for each broker, which coordinates it. */
+/** Returns one group id per broker, chosen so that each broker coordinates one of them. */
 async function warmGroupIds(cluster: BenchCluster): Promise<string[]> {
   const admin = await cluster.admin();
   const groupIds = new Map<number, string>();

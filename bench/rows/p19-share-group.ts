@@ -1,6 +1,6 @@
 /**
- * P19: a share group reads records of 1 KiB (KIP-932): one consumer of share-consumer-perf, which accepts all that it gets. The
- * first runs warm up the brokers of the row.
+ * P19: share group throughput (KIP-932) with 1 KiB records. One share-consumer-perf consumer accepts every record. The first
+ * runs warm up the brokers.
  */
 import { alterConfigs } from '@jackdaw/client';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
@@ -42,7 +42,7 @@ export const shareGroup: Work = {
   },
 };
 
-/** MB/s of each run: a new group, which reads all. */
+/** Consumes the whole topic `times` times, each with a new share group. Returns the MB/s of each run. */
 async function readBy(
   { progress }: WorkContext,
   cluster: BenchCluster,

@@ -1,6 +1,6 @@
 /**
- * P20: ten groups follow one topic while it is written at a steady rate, as nearly all consumers do. What the readers cost is the
- * brokers' CPU with them, less that of the same writing without them.
+ * P20: ten consumer groups tail a topic that is written at a steady rate, which is the typical consumer workload. The cost of
+ * reading is the brokers' CPU time with the consumers minus that without them.
  */
 import { fileURLToPath } from 'node:url';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';

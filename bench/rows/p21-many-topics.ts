@@ -1,6 +1,6 @@
 /**
- * P21: the life of a cluster with many topics of one partition and three replicas: they are created and described, the cluster is
- * stopped and started, and a broker is killed. With 1,000 topics and with 10,000, to see that nothing grows faster than they do.
+ * P21: cluster operations with many single-partition topics at replication factor 3: create, describe, stop, start and
+ * failover. Runs with 1,000 and 10,000 topics, to check that nothing scales worse than linearly.
  */
 import type { ClusterMetadata } from '@jackdaw/client';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
@@ -49,7 +49,7 @@ async function live(context: WorkContext, cluster: BenchCluster, count: number):
     context.record(`topics${count}.${step}`, (performance.now() - began) / 1000);
   };
   await timed('create', () => cluster.createTopics(names.map((name) => newTopic(cluster, { name, partitions: 1 }))));
-  // The metadata has the topics before their replicas have directories.
+  // Topics appear in the metadata before their replica directories have been created.
   await cluster.whenQuiet();
   await timed('describe', async () => (await cluster.admin()).fetchMetadata(names));
   context.record(`topics${count}.memory`, Math.max(...cluster.pids.map((pid) => memoryMb(pid).resident)));

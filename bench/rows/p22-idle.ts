@@ -1,5 +1,6 @@
 /**
- * P22: what three brokers cost while nobody uses them, as on a laptop: they have a topic, and a group has committed offsets.
+ * P22: CPU usage of three idle brokers, as on a developer's laptop. The cluster has one topic and one group with committed
+ * offsets.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { shippedSides, type Work } from '../run/work.ts';
@@ -15,7 +16,7 @@ export const idle: Work = {
     { row: 'P22', key: 'idleCluster.cpu', label: 'idle CPU, all nodes', unit: 'cores', better: 'less', goal: { value: 0.02 } },
   ],
   async run(context) {
-    // The probe has a timer of its own.
+    // Disable the probe, because its timer would add to the idle CPU usage.
     const cluster = await context.own({ nodes: 3, hasProbe: false });
     const topic = await freshTopic(cluster, { name: 'p22', partitions: 6 });
     await produce(cluster, { topic, records: 1_000, recordBytes: 100, properties: [] }, context.progress);

@@ -1,7 +1,7 @@
 /**
- * One broker process uses one core for records. How much more do two give on the same machine? Topics without replicas, so
- * that the second process brings nothing but its core: P1's large batches, and single records, where a request costs most.
- * The client takes its share of the same cores. docs/operations.md tells what follows from it.
+ * Measures the gain from running two brokers on one machine, given that each broker handles records on a single core. Topics
+ * have replication factor 1, so the second broker adds a core but no replication work. The loads are P1's large batches and
+ * single-record requests. The client competes for the same cores. See docs/operations.md for the conclusions.
  */
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { produce } from '../tools/kafka-tools.ts';

@@ -1,5 +1,5 @@
 /**
- * All works, in the order in which a round does them: those on warm clusters first.
+ * Lists all workloads in execution order, starting with those that use the shared warm cluster.
  */
 import type { RowId, Work } from '../run/work.ts';
 import { consolePages } from './console.ts';
@@ -83,7 +83,7 @@ export const rowIds: readonly RowId[] = [
   'console',
 ];
 
-/** The works that give figures of a row, or the one of that name; none for any other word. */
+/** Returns the workloads that match a row id or a workload name. The result is empty for an unknown argument. */
 export function worksFor(word: string): Work[] {
   const row = rowIds.find((id) => id.toLowerCase() === word.toLowerCase());
   return works.filter((work) => work.name === word || (row !== undefined && work.rows.includes(row)));

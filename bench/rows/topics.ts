@@ -1,15 +1,15 @@
 /**
- * Topics of the rows, each with a name that no round has used on the same cluster before.
+ * Creates benchmark topics with unique names, so that rounds on the same cluster do not collide.
  */
 import type { NewTopic } from '@jackdaw/client';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 
-/** The files of a topic that has been deleted: the disk is needed for the next one. */
+/** Removes a deleted topic's files quickly, to free disk space for the next topic. */
 const soonGone = { 'file.delete.delay.ms': '1000' };
 
 let created = 0;
 
-/** A topic of its own, with all replicas in sync. */
+/** Creates a uniquely named topic and waits until all of its replicas are in sync. */
 export async function freshTopic(
   cluster: BenchCluster,
   shape: { readonly name: string; readonly partitions: number; readonly configs?: Readonly<Record<string, string>> },

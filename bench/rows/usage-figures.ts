@@ -1,14 +1,14 @@
 /**
- * The figures that every load on the brokers has: CPU for each GB, memory, event-loop delay, garbage collection.
+ * The resource metrics common to all workloads: CPU time per GB, memory, event-loop delay and garbage collection.
  */
 import type { Usage } from '../measure/window.ts';
 import { bytesPerGb, type FigureSpec, type Goal, type RowId, type WorkContext } from '../run/work.ts';
 
 export interface UsageFigures {
   readonly row: RowId;
-  /** Of the row that asks for CPU for each GB, where that is another one. */
+  /** The row under which CPU metrics are reported. Defaults to `row`. */
   readonly cpuRow?: RowId;
-  /** Of the row that asks for memory, likewise. */
+  /** The row under which memory is reported. Defaults to `row`. */
   readonly memoryRow?: RowId;
   readonly prefix: string;
   readonly what: string;

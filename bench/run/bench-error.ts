@@ -1,10 +1,10 @@
 /**
- * What keeps a benchmark from running, said to a person: what is wrong, and what to do about it.
+ * A user-facing error that prevents a benchmark from running, with a hint on how to fix it.
  */
 
 export class BenchError extends Error {
   override readonly name = 'BenchError';
-  /** What the reader can do; empty when there is nothing. */
+  /** A suggested fix, or an empty string if there is none. */
   readonly hint: string;
 
   constructor(message: string, hint = '', options: ErrorOptions = {}) {

@@ -1,4 +1,4 @@
-/** What can be asked for, and what is answered to what makes no sense. */
+/** Tests parsing and validation of the benchmark's command line. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { works } from '../rows/table.ts';

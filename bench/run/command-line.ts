@@ -1,5 +1,5 @@
 /**
- * What can be asked of the benchmark on its command line.
+ * Parses the benchmark's command line.
  */
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -51,7 +51,7 @@ export interface Request {
   readonly command: string;
 }
 
-/** Throws BenchError on anything that makes no sense. */
+/** Throws a BenchError if the arguments are invalid. */
 export function readCommandLine(argv: readonly string[]): Request {
   const { values, positionals } = parse(argv);
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-').slice(0, 19);
@@ -78,7 +78,7 @@ export function readCommandLine(argv: readonly string[]): Request {
 }
 
 function parse(argv: readonly string[]) {
-  // A directory may follow --profile, or not: parseArgs knows no such option.
+  // --profile takes an optional value, which parseArgs does not support.
   const at = argv.indexOf('--profile');
   const next = at < 0 ? undefined : argv[at + 1];
   const hasPlace = next !== undefined && next.includes('/');

@@ -1,4 +1,4 @@
-/** Against the last record: of the same class of machine only, the newest that has the figure. */
+/** Tests the comparison with the most recent recorded run on the same machine class. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { machineClass } from '../report/machine.ts';

@@ -1,6 +1,6 @@
 /**
- * Compares a run with the last one that was recorded on a machine of the same class: said, never judged, since a machine that
- * others use moves by a third from run to run.
+ * Compares a run with the last one recorded on the same machine class. The comparison is informational and never fails the run,
+ * because results on a shared machine vary by a third.
  */
 import type { BenchRecord } from '../report/bench-record.ts';
 import { median } from '../report/statistics.ts';

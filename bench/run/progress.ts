@@ -1,6 +1,6 @@
 /**
- * What is going on, on standard error: one line that is written over on a terminal; elsewhere a line for each new piece of
- * work, and one now and then while it lasts.
+ * Reports progress on standard error. On a terminal, a single line is overwritten. Otherwise a line is printed for each new
+ * task, and periodically while it runs.
  */
 
 const quietMs = 15_000;
@@ -11,19 +11,19 @@ export class Progress {
   #lastLineMs = -quietMs;
   readonly #beganMs = performance.now();
 
-  /** A new piece of work. */
+  /** Announces a new task. */
   head(text: string): void {
     this.#head = text;
     this.#print(text);
   }
 
-  /** How far it is. */
+  /** Reports progress within the current task. */
   detail(text: string): void {
     if (this.#isTerminal) this.#overwrite(`${this.#head}: ${text}`);
     else if (performance.now() - this.#lastLineMs >= quietMs) this.#print(`${this.#head}: ${text}`);
   }
 
-  /** A line that stays. */
+  /** Prints a permanent line that is not overwritten. */
   line(text: string): void {
     if (this.#isTerminal) process.stderr.write('\r\x1b[K');
     process.stderr.write(`${text}\n`);

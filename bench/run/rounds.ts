@@ -1,6 +1,6 @@
 /**
- * A whole run: A B A B A B, each side in turn in every round. Works on warm clusters come first, then those that need clusters of
- * their own.
+ * Runs a whole benchmark, alternating the sides within each round (A B A B A B). Workloads on the shared warm clusters run
+ * first, followed by those that need dedicated clusters.
  */
 import { javaVersion } from '../../test/peer/java.ts';
 import type { Side, SideId } from '../cluster/side.ts';
@@ -24,19 +24,19 @@ export interface RunOptions {
   readonly command: string;
   readonly micro: readonly MicroResult[];
   readonly progress: Progress;
-  /** After each work: what there is so far, so that an interrupted run has not measured for nothing. */
+  /** Called after each workload with the results so far, so that they survive an interrupted run. */
   readonly onProgress: (record: BenchRecord) => void;
 }
 
-/** Over which the others on the machine are listened to. */
+/** How long to sample the machine's background load. */
 const listenMs = 1_500;
 
-/** What has been measured so far. */
+/** The measurements collected so far. */
 interface Tally {
   readonly startedAt: string;
   readonly tree: { readonly commit: string; readonly isDirty: boolean };
   readonly rounds: number;
-  /** By figure, then by side, then by round: what a work recorded of it. */
+  /** The recorded values, keyed by metric, then side, then round. */
   readonly values: Map<string, Map<SideId, Map<number, number[]>>>;
   readonly failures: Failure[];
   readonly otherBusyCores: number[];

@@ -1,6 +1,6 @@
 /**
- * A side's turn in a round, for works that need clusters of their own: one after the other, and at most one cluster runs at a
- * time, so that none is measured beside another. Such clusters are new: their subject is a start, a crash or an idle machine.
+ * Runs one side's turn in a round, for workloads that need dedicated clusters because they measure startup, crashes or idle
+ * usage. At most one cluster runs at a time, so that clusters cannot affect each other's measurements.
  */
 import { mkdirSync } from 'node:fs';
 import { BenchCluster, type ClusterShape } from '../cluster/bench-cluster.ts';
@@ -13,19 +13,19 @@ import { isMeasuredOn, type Work, type WorkContext } from './work.ts';
 
 export interface TurnSettings {
   readonly scale: number;
-  /** Where profiles go; undefined: none are taken. */
+  /** The directory for profiles, or undefined to disable profiling. */
   readonly profileDirectory: string | undefined;
 }
 
 export interface TurnOptions extends TurnSettings {
   readonly side: Side;
   readonly works: readonly Work[];
-  /** "round 1 of 3, Kafka": how its progress begins. */
+  /** The prefix for progress messages, such as "round 1 of 3, Kafka". */
   readonly title: string;
   readonly progress: Progress;
   readonly record: (key: string, value: number) => void;
   readonly onFailure: (work: Work, message: string) => void;
-  /** After each, failed ones too. */
+  /** Called after each workload, even if it failed. */
   readonly onWorkDone: () => void;
 }
 

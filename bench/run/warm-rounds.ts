@@ -1,6 +1,6 @@
 /**
- * Works that compare what brokers do day by day: a cluster of each side stays up for all rounds, warmed up before the first one,
- * and the sides take turns at each work. An idle cluster of a few partitions costs the other one next to nothing.
+ * Runs the steady-state workloads. Each side has one cluster that is warmed up once and stays up for all rounds, and the sides
+ * take turns at each workload. An idle cluster with few partitions has a negligible effect on the one being measured.
  */
 import { spawn } from 'node:child_process';
 import { BenchCluster } from '../cluster/bench-cluster.ts';
@@ -22,9 +22,9 @@ export interface WarmRoundsOptions extends TurnSettings {
   readonly record: (key: string, at: { readonly side: SideId; readonly round: number; readonly value: number }) => void;
   readonly onWarm: (side: SideId, result: WarmUp) => void;
   readonly onFailure: (work: Work, at: { readonly side: Side; readonly round: number; readonly message: string }) => void;
-  /** After each turn, failed ones too. */
+  /** Called after each workload on each side, even if it failed. */
   readonly onWorkDone: () => void;
-  /** Before each round: others on the machine are listened to. */
+  /** Called before each round, to sample the machine's background load. */
   readonly beforeRound: () => Promise<void>;
 }
 
@@ -76,7 +76,7 @@ async function runOne(
   }
 }
 
-/** What one side has left in the page cache must not go to the disk while the other one is measured. */
+/** Flushes the page cache, so that one side's dirty pages are not written while another side is measured. */
 function flushed(): Promise<void> {
   return new Promise((resolve) => {
     const child = spawn('sync', { stdio: 'ignore' });
@@ -84,7 +84,7 @@ function flushed(): Promise<void> {
   });
 }
 
-/** One for each side; after a failure another one, as warm as the first. */
+/** Keeps one warm cluster per side. After a failure, a replacement is started and warmed up in the same way. */
 class WarmClusters {
   readonly #options: WarmRoundsOptions;
   readonly #running = new Map<SideId, BenchCluster>();

@@ -1,4 +1,4 @@
-/** When a cluster counts as warm. */
+/** Tests the criterion for ending a cluster's warm-up. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isSteady } from './warm-up.ts';

@@ -1,7 +1,7 @@
 /**
- * Brings a cluster to the speed that it keeps. A JVM compiles what it runs for a long time: Kafka's brokers need three times the
- * CPU for their first GB as for their tenth. Users live with brokers that have been up for weeks, so nothing is compared before
- * both sides are steady; Jackdaw's brokers get the same treatment.
+ * Warms up a cluster until its throughput is steady. JIT compilation in a JVM takes a long time: Kafka's brokers need three
+ * times as much CPU for their first GB as for their tenth. Production brokers run for weeks, so both sides get the same warm-up
+ * before they are compared.
  */
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import type { WarmUp } from '../report/bench-record.ts';
@@ -11,24 +11,24 @@ import { consume, produce } from '../tools/kafka-tools.ts';
 
 export interface WarmUpPlan {
   readonly runRecords: number;
-  /** So much is written at least. */
+  /** The minimum number of warm-up runs. */
   readonly leastRuns: number;
-  /** Who is not steady by then is measured all the same, and it is said. */
+  /** The maximum number of warm-up runs. A cluster that is still not steady is measured anyway, and flagged in the report. */
   readonly mostRuns: number;
-  /** How often the records of the last run are read: the code that serves consumers is compiled apart from the rest. */
+  /** How many times to consume the last run's records, which warms up the fetch path. */
   readonly reads: number;
 }
 
-/** Runs of 1 GB. */
+/** The full warm-up, with 1 GB per run. */
 export const fullWarmUp: WarmUpPlan = { runRecords: 1_000_000, leastRuns: 6, mostRuns: 9, reads: 10 };
-/** Without a peer, for a look at one's own last figures. */
+/** A minimal warm-up for quick checks against earlier Jackdaw results. It is too short for a comparison with Kafka. */
 export const shortWarmUp: WarmUpPlan = { runRecords: 22_500, leastRuns: 2, mostRuns: 2, reads: 0 };
 
 const recordBytes = 1024;
 const steadyRuns = 3;
 const steadyWithin = 0.1;
 
-/** Whether the last runs differ by no more than a tenth of the fastest one. */
+/** Whether the last three rates are within 10% of the fastest of them. */
 export function isSteady(rates: readonly number[]): boolean {
   const last = rates.slice(-steadyRuns);
   const fastest = Math.max(...last);

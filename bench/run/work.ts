@@ -1,6 +1,6 @@
 /**
- * What a row of the table is made of: a piece of work that is done once for each side in each round, and the figures that it
- * gives. P1 and P2 come out of the same work, so a work can serve several rows.
+ * Defines a workload, which runs once per side in each round, and the metrics that it produces. A workload can supply several
+ * rows of the results table; for example, P1 and P2 come from the same one.
  */
 import type { BenchCluster, ClusterShape } from '../cluster/bench-cluster.ts';
 import type { Side, SideId } from '../cluster/side.ts';
@@ -33,64 +33,67 @@ export type RowId =
   | 'cores'
   | 'console';
 
-/** What to reach, as a multiple of the peer's median, as a value, or both. */
+/** A metric's target: a multiple of the baseline's median, an absolute value, or both. */
 export interface Goal {
   readonly ratio?: number;
-  /** Where both sides are equally durable, if it is another one: in page-cache mode, or beside a Kafka that syncs. */
+  /** Overrides `ratio` when both sides are equally durable: Jackdaw in page-cache mode, or Kafka with fsync. */
   readonly pageCacheRatio?: number;
   readonly value?: number;
 }
 
 export interface FigureSpec {
   readonly row: RowId;
-  /** Unique over all works; what the JSON calls it. */
+  /** The metric's key in the JSON results. Unique across all workloads. */
   readonly key: string;
   readonly label: string;
   readonly unit: string;
-  /** Which way is better; `neither` has no verdict. */
+  /** Whether higher or lower values are better. `neither` marks an informational metric. */
   readonly better: 'more' | 'less' | 'neither';
   readonly goal?: Goal;
 }
 
 export interface Work {
   readonly name: string;
-  /** One line: what is done. */
+  /** A one-line description of the workload. */
   readonly title: string;
   readonly rows: readonly RowId[];
-  /** Sides for which it says something; the peer is one of them where it can do the same. */
+  /** The sides on which this workload is meaningful, including Kafka if it supports the workload. */
   readonly sides: readonly SideId[];
   readonly figures: readonly FigureSpec[];
-  /** Compares what brokers do day by day: done by the shared cluster, which is warm. Default: on clusters of its own. */
+  /** Whether the workload runs on the shared warm cluster. By default it starts dedicated clusters. */
   readonly isOnWarmCluster?: boolean;
   run(context: WorkContext): Promise<void>;
 }
 
 export interface WorkContext {
   readonly side: Side;
-  /** Multiplies amounts of work (records, cycles), not shapes (partitions, connections). */
+  /** Scales the amount of work (records, cycles), but not its shape (partitions, connections). */
   readonly scale: number;
-  /** The healthy cluster of three that all such works share, already warm. */
+  /** Returns the warmed-up three-node cluster that steady-state workloads share. */
   shared(): Promise<BenchCluster>;
-  /** A cluster of this work's own, new and closed at its end; no other one runs meanwhile. */
+  /** Starts a dedicated cluster, which is closed when the workload ends. No other cluster runs at the same time. */
   own(shape: ClusterShape): Promise<BenchCluster>;
-  /** Closes a cluster of its own early. */
+  /** Closes a dedicated cluster before the workload ends. */
   release(cluster: BenchCluster): Promise<void>;
-  /** Does the work and measures the brokers meanwhile; takes profiles when they are asked for. */
+  /** Runs `work` while measuring the brokers' resource usage, and takes profiles if they are enabled. */
   measured<T>(cluster: BenchCluster, name: string, work: () => Promise<T>): Promise<{ result: T; usage: Usage }>;
-  /** Several values of one figure in a round are summed up by their median (a figure of 20 cycles, for instance). */
+  /** Records a value of a metric. If a round records several values for one key, their median is reported. */
   record(key: string, value: number): void;
   readonly progress: (text: string) => void;
-  /** `count` × scale, at least `least`. */
+  /** Returns `count` multiplied by the scale, with a lower bound. */
   scaled(count: number, least?: number): number;
 }
 
 export const bytesPerGb = 1e9;
-/** A release is measured where Jackdaw as it ships is; a Kafka that syncs where syncs play a part. */
+/**
+ * Whether a workload runs on a side. Another release runs whatever default Jackdaw runs. Kafka with fsync runs the
+ * durability-sensitive workloads, which are those that list page-cache mode.
+ */
 export function isMeasuredOn({ sides }: Pick<Work, 'sides'>, { id }: Pick<Side, 'id'>): boolean {
   if (id === 'kafka-fsync') return sides.includes('page-cache');
   return sides.includes(id === 'release' ? 'jackdaw' : id);
 }
 
 export const everySide: readonly SideId[] = ['jackdaw', 'page-cache', 'kafka'];
-/** Rows in which what is synced when plays no part: Jackdaw as it ships, and the peer. */
+/** The sides for workloads that do not depend on the durability mode: Jackdaw and Kafka, both with default settings. */
 export const shippedSides: readonly SideId[] = ['jackdaw', 'kafka'];

@@ -1,6 +1,6 @@
 /**
- * All that somebody can look at or ask for, against a cluster with many topics: pages of the console, Kafka's own requests for
- * everything at once, changes of thousands of things, and what brokers do by themselves meanwhile.
+ * The operations that the stall benchmark runs against a cluster with many topics: console pages, cluster-wide Kafka requests,
+ * bulk changes, and the brokers' background tasks.
  */
 import {
   alterConfigs,
@@ -27,23 +27,23 @@ import { joinAtOnce } from '../tools/group-members.ts';
 export interface Stage {
   readonly cluster: BenchCluster;
   readonly client: Cluster;
-  /** Of all topics with one partition each. */
+  /** The names of all single-partition topics. */
   readonly topics: readonly string[];
   readonly groups: readonly string[];
-  /** As many as one request changes. */
+  /** The number of topics that one bulk request creates or deletes. */
   readonly many: number;
 }
 
 export interface Operation {
   readonly name: string;
   readonly run: (stage: Stage) => Promise<unknown>;
-  /** The last broker is not looked at: it is not there all the time. */
+  /** Excludes the last broker from measurement, because the operation stops or starts it. */
   readonly withoutLast?: true;
 }
 
 export const compactedTopic = 'compacted';
 export const sharedTopic = 'shared';
-/** By how many members in a group, one each. */
+/** The size of the consumer group, and the partition count of the topic that it consumes. */
 export const members = 200;
 
 const pages = [
@@ -115,7 +115,7 @@ export const operations: readonly Operation[] = [
   { name: 'a snapshot of the metadata', run: ({ client }) => touch(client).then(() => pause(snapshotIntervalMs + 3_000)) },
 ];
 
-/** So that one can be waited for. */
+/** A short metadata snapshot interval, so that the benchmark can wait for a snapshot. */
 export const snapshotIntervalMs = 20_000;
 
 function topicResource(name: string): { type: 'topic'; name: string } {
@@ -133,7 +133,7 @@ async function get({ consoleUrl }: BenchCluster, path: string): Promise<string> 
   return text;
 }
 
-/** As a consumer of everything begins: one Fetch that names all partitions. */
+/** Sends each broker a Fetch for all partitions that it leads, as a new consumer of all topics would. */
 async function readAll({ client }: Stage): Promise<void> {
   const { topics } = await client.fetchMetadata(null);
   await onAll(client, (id) => {
@@ -148,7 +148,7 @@ async function readAll({ client }: Stage): Promise<void> {
   });
 }
 
-/** Many versions of few keys, until the log is much smaller than it was. */
+/** Produces many records for a few keys, then waits until compaction has halved the log. */
 async function compact({ client }: Stage): Promise<void> {
   const producer = new Producer(client);
   const value = Buffer.alloc(1_000, 'x');
@@ -176,7 +176,7 @@ async function createMany({ client, cluster, many }: Stage): Promise<void> {
   await createAll({ client, cluster }, topics, many);
 }
 
-/** What a request has created whose answer came too late is there all the same. */
+/** Creates the topics in batches. TOPIC_ALREADY_EXISTS is ignored, because a request that timed out may still have succeeded. */
 export async function createAll(
   { client, cluster }: Pick<Stage, 'client' | 'cluster'>,
   topics: readonly NewTopic[],

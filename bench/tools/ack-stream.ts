@@ -1,6 +1,6 @@
 /**
- * Acknowledgements as they come: Kafka's verifiable-producer writes a record every few milliseconds and prints when each was
- * acknowledged, so that the longest time without one can be seen while brokers are killed.
+ * Runs Kafka's verifiable-producer at a steady rate and collects its acknowledgement times, to measure outages while brokers
+ * are killed.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,7 +14,7 @@ const pollMs = 20;
 
 export class AckStream {
   readonly #child: ChildProcess;
-  /** Wall clock of the client, ms. */
+  /** The acknowledgement times in milliseconds, on the client's wall clock. */
   readonly #acks: number[] = [];
   #said = '';
 
@@ -30,7 +30,7 @@ export class AckStream {
     return this.#acks.length;
   }
 
-  /** Resolves when there are `count` acknowledgements with a time at or after `sinceMs`. */
+  /** Waits until `count` records have been acknowledged at or after `sinceMs`. */
   async whenAcked(sinceMs: number, count: number, timeoutMs: number): Promise<void> {
     const deadline = performance.now() + timeoutMs;
     while (this.#acks.filter((atMs) => atMs >= sinceMs).length < count) {
@@ -40,7 +40,7 @@ export class AckStream {
     }
   }
 
-  /** The longest time between two acknowledgements that follow each other, from shortly before `sinceMs` on. */
+  /** Returns the longest gap between consecutive acknowledgements that ends at or after `sinceMs`. */
   longestGapMs(sinceMs: number): number {
     return longestGapMs(this.#acks, sinceMs);
   }
@@ -59,7 +59,7 @@ export class AckStream {
   }
 }
 
-/** Of ascending times: the longest distance of one at or after `sinceMs` from the one before it. */
+/** Returns the longest gap between consecutive times that ends at or after `sinceMs`. `times` must be ascending. */
 export function longestGapMs(times: readonly number[], sinceMs: number): number {
   let longest = 0;
   for (let i = 1; i < times.length; i++) {

@@ -1,7 +1,7 @@
 /**
- * All members of one consumer group of KIP-848, in one program: each has a connection of its own and keeps to the protocol as
- * Kafka's Java consumer does, but reads nothing. It sends a heartbeat as often as it is told to, and at once when its partitions
- * have changed.
+ * Simulates all members of a KIP-848 consumer group in one process. Each member has a separate connection and follows the
+ * protocol like Kafka's Java consumer, but fetches no records. It sends heartbeats at the interval that the coordinator sets,
+ * and immediately after its assignment changes.
  */
 import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
@@ -12,19 +12,19 @@ export interface GroupShape {
   readonly bootstrap: string;
   readonly groupId: string;
   readonly topic: string;
-  /** Each member has as many of them as the others. */
+  /** The topic's partition count. It must be a multiple of `members`. */
   readonly partitions: number;
   readonly members: number;
 }
 
 const stableTimeoutMs = 180_000;
 const lookEveryMs = 10;
-/** Of connections; fewer than wait to be accepted with the default settings. */
+/** The number of connections to open concurrently. It is below the broker's default listen backlog. */
 const openAtOnce = 40;
 const retryPauseMs = 100;
 const requestTimeoutMs = 30_000;
 const rebalanceTimeoutMs = 300_000;
-/** Who is answered so joins again. */
+/** The errors after which a member rejoins the group. */
 const expelled: ReadonlySet<string> = new Set(['FENCED_MEMBER_EPOCH', 'UNKNOWN_MEMBER_ID']);
 
 export class AssignedGroup {
@@ -39,9 +39,9 @@ export class AssignedGroup {
     this.#shape = shape;
   }
 
-  /** Every member has its connection, and has not joined. */
+  /** Creates the members and opens their connections, without joining the group. */
   static async connect(shape: GroupShape): Promise<AssignedGroup> {
-    // While they open, all connections listen for the end of the client.
+    // Each connection listens for the client's shutdown while it is opening.
     setMaxListeners(2 * shape.members);
     const cluster = await Cluster.connect({ bootstrapServers: shape.bootstrap, clientId: 'bench' });
     const group = new AssignedGroup(cluster, shape);
@@ -54,7 +54,10 @@ export class AssignedGroup {
     return group;
   }
 
-  /** Where it is now: all members ask together. Kafka names a dead one until it has noticed. */
+  /**
+   * Returns the coordinator's node id, with one lookup shared by all members. Kafka returns a dead broker until it detects the
+   * failure.
+   */
   coordinator(): Promise<number> {
     this.#coordinator ??= this.#findCoordinator();
     return this.#coordinator;
@@ -76,12 +79,12 @@ export class AssignedGroup {
     }
   }
 
-  /** All at once. */
+  /** Starts all members at the same time. */
   join(): void {
     for (const member of this.#members) this.#start(member);
   }
 
-  /** Each leaves, and another one takes its place: `atOnce` at a time. */
+  /** Performs a rolling restart, replacing `atOnce` members at a time. */
   async restartAll(atOnce: number): Promise<void> {
     const waiting = this.#members.keys();
     const restartInTurn = async (): Promise<void> => {
@@ -99,7 +102,10 @@ export class AssignedGroup {
     await Promise.all(Array.from({ length: atOnce }, restartInTurn));
   }
 
-  /** Until each member has its share and, by the answers since `sinceMs` alone, all are in the same epoch. */
+  /**
+   * Waits until the partitions are evenly assigned and all members have the same epoch, based only on responses since
+   * `sinceMs`.
+   */
   async whenStable(sinceMs = 0): Promise<void> {
     const began = performance.now();
     while (!this.#isStable(sinceMs)) {
@@ -141,7 +147,7 @@ export class AssignedGroup {
       if (answer.errorCode !== 0) throw new KafkaError(answer.errorCode, answer.errorMessage);
       return answer;
     } catch (error) {
-      // Whoever comes first looks for another one.
+      // The first member to see the failure clears the cached coordinator, which triggers a new lookup.
       if (isRetriable(error) && this.#coordinator === asked) this.#coordinator = undefined;
       throw error;
     }
@@ -165,14 +171,16 @@ interface Answer {
 
 class Member {
   readonly memberId = randomUUID();
-  /** Its first heartbeat is answered, or it has failed. */
+  /** Resolves when the member's first heartbeat succeeds or the member fails. */
   readonly whenJoined: Promise<void>;
   epoch = 0;
   heardAtMs = 0;
   readonly #send: (memberId: string, fields: Said) => Promise<Answer>;
   readonly #topic: string;
   #owned: Partitions = [];
-  /** The coordinator may not have heard what was said last, or is another one. */
+  /**
+   * Whether the next heartbeat must include all fields, because the last one may have been lost or the coordinator has changed.
+   */
   #tellsAll = true;
   #tellsOwned = false;
   #isLeaving = false;
@@ -217,7 +225,7 @@ class Member {
     }
   }
 
-  /** Returns how long to wait for the next one. */
+  /** Sends one heartbeat and returns the delay before the next. */
   async #beat(): Promise<number> {
     const isWhole = this.#tellsAll;
     const owned = isWhole || this.#tellsOwned ? this.#owned : null;

@@ -1,21 +1,21 @@
 /**
- * A tab of a browser that shows the console, and what can be measured in it. The scripts are texts: they run in the page.
+ * Takes measurements in a browser tab that shows the console. The scripts are strings because they are evaluated in the page.
  */
 import type { Browser, Page } from 'playwright-core';
 import { noBrowser, openPage, startBrowser } from '../../test/console/browser.ts';
 import { BenchError } from '../run/bench-error.ts';
 
 export interface FirstView {
-  /** From the start of the navigation until the browser has painted something of the page. */
+  /** The time from the start of navigation to the first contentful paint. */
   readonly paintMs: number;
-  /** Until the whole overview is there. */
+  /** The time from the start of navigation until the overview is fully rendered. */
   readonly overviewMs: number;
-  /** Over the network, for pages, styles and scripts. */
+  /** The bytes transferred for HTML, styles and scripts. */
   readonly bytes: number;
 }
 
 const isComplete = `document.querySelector('main h1') !== null && document.querySelector('main .skeleton') === null`;
-/** In one piece: what is asked again and again would be compiled in the page, which the console forbids. */
+/** Polls inside a single script. Polling from outside would compile code in the page, which the console's CSP forbids. */
 const firstPaint = `new Promise((resolve) => {
   const look = () => {
     const paint = performance.getEntriesByName('first-contentful-paint')[0];
@@ -32,7 +32,7 @@ export async function openBrowser(): Promise<Browser> {
   return await startBrowser();
 }
 
-/** In a new profile: nothing is in its cache. */
+/** Measures the first page load in a new browser context with an empty cache. */
 export async function viewFirst(browser: Browser, url: string): Promise<FirstView> {
   const { page } = await openPage(browser, url);
   const watched = `new Promise((resolve) => {
@@ -45,7 +45,7 @@ export async function viewFirst(browser: Browser, url: string): Promise<FirstVie
   return view;
 }
 
-/** Goes to a page of the console as a click does; resolves with the milliseconds until its data is on the screen. */
+/** Navigates to a console page as a click would, and returns the milliseconds until its data is displayed. */
 export async function timeToShow(page: Page, place: string): Promise<number> {
   return await page.evaluate<number>(`new Promise((resolve) => {
     const began = performance.now();
@@ -55,7 +55,7 @@ export async function timeToShow(page: Page, place: string): Promise<number> {
   })`);
 }
 
-/** The part of a core that the processes which draw pages use over so many milliseconds. */
+/** Returns the fraction of a core that the browser's renderer processes use over the next `overMs`. */
 export async function shareOfCore(browser: Browser, overMs: number): Promise<number> {
   const session = await browser.newBrowserCDPSession();
   const cpuSeconds = async (): Promise<number> => {

@@ -1,5 +1,5 @@
 /**
- * Consumer groups from the side of their members: a hundred that join at once, and commits as fast as they are answered.
+ * Consumer group loads: many members joining at once, and offset commits at the maximum rate.
  */
 import { Cluster, commitOffsets, GroupConsumer } from '@jackdaw/client';
 import { BenchError } from '../run/bench-error.ts';
@@ -8,8 +8,8 @@ const joinTimeoutMs = 120_000;
 const pollMs = 20;
 
 /**
- * Milliseconds from the first join until every member has its partitions in the same generation. Each member has connections
- * of its own, opened before.
+ * Returns the milliseconds from the first join until all members have an assignment in the same generation. Each member has a
+ * separate client, which is connected before timing starts.
  */
 export async function joinAtOnce(options: { bootstrap: string; topic: string; group: string; members: number }): Promise<number> {
   const { bootstrap, topic, group: groupId } = options;
@@ -46,7 +46,10 @@ function isStable(members: readonly GroupConsumer[]): boolean {
   return generations.size === 1 && !generations.has(-1) && members.every(({ assignment }) => assignment.length > 0);
 }
 
-/** Commits a second: `count` of one partition each, by `groups` groups without members, each with one in flight. */
+/**
+ * Measures offset commits per second. `groups` groups without members send `count` single-partition commits in total, with one
+ * in flight per group.
+ */
 export async function commitMany(options: {
   bootstrap: string;
   topic: string;
@@ -65,7 +68,7 @@ export async function commitMany(options: {
       }
     };
     const groups = Array.from({ length: options.groups }, (_, i) => `committers-${i}`);
-    // Each finds its coordinator first.
+    // Look up the coordinators before timing starts.
     await Promise.all(groups.map((group) => commitInTurn(group, options.groups)));
     started = 0;
     const began = performance.now();

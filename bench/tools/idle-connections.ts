@@ -1,6 +1,5 @@
 /**
- * Many client connections to one broker that are open and ask for little: each has negotiated its versions, and some ask
- * again every second.
+ * Holds many mostly idle client connections. Each has negotiated API versions, and can optionally send one request per second.
  */
 import { Connection, resolveOptions, apis } from '@jackdaw/client';
 
@@ -11,7 +10,7 @@ export class IdleConnections {
   #asking: NodeJS.Timeout | undefined;
   #turn = 0;
 
-  /** Opens `count` more. */
+  /** Opens `count` additional connections. */
   async open(address: { host: string; port: number }, count: number): Promise<void> {
     const options = resolveOptions({ bootstrapServers: `${address.host}:${address.port}`, requestTimeoutMs: 60_000 });
     for (let opened = 0; opened < count; opened += openAtOnce) {
@@ -24,7 +23,7 @@ export class IdleConnections {
     return this.#open.length;
   }
 
-  /** From now on each asks for the versions once a second, spread over the second. */
+  /** Makes each connection send one ApiVersions request per second, evenly staggered. */
   askEverySecond(): void {
     const ticksPerSecond = 50;
     this.#asking = setInterval(() => {

@@ -1,6 +1,5 @@
 /**
- * Runs one of Kafka's own Java tools, or a program of ours in one file, against a cluster, and gives what it printed; its
- * lines are shown as progress.
+ * Runs one of Kafka's Java tools, or a single-file Java program, and returns its output. Each line can be reported as progress.
  */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -9,7 +8,7 @@ import { adopt } from '../cluster/leftovers.ts';
 import { BenchError } from '../run/bench-error.ts';
 
 export interface ToolRun {
-  /** Of Kafka's tools; or the path of a source file, which Java compiles as it starts. */
+  /** A class in Kafka's tools package, or the path of a Java source file to compile and run. */
   readonly className: string;
   readonly args: readonly string[];
   readonly timeoutMs: number;
@@ -19,7 +18,7 @@ export interface ToolRun {
 const toolsPackage = 'org.apache.kafka.tools';
 const keptErrorCharacters = 800;
 
-/** Everything on standard output. Rejects when the tool fails or takes too long. */
+/** Runs the tool and returns its standard output. Rejects if the tool fails or times out. */
 export function runTool({ className, args, timeoutMs, onLine }: ToolRun): Promise<string> {
   const javaArgs = javaArguments('tool', className.endsWith('.java') ? className : `${toolsPackage}.${className}`, args);
   return new Promise((resolve, reject) => {

@@ -1,5 +1,5 @@
 /**
- * The clients of rows P1 to P6: Kafka's producer-perf, consumer-perf and e2e-latency, each run once against a cluster.
+ * Runs Kafka's producer-perf, consumer-perf, share-consumer-perf and e2e-latency tools against a cluster.
  */
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { runTool } from './java-tool.ts';
@@ -25,11 +25,11 @@ export interface ProduceLoad {
   readonly topic: string;
   readonly records: number;
   readonly recordBytes: number;
-  /** Records a second; absent: as fast as it goes. */
+  /** The target rate in records per second. Unlimited if omitted. */
   readonly rate?: number;
-  /** Beside acks=all, which every load has. */
+  /** Producer properties in addition to acks=all, which is always set. */
   readonly properties: readonly string[];
-  /** Of `records`: how many come before what the summary is about. */
+  /** How many of `records` are warm-up and excluded from the summary. */
   readonly warmupRecords?: number;
 }
 
@@ -58,7 +58,7 @@ export async function consume(
   return readConsumerSummary(await runTool({ className: 'ConsumerPerformance', args, timeoutMs: toolTimeoutMs }));
 }
 
-/** By one consumer of a share group, which accepts every record. */
+/** Consumes with a single share consumer that accepts every record. */
 export async function shareConsume(
   cluster: BenchCluster,
   { topic, records, group }: { readonly topic: string; readonly records: number; readonly group: string },

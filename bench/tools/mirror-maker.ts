@@ -1,6 +1,6 @@
 /**
- * MirrorMaker 2 as a process of its own, as connect-mirror-maker.sh starts it, and set up to need little CPU: one direction, one
- * task, and batches as large as those at the source.
+ * Runs MirrorMaker 2 as a separate process, like connect-mirror-maker.sh. It is tuned for low CPU usage: one direction, one
+ * task, and batches as large as the source's.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { makeDirectory } from '../cluster/leftovers.ts';
 export const mirrorMakerVersion = '4.3.1';
 
 export interface MirrorMakerPlan {
-  /** What `installMirrorMaker` has returned. */
+  /** The directory of MirrorMaker's jars, as returned by `installMirrorMaker`. */
   readonly libraries: string;
   readonly source: string;
   readonly target: string;
@@ -20,7 +20,7 @@ export interface MirrorMakerPlan {
   readonly batchBytes: number;
 }
 
-/** The jars that the tests of clients use, too. */
+/** Downloads MirrorMaker's jars, which are shared with the client tests, and returns their directory. */
 export function installMirrorMaker(): Promise<string> {
   const names = ['connect-runtime', 'connect-file', 'connect-mirror'];
   const artifacts = names.map((name) => `org.apache.kafka:${name}:${mirrorMakerVersion}`);
@@ -40,7 +40,7 @@ export function startMirrorMaker({ libraries, source, target, topic, batchBytes 
     'replication.policy.class=org.apache.kafka.connect.mirror.IdentityReplicationPolicy',
     'replication.factor=3',
     'tasks.max=1',
-    // With heartbeats it runs a second worker, for the other direction.
+    // With heartbeats enabled, MirrorMaker runs a second worker for the reverse direction.
     'emit.heartbeats.enabled=false',
     'offset-syncs.topic.location=target',
     'offset.storage.partitions=1',

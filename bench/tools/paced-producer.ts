@@ -1,6 +1,6 @@
 /**
- * A load that Kafka's tools cannot make: so many records a second over many topics, and how long each took to be acknowledged.
- * The same program for both sides; it has a core's worth of work at some 30,000 records a second.
+ * Produces at a fixed rate across many topics, which Kafka's tools cannot do, and measures acknowledgement latency. Both sides
+ * use this same producer. It saturates one core at about 30,000 records/s.
  */
 import { Cluster, Producer } from '@jackdaw/client';
 import { percentile } from '../report/statistics.ts';
@@ -8,18 +8,18 @@ import { BenchError } from '../run/bench-error.ts';
 
 export interface PacedLoad {
   readonly bootstrap: string;
-  /** Taken in turn. */
+  /** The topics to produce to, in round-robin order. */
   readonly topics: readonly string[];
   readonly recordBytes: number;
   readonly recordsPerSecond: number;
   readonly warmupSeconds: number;
   readonly seconds: number;
-  /** Ends the load before. */
+  /** Stops the load early. */
   readonly signal?: AbortSignal;
 }
 
 export interface PacedResult {
-  /** Acknowledged in the time that is measured, whenever they were sent. */
+  /** The rate of acknowledgements during the measurement window, regardless of when the records were sent. */
   readonly recordsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -28,7 +28,7 @@ export interface PacedResult {
 
 const tickMs = 5;
 const bufferBytes = 256 << 20;
-/** How long after its time the load is still sent when it could not be sent in time. */
+/** How long to keep sending after the planned end if the producer has fallen behind. */
 const patienceMs = 30_000;
 
 export async function producePaced(load: PacedLoad): Promise<PacedResult> {
@@ -47,16 +47,16 @@ export async function producePaced(load: PacedLoad): Promise<PacedResult> {
 }
 
 interface Acks {
-  /** Of records that were due in the time that is measured: from then to the acknowledgement. */
+  /** For each record scheduled in the measurement window, the time from its scheduled send to its acknowledgement. */
   readonly latencies: number[];
-  /** Acknowledgements that came in the time that is measured. */
+  /** The number of acknowledgements received during the measurement window. */
   inTime: number;
   failures: number;
 }
 
 /**
- * A record is late from the moment at which it was due, also when it could be sent only later: a stall is seen by every record
- * that it held up.
+ * Sends all records on schedule. Latency is measured from the scheduled send time rather than the actual one, so that a stall
+ * counts against every record that it delays (no coordinated omission).
  */
 async function sendAll(producer: Producer, { topics, recordBytes, ...load }: PacedLoad): Promise<Acks> {
   const acks: Acks = { latencies: [], inTime: 0, failures: 0 };

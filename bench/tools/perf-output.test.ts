@@ -1,4 +1,4 @@
-/** What Kafka's tools print, read: samples of Kafka 4.3.1's own output. */
+/** Tests the parsing of Kafka's performance tool output, with samples from Kafka 4.3.1. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { longestGapMs } from './ack-stream.ts';

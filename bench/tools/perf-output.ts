@@ -1,6 +1,6 @@
 /**
- * Reads what Kafka's performance tools print at their end. Their formats are those of Kafka 4.4 (ProducerPerformance,
- * ConsumerPerformance, ShareConsumerPerformance, EndToEndLatency); their "MB" are 2^20 bytes.
+ * Parses the final output of Kafka's performance tools, in the formats of Kafka 4.4 (ProducerPerformance, ConsumerPerformance,
+ * ShareConsumerPerformance and EndToEndLatency). Their "MB" is 2^20 bytes.
  */
 import { BenchError } from '../run/bench-error.ts';
 
@@ -22,7 +22,7 @@ const producerTotal = new RegExp(
     `${number} ms max latency, (\\d+) ms 50th, (\\d+) ms 95th, (\\d+) ms 99th, (\\d+) ms 99\\.9th`,
 );
 
-/** The last total: that of the steady state, when there was a warm-up. */
+/** Parses the last summary line. After a warm-up, that is the steady-state summary. */
 export function readProducerSummary(output: string): ProducerSummary {
   const totals = output.split('\n').flatMap((line) => producerTotal.exec(line) ?? []);
   const perTotal = 10;
@@ -45,7 +45,7 @@ export function readProducerSummary(output: string): ProducerSummary {
 export interface ConsumerSummary {
   readonly records: number;
   readonly mb: number;
-  /** While it fetched: without joining the group. */
+  /** The throughput while fetching, excluding the time spent joining the group. */
   readonly mbPerSecond: number;
   readonly recordsPerSecond: number;
 }
@@ -62,7 +62,7 @@ export function readConsumerSummary(output: string): ConsumerSummary {
   };
 }
 
-/** From the start of the tool's consumer on. */
+/** Parses the output of share-consumer-perf, whose rates are measured from the consumer's start. */
 export function readShareConsumerSummary(output: string): ConsumerSummary {
   const line = output.split('\n').findLast((one) => /^[\d-]+ [\d:]+, /.test(one)) ?? '';
   const [, , mb, mbPerSecond, recordsPerSecond, records] = line.split(',').map((column) => Number(column));

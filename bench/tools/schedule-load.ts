@@ -1,6 +1,6 @@
 /**
- * Writes millions of records to the first partition of a schedule topic, as whole batches: a producer's work for each record
- * would take the CPU from the brokers that are measured.
+ * Writes millions of records to the first partition of a schedule topic as pre-encoded batches. A regular producer's per-record
+ * overhead would take CPU away from the brokers being measured.
  */
 import { apis, KafkaError, type Cluster } from '@jackdaw/client';
 import { encodeBatch } from '@jackdaw/protocol';
@@ -9,16 +9,16 @@ export interface ScheduleLoad {
   readonly topic: string;
   readonly target: string;
   readonly count: number;
-  /** Records in a request. */
+  /** The number of records per request. */
   readonly batch: number;
   readonly hasIds: boolean;
-  /** Asked for each record. */
+  /** Called for each record to choose its due time. */
   readonly dueMs: () => number;
 }
 
 const inFlight = 16;
 const value = Buffer.alloc(40, 'remind ');
-/** Without ids, so many batches are made, and sent in turn. */
+/** When records have no ids, at most this many distinct batches are encoded, and then reused in rotation. */
 const maxMade = 1_000;
 
 export async function writeSchedules(cluster: Cluster, load: ScheduleLoad): Promise<void> {
@@ -50,7 +50,7 @@ function batchOf({ target, hasIds, dueMs }: ScheduleLoad, first: number, end: nu
 async function send(cluster: Cluster, name: string, records: Uint8Array): Promise<void> {
   const leader = await cluster.leaderOf(name, 0);
   const draft = { acks: -1, timeoutMs: 30_000, topicData: [{ name, partitionData: [{ index: 0, records }] }] };
-  // The last version that names topics.
+  // Version 12 is the last one that identifies topics by name.
   const { responses } = await cluster.callNode(leader, apis.produce, draft, { maxVersion: 12 });
   const { errorCode = -1, errorMessage = null } = responses[0]?.partitionResponses[0] ?? {};
   if (errorCode !== 0) throw new KafkaError(errorCode, errorMessage);

@@ -1,6 +1,6 @@
 /**
- * As many producers in one program as records are in flight: each sends its next record when the last one was acknowledged. The
- * same program for all sides.
+ * A closed-loop load generator: each of `inFlight` senders produces its next record once the previous one is acknowledged. All
+ * sides use this same producer.
  */
 import { Cluster, Producer } from '@jackdaw/client';
 import { percentile } from '../report/statistics.ts';
@@ -8,7 +8,7 @@ import { BenchError } from '../run/bench-error.ts';
 
 export interface SteadyLoad {
   readonly bootstrap: string;
-  /** Taken in turn. */
+  /** The topics to produce to, in round-robin order. */
   readonly topics: readonly string[];
   readonly recordBytes: number;
   readonly inFlight: number;

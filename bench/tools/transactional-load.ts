@@ -1,5 +1,5 @@
 /**
- * The client of row P15: a producer of Kafka's that commits every few milliseconds, and what its commits took.
+ * The client for row P15: runs a transactional Java producer that commits at a fixed interval, and reports its commit latency.
  */
 import { fileURLToPath } from 'node:url';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
@@ -7,14 +7,14 @@ import { BenchError } from '../run/bench-error.ts';
 import { runTool } from './java-tool.ts';
 
 const source = fileURLToPath(new URL('../../../bench/tools/TransactionalLoad.java', import.meta.url));
-/** Beside the time that the load lasts. */
+/** The time allowed for the tool in addition to the duration of the load. */
 const toolTimeoutMs = 120_000;
 
 export interface TransactionalLoad {
   readonly topic: string;
   readonly commitEveryMs: number;
   readonly recordBytes: number;
-  /** Records a second; absent: as fast as it goes. */
+  /** The target rate in records per second. Unlimited if omitted. */
   readonly rate?: number;
   readonly seconds: number;
   readonly warmupSeconds: number;
@@ -23,7 +23,7 @@ export interface TransactionalLoad {
 export interface TransactionalSummary {
   readonly recordsPerSecond: number;
   readonly commits: number;
-  /** Of `commitTransaction`. */
+  /** The median latency of `commitTransaction`. */
   readonly p50Ms: number;
   readonly p99Ms: number;
 }
