@@ -23,7 +23,7 @@ async function until(isDone: () => boolean): Promise<void> {
   while (!isDone()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
-test('a process that is told to end has ended when stop resolves, and is no crash', async () => {
+test('stop resolves after the process has exited, and the exit is not treated as a crash', async () => {
   await withProcess('setInterval(() => {}, 1000)', async (broker) => {
     const { pid } = broker;
     await broker.stop('SIGTERM');
@@ -33,7 +33,7 @@ test('a process that is told to end has ended when stop resolves, and is no cras
   });
 });
 
-test('a process that does not end by SIGTERM can be killed while it is waited for', async () => {
+test('a process that ignores SIGTERM can be killed while stop is still waiting', async () => {
   const program = "process.on('SIGTERM', () => {}); setInterval(() => {}, 1000); console.log('up')";
   await withProcess(program, async (broker, outputFile) => {
     await until(() => readFileSync(outputFile, 'utf8').includes('up'));
@@ -44,7 +44,7 @@ test('a process that does not end by SIGTERM can be killed while it is waited fo
   });
 });
 
-test('a process that ends by itself is a crash that says its last words', async () => {
+test('an unexpected exit is reported as a crash, with the end of the output', async () => {
   await withProcess("console.log('no disk'); process.exitCode = 3", async (broker) => {
     await until(() => !broker.isRunning);
     assert.throws(() => broker.expectAlive(), /broker 1 ended by itself \(exit code 3\); it said: no disk/);

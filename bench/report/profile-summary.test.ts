@@ -18,7 +18,7 @@ const profile: CpuProfile = {
   timeDeltas: [5_000_000, 100_000, 300_000, 300_000, 200_000, 100_000, 900_000],
 };
 
-test('shares of time are of what was not idle and not the profiler itself', () => {
+test('CPU shares exclude idle time and profiler overhead', () => {
   const { total, byPlace, byFunction } = summariseCpu([profile]);
   assert.equal(total, 1_000_000);
   assert.deepEqual(byFunction[0], { name: 'appendLeader packages/log/log-append.js:10', share: 0.6 });
@@ -33,12 +33,12 @@ test('shares of time are of what was not idle and not the profiler itself', () =
   );
 });
 
-test('the profiles of all nodes are summed up', () => {
+test('the profiles of all nodes are aggregated', () => {
   assert.equal(summariseCpu([profile, profile]).total, 2_000_000);
   assert.deepEqual(summariseCpu([profile, profile]).byPlace, summariseCpu([profile]).byPlace);
 });
 
-test('what was allocated is told by the function that did it', () => {
+test('allocations are attributed to the allocating function', () => {
   const heap: HeapProfile = {
     head: {
       ...{ callFrame: v8('(root)'), selfSize: 0 },
@@ -55,6 +55,6 @@ test('what was allocated is told by the function that did it', () => {
   assert.deepEqual(byPlace[0], { name: 'log', share: 0.75 });
 });
 
-test('no profile is a summary of nothing', () => {
+test('an empty list of profiles gives an empty summary', () => {
   assert.deepEqual(summariseCpu([]), { total: 0, byPlace: [], byFunction: [] });
 });

@@ -4,29 +4,29 @@ import { test } from 'node:test';
 import { recordOf } from './record-fixture.ts';
 import { entry, newestOf } from './results-page.ts';
 
-test('an entry says when, what, on what, and what each side has on disk', () => {
+test('an entry shows the date, commit, machine and durability of each side', () => {
   const text = entry(recordOf({ isDirty: true }));
   assert.match(text, /^## 2026-11-22, commit abc1234 with changes\n/);
   assert.match(text, /CPU, 2 cores, 24 GiB, Linux 6, Node v20\.20\.2, Java 17; 3 rounds, scale 1\./);
   assert.match(text, /On disk when a record is acknowledged:\n\n- Jackdaw, fsync: something\.\n/);
 });
 
-test('a machine that was not quiet is said to have been none', () => {
+test('an entry warns if the machine had background load', () => {
   assert.doesNotMatch(entry(recordOf()), /not quiet/);
   assert.match(entry(recordOf({ otherBusyCores: [0.1, 1.24] })), /not quiet\*\*: others kept up to 1\.2 of its cores busy/);
 });
 
-test('what failed is not hidden', () => {
+test('an entry lists failed workloads', () => {
   const failures = [{ side: 'kafka', round: 2, work: 'latency', message: 'no cluster' }] as const;
   assert.match(entry(recordOf({ failures })), /Failed: latency, kafka, round 2: no cluster/);
 });
 
-test('a run of micro-benchmarks alone has no brokers to speak of', () => {
+test('an entry with only micro-benchmarks omits the broker details', () => {
   const text = entry(recordOf({ figures: [], rounds: 0 }));
   assert.doesNotMatch(text, /On disk|rounds/);
 });
 
-test('the page has the newest values of each figure, and a comparison rather than a later run without the peer', () => {
+test('the page shows the newest value of each metric, preferring runs that include Kafka', () => {
   const at = (startedAt: string, changes: Parameters<typeof recordOf>[0] = {}) => recordOf({ startedAt, ...changes });
   const [rate, loop] = recordOf().figures;
   const alone = { sides: recordOf().sides.filter(({ isPeer }) => !isPeer) };

@@ -16,13 +16,13 @@ const chart: Chart = {
   ],
 };
 
-test('ticks of a linear axis begin at 0 and end at or past the greatest value', () => {
+test('linear ticks start at 0 and cover the largest value', () => {
   assert.deepEqual(linearTicks([3, 50]), [0, 10, 20, 30, 40, 50]);
   assert.deepEqual(linearTicks([0.07]), [0, 0.02, 0.04, 0.06, 0.08]);
   assert.deepEqual(linearTicks([]).at(0), 0);
 });
 
-test('ticks of a logarithmic axis are 1, 2, 5 around the values', () => {
+test('logarithmic ticks follow a 1-2-5 sequence that covers the values', () => {
   assert.deepEqual(logTicks([3, 40]), [2, 5, 10, 20, 50]);
   assert.deepEqual(logTicks([1]), [1, 2]);
   // The logarithm of this value rounds up to exactly 2.
@@ -43,7 +43,7 @@ test('every value lies between the first and the last tick of its axis', () => {
   );
 });
 
-test('a chart has a line and a point for each series and value, inside of the picture', () => {
+test('a chart has a marker for each value, within the image bounds', () => {
   const svg = renderChart(chart);
   assert.equal(svg.match(/class="mark /g)?.length, 4 + 2, 'points, and one in each legend');
   for (const [, x, y] of svg.matchAll(/<circle [^>]*cx="([\d.]+)" cy="([\d.]+)"/g)) {
@@ -60,17 +60,17 @@ test('text is escaped and tags are balanced', () => {
   }
 });
 
-test('a chart has colours for a light and for a dark page, and no background', () => {
+test('a chart has light and dark colours and a transparent background', () => {
   const svg = renderChart(chart);
   assert.match(svg, /@media \(prefers-color-scheme: dark\)\{text\{fill:#e6edf3\}/);
   assert.doesNotMatch(svg, /<rect class="background/);
 });
 
-test('a chart of nothing is a chart', () => {
+test('an empty series renders without NaN', () => {
   assert.doesNotMatch(renderChart({ ...chart, series: [{ name: 'none', points: [] }] }), /NaN/);
 });
 
-test('the pictures of a sweep have a line for each side, and no point where a side was not asked', () => {
+test('load sweep charts have a line for each side and omit unmeasured points', () => {
   const base = { row: 'load', unit: 'MB/s', better: 'neither', label: 'reached' } as const;
   const figures = [
     { ...base, key: 'load.1.achieved', values: { jackdaw: [1], kafka: [1] } },

@@ -17,31 +17,31 @@ function figure(changes: Partial<MeasuredFigure>): MeasuredFigure {
   return { ...base, values: { jackdaw: [90, 100, 110], 'page-cache': [160], kafka: [100] }, ...changes };
 }
 
-test('a ratio is that of medians, and none where a side has no value', () => {
+test('a ratio compares medians and is undefined if a side has no values', () => {
   assert.equal(ratio(figure({}), own, peer), 1);
   assert.equal(ratio(figure({ values: { jackdaw: [1] } }), own, peer), undefined);
 });
 
-test('the goal of page-cache mode is its own where it has one', () => {
+test('page-cache mode uses its own ratio goal if there is one', () => {
   const goal = { ratio: 1, pageCacheRatio: 1.7 };
   assert.equal(isReached(figure({ goal }), own, peer), true);
   assert.equal(isReached(figure({ goal }), pageCache, peer), false);
   assert.equal(isReached(figure({ goal: { ratio: 1 } }), pageCache, peer), true);
 });
 
-test('less is better where a figure says so, and value and ratio must both be reached', () => {
+test('a lower-is-better metric must meet both its value goal and its ratio goal', () => {
   const times = { better: 'less', unit: 's', values: { jackdaw: [0.25], kafka: [5] } } as const;
   assert.equal(isReached(figure({ ...times, goal: { ratio: 0.1, value: 0.3 } }), own, peer), true);
   assert.equal(isReached(figure({ ...times, goal: { ratio: 0.1, value: 0.2 } }), own, peer), false);
   assert.equal(isReached(figure({ ...times, goal: { ratio: 0.01, value: 0.3 } }), own, peer), false);
 });
 
-test('without a peer a value is judged and a ratio is not', () => {
+test('without a baseline, value goals are evaluated and ratio goals are not', () => {
   assert.equal(isReached(figure({ goal: { value: 50 } }), own, undefined), true);
   assert.equal(isReached(figure({ goal: { ratio: 1 } }), own, undefined), undefined);
 });
 
-test('the table has a line for each figure that was measured', () => {
+test('the table has a line for each measured metric', () => {
   const lines = figureTable(record).split('\n');
   assert.equal(lines.length, 2 + 2);
   assert.match(lines[0] ?? '', /^\| row \| figure .*Jackdaw, fsync ÷ Kafka 4\.3\.1 .*goal .*reached +\|$/);
@@ -53,7 +53,7 @@ test('the table has a line for each figure that was measured', () => {
   assert.equal(new Set(lines.map(({ length }) => length)).size, 1, 'columns are aligned');
 });
 
-test('beside two peers each pair has a ratio and a verdict, but page-cache mode is not set against syncs', () => {
+test('with two baselines each pair has a ratio and a verdict, except page-cache mode against Kafka with fsync', () => {
   const sides = [...record.sides, { ...peer, id: 'kafka-fsync', title: 'Kafka, fsync' } as const];
   const values = { jackdaw: [100], 'page-cache': [160], kafka: [100], 'kafka-fsync': [80] };
   const figures = [figure({ values, goal: { ratio: 1, pageCacheRatio: 1.5 } })];
@@ -62,12 +62,12 @@ test('beside two peers each pair has a ratio and a verdict, but page-cache mode 
   assert.match(line, /\| 1\.00 +\| 1\.60 +\| 1\.25 +\|.*\| yes, yes, no +\|$/);
 });
 
-test('a figure of a row that a side cannot do is a dash', () => {
+test('a metric that was not measured on a side is shown as a dash', () => {
   const line = figureTable({ ...record, figures: [figure({ values: { jackdaw: [1] } })] }).split('\n')[2] ?? '';
   assert.match(line, /\| 1\.00 +\| – +\| – +\|/);
 });
 
-test('micro-benchmarks are told as multiples of their limit', () => {
+test('micro-benchmarks are shown as multiples of their baseline', () => {
   const text = microTable([
     { name: 'crc', unit: 'ns', nanoseconds: 2_000, limitNanoseconds: 1_000, limit: 'a sum', bytes: 16_384 },
     { name: 'index', unit: 'ns', nanoseconds: 50, limitNanoseconds: 40, limit: 'a search', bytes: 0 },
@@ -76,6 +76,6 @@ test('micro-benchmarks are told as multiples of their limit', () => {
   assert.match(text, /\| index +\| 50\.0 +\| {7}\| 40\.0 +\| 1\.25/);
 });
 
-test('numbers have three digits that count', () => {
+test('numbers are formatted with three significant digits', () => {
   assert.deepEqual([0.1234, 1.234, 12.34, 123.4, 12_345, Number.NaN].map(short), ['0.123', '1.23', '12.3', '123', '12,345', '–']);
 });

@@ -7,20 +7,20 @@ import { readCommandLine } from './command-line.ts';
 
 const names = (...argv: string[]): string[] => readCommandLine(argv).works.map(({ name }) => name);
 
-test('no word asks for everything', () => {
+test('no arguments selects all benchmarks', () => {
   const request = readCommandLine([]);
   assert.deepEqual(request.works, works);
   assert.equal(request.hasMicro, true);
 });
 
-test('rows and names of works are chosen, each once, in the order of the table', () => {
+test('workloads are selected by row or name, deduplicated and kept in table order', () => {
   assert.deepEqual(names('P3', 'P2', 'p1'), ['produce-1kib', 'produce-100b']);
   assert.deepEqual(names('failover'), ['failover']);
   assert.deepEqual(names('micro'), []);
   assert.deepEqual(names('load'), ['load-sweep']);
 });
 
-test('every row has a work, and every work has a row and a name of its own', () => {
+test('every row has a workload, and workload names and metric keys are unique', () => {
   for (const row of ['P1', 'P2', 'P3', 'P4', 'P5', 'P6', 'P7', 'P8', 'P9', 'P10', 'P11', 'P12', 'P13']) {
     assert.notEqual(names(row).length, 0, row);
   }
@@ -29,7 +29,7 @@ test('every row has a work, and every work has a row and a name of its own', () 
   assert.equal(new Set(keys).size, keys.length, 'keys of figures are unique');
 });
 
-test('the peer is one more side', () => {
+test('--peer adds a side and --sides selects among the Jackdaw modes', () => {
   assert.deepEqual(
     readCommandLine(['--peer', 'kafka']).sides.map(({ id }) => id),
     ['jackdaw', 'page-cache', 'kafka'],
@@ -40,7 +40,7 @@ test('the peer is one more side', () => {
   );
 });
 
-test('profiles go where they are told to, or below tmp', () => {
+test('--profile takes an optional directory that defaults to one under tmp', () => {
   assert.equal(readCommandLine([]).profileDirectory, undefined);
   assert.equal(readCommandLine(['--profile', './here', 'P1']).profileDirectory, './here');
   const plain = readCommandLine(['--profile', 'P1']);
@@ -51,7 +51,7 @@ test('profiles go where they are told to, or below tmp', () => {
   );
 });
 
-test('what makes no sense is said, with what there is', () => {
+test('invalid arguments are rejected with a hint that lists the valid ones', () => {
   assert.throws(
     () => readCommandLine(['P99']),
     (error) => error instanceof BenchError && /P1, P2/.test(error.hint),

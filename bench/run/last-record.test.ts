@@ -5,7 +5,7 @@ import { machineClass } from '../report/machine.ts';
 import { recordOf } from '../report/record-fixture.ts';
 import { comparisonWithLast } from './last-record.ts';
 
-test('a figure is compared with the newest record of the same class that has it', () => {
+test('a metric is compared with the newest run of the same machine class that has it', () => {
   const older = recordOf({ commit: 'older' });
   const newer = recordOf({ commit: 'newer', figures: [] });
   const now = recordOf({
@@ -15,7 +15,7 @@ test('a figure is compared with the newest record of the same class that has it'
   assert.match(text, /produce 1 KiB, Jackdaw, fsync: 0\.50 × \(50\.0 MB\/s, was 100 at older, 2026-11-22\)/);
 });
 
-test('other classes of machines are not looked at', () => {
+test('runs from other machine classes are ignored', () => {
   const { machine } = recordOf();
   const text = comparisonWithLast(recordOf(), [recordOf({ machine: { ...machine, class: 'another' } })]);
   assert.match(text, /No run is recorded of this class of machine \(CPU × 2\)/);
@@ -27,7 +27,7 @@ test('micro-benchmarks are compared by name', () => {
   assert.match(comparisonWithLast(now, [recordOf({ figures: [], micro: [micro] })]), /crc: 1\.20 × \(120 ns, was 100 at/);
 });
 
-test('a little more or less memory, or another minor version, is the same class', () => {
+test('small differences in memory or Node minor version do not change the machine class', () => {
   const machine = { cpu: 'CPU', cores: 2, memoryGib: 16, node: 'v20.20.2' };
   assert.equal(machineClass(machine), 'CPU × 2, ~16 GiB, Node 20');
   assert.equal(machineClass({ ...machine, memoryGib: 15, node: 'v20.19.0' }), machineClass(machine));

@@ -13,7 +13,7 @@ const steady =
   '80000 steady state records sent, 61203.277010 records/sec (59.77 MB/sec), 100.52 ms avg latency, 380.00 ms max latency, ' +
   '88 ms 50th, 201 ms 95th, 302 ms 99th, 370 ms 99.9th.';
 
-test('the total of producer-perf is read, not a window', () => {
+test('the producer-perf total is parsed and interim reports are ignored', () => {
   const summary = readProducerSummary([window, total].join('\n'));
   assert.deepEqual(summary, {
     ...{ records: 100_000, recordsPerSecond: 51_203.27701, mbPerSecond: 50, averageMs: 120.52, maxMs: 480 },
@@ -21,12 +21,12 @@ test('the total of producer-perf is read, not a window', () => {
   });
 });
 
-test('with a warm-up the steady state is what counts', () => {
+test('the steady-state summary is used if there was a warm-up', () => {
   const { records, mbPerSecond, p99Ms } = readProducerSummary([window, total, steady].join('\n'));
   assert.deepEqual({ records, mbPerSecond, p99Ms }, { records: 80_000, mbPerSecond: 59.77, p99Ms: 302 });
 });
 
-test('a consumer is as fast as it fetches, without joining its group', () => {
+test('consumer throughput excludes the time spent joining the group', () => {
   const output = [
     'start.time, end.time, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, ' +
       'fetch.MB.sec, fetch.nMsg.sec',
@@ -38,7 +38,7 @@ test('a consumer is as fast as it fetches, without joining its group', () => {
   });
 });
 
-test('the line of a share consumer is read, whatever comes after it', () => {
+test('the share consumer summary is parsed despite trailing output', () => {
   const output = [
     'start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, data.consumed.in.nMsg, fetch.time.ms',
     '2026-11-22 10:00:00:000, 2026-11-22 10:00:05:000, 976.5625, 195.3125, 200000.0000, 1000000, 5000',
@@ -49,12 +49,12 @@ test('the line of a share consumer is read, whatever comes after it', () => {
   });
 });
 
-test('the percentiles of e2e-latency are read', () => {
+test('the e2e-latency percentiles are parsed', () => {
   const output = '0\t12.3\nAvg latency: 2.1234 ms\nPercentiles: 50th = 1, 99th = 12, 99.9th = 29\n';
   assert.deepEqual(readEndToEndSummary(output), { averageMs: 2.1234, p50Ms: 1, p99Ms: 12, p999Ms: 29 });
 });
 
-test('output without a summary is an error that shows its end', () => {
+test('output without a summary throws an error that includes the end of the output', () => {
   assert.throws(
     () => readProducerSummary('Exception in thread'),
     /producer-perf has not printed its summary.*Exception in thread/,
@@ -63,13 +63,13 @@ test('output without a summary is an error that shows its end', () => {
   assert.throws(() => readEndToEndSummary(''), /e2e-latency/);
 });
 
-test('the longest gap is that of an acknowledgement after the kill from the one before it', () => {
+test('the longest gap only counts gaps that end after the kill', () => {
   assert.equal(longestGapMs([0, 5_000, 5_010, 7_500, 7_510], 5_005), 2_490);
   assert.equal(longestGapMs([0, 5_000, 5_010], 5_005), 10);
   assert.equal(longestGapMs([], 0), 0);
 });
 
-test('the line of the transactional producer is read', () => {
+test('the transactional producer summary is parsed', () => {
   const summary = readTransactionalSummary('9876.5 records/s, 300 commits, p50 4.250 ms, p99 17.100 ms');
   assert.deepEqual(summary, { recordsPerSecond: 9_876.5, commits: 300, p50Ms: 4.25, p99Ms: 17.1 });
   assert.throws(() => readTransactionalSummary('Exception'), /printed no summary/);
