@@ -1,5 +1,5 @@
 /**
- * `config get|set|unset NAME …` of topics and of groups: key by key, with where each value comes from.
+ * The shared implementation of `config get|set|unset NAME …` for topics and groups.
  */
 import { alterConfigs, describeConfigs, type Cluster, type ConfigChange } from '@jackdaw/client';
 import type { Context } from './command.ts';
@@ -13,13 +13,13 @@ const actions = ['get', 'set', 'unset'] as const;
 export interface Configured {
   readonly type: 'topic' | 'group';
   readonly name: string;
-  /** Rejects when there is no such thing. */
+  /** Rejects if the resource does not exist. */
   readonly expect: (cluster: Cluster) => Promise<unknown>;
 }
 
 export interface ConfigArguments {
   readonly action: string;
-  /** Keys, or for set key=value. */
+  /** Config keys, or key=value pairs for `set`. */
   readonly entries: readonly string[];
   readonly withDefaults: boolean;
 }

@@ -1,16 +1,16 @@
 /**
- * Examples for the help of each command: words behind the program's name, and what they do.
+ * The examples in each command's help: the arguments after the program name, and a description.
  */
 export type Example = readonly [words: string, does: string];
 
-/** For the end of a command's help. */
+/** Formats a command's examples for the end of its help text. */
 export function examplesText(path: string): string {
   const given = examples.get(path) ?? [];
   const lines = given.flatMap(([words, does]) => [...(does === '' ? [] : [`  # ${does}`]), `  jackdaw ${words}`]);
   return lines.length === 0 ? '' : ['Examples:', ...lines].join('\n');
 }
 
-/** By the words of the command, as in `topic create`. */
+/** The examples, keyed by command path, such as `topic create`. */
 export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string, readonly Example[]>([
   [
     'server start',

@@ -1,15 +1,15 @@
 /**
- * Failures as a user meets them: one `error: CODE: text` line, perhaps a `hint:` line, and an exit code.
+ * Formats failures for the user: an `error: CODE: text` line, an optional `hint:` line, and an exit code.
  *
- * Exit codes: 0 done, 1 the operation failed, 2 wrong usage, 3 no connection, 4 part of it failed, 130 ended by Ctrl-C or a
- * signal before it was done. Commands throw one of these or let a client error pass; `run` turns whatever arrives into the
- * lines with `describeFailure`.
+ * Exit codes: 0 success, 1 the operation failed, 2 usage error, 3 cannot connect, 4 partial failure, 130 interrupted by Ctrl-C
+ * or a signal. Commands throw the errors defined here or let client errors propagate, and `run` formats them with
+ * `describeFailure`.
  */
 
 export const exitCodes = { done: 0, failed: 1, usage: 2, unreachable: 3, partial: 4, interrupted: 130 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
-/** The command line is wrong; nothing was tried. */
+/** Thrown for an invalid command line, before the operation is attempted. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
   readonly hint: string | undefined;
@@ -20,14 +20,14 @@ export class UsageError extends Error {
   }
 }
 
-/** The command line does not say which one is meant. What is shown ends with an example of the command. */
+/** Thrown when a required name is missing from the command line. The error output ends with an example of the command. */
 export class MissingName extends UsageError {
   constructor(kind: string) {
     super(`which ${kind}? none was given`);
   }
 }
 
-/** The operation failed for a reason that the command itself found. `code` is a word in capitals. */
+/** A failure detected by the command itself. `code` is an upper-case identifier. */
 export class CommandError extends Error {
   override readonly name = 'CommandError';
   readonly code: string;
@@ -50,8 +50,8 @@ export interface Failure {
 }
 
 /**
- * What is said about an error, and the exit code. Client errors are told apart by name: see the client's errors.ts. Commands in
- * hints stand in backquotes; what the user reads repeats the options of the call (call.ts).
+ * Maps an error to its code, message, hint and exit code. Client errors are recognized by name (see the client's errors.ts).
+ * Hints quote commands in backticks, which are expanded with the user's connection options before printing.
  */
 export function describeFailure(error: unknown): Failure {
   if (error instanceof UsageError) return { code: 'USAGE', message: error.message, hint: error.hint, exitCode: exitCodes.usage };
@@ -103,7 +103,7 @@ const connectHint = 'is a broker running there? try `jackdaw doctor`, or start o
 
 const mayNot = 'somebody who may has to allow it; `jackdaw acl test` says what is missing';
 
-/** What to do about error codes that people meet often. */
+/** Hints for common Kafka error codes. */
 const hints: ReadonlyMap<string, string> = new Map([
   ['TOPIC_ALREADY_EXISTS', 'use --if-not-exists to accept an existing topic'],
   ['UNKNOWN_TOPIC_OR_PARTITION', 'see `jackdaw topic list`, or create it with `jackdaw topic create NAME`'],
@@ -121,7 +121,7 @@ const hints: ReadonlyMap<string, string> = new Map([
   ['SECURITY_DISABLED', 'set authorizer.class.name=StandardAuthorizer and super.users on all brokers'],
 ]);
 
-/** The lines for stderr. */
+/** Formats a failure as lines for stderr. */
 export function failureLines(failure: Failure): string[] {
   const lines = [`error: ${failure.code}: ${failure.message}`];
   if (failure.hint !== undefined) lines.push(`hint: ${failure.hint}`);

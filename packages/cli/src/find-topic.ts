@@ -1,14 +1,15 @@
 /**
- * Whether a topic exists, said at once: to the client library an unknown topic is one that may come, and it waits for it.
+ * Checks quickly whether a topic exists. The client library treats an unknown topic as retriable and would wait for it to
+ * appear.
  */
 import { describeConfigs, KafkaError, type Cluster, type TopicMetadata } from '@jackdaw/client';
 import { shellWord } from './call.ts';
 import { CommandError, UsageError } from './failure.ts';
 
-/** A topic that was just created is not known to every broker at the same moment. */
+/** How long to retry an unknown topic, because a new topic takes a moment to reach every broker. */
 const patienceMs = 1_000;
 
-/** The topic, or a KafkaError that says why there is none. */
+/** Returns the topic's metadata, or throws a KafkaError that explains why it is unavailable. */
 export async function expectTopic(cluster: Cluster, name: string): Promise<TopicMetadata> {
   try {
     return await cluster.retrying(() => cluster.topic(name), { what: `find topic ${name}`, deadlineMs: patienceMs });
@@ -17,7 +18,10 @@ export async function expectTopic(cluster: Cluster, name: string): Promise<Topic
   }
 }
 
-/** Where records are to go. A topic that does not exist is created when the cluster does that; `onCreated` is told. */
+/**
+ * Checks that the topic and partition to produce to exist. Auto-creates the topic if the cluster allows it, and then calls
+ * `onCreated`.
+ */
 export async function expectTarget(
   cluster: Cluster,
   target: { readonly topic: string; readonly partition: number | undefined },
@@ -49,7 +53,7 @@ function isUnknownTopic(error: unknown): boolean {
   return cause instanceof KafkaError && cause.codeName === 'UNKNOWN_TOPIC_OR_PARTITION';
 }
 
-/** True also where the cluster does not say. */
+/** Whether the cluster auto-creates topics. Assumes so if the config cannot be read. */
 async function createsTopics(cluster: Cluster): Promise<boolean> {
   const [nodeId] = cluster.brokers.keys();
   const resources = [{ type: 'broker' as const, name: String(nodeId) }];

@@ -1,6 +1,6 @@
 /**
- * Who votes in a new cluster whose configuration names no voters: `--standalone` and `--initial-controllers` of
- * `jackdaw server format`, with the rules of Kafka's StorageTool.
+ * Determines the initial voters of a new cluster without static voters, from the `--standalone` and `--initial-controllers`
+ * options of `jackdaw server format`. Follows the rules of Kafka's StorageTool.
  */
 import type { LoadedConfig } from '@jackdaw/broker';
 import { fromBroker } from './broker-package.ts';
@@ -11,7 +11,7 @@ type BrokerConfig = Extract<LoadedConfig, { ok: true }>['config'];
 export interface VoterArgs {
   readonly standalone: boolean;
   readonly 'join-later': boolean;
-  /** `id@host:port:directory-id,…`; false for `--no-initial-controllers`. */
+  /** A list in the form `id@host:port:directory-id,…`, or false for `--no-initial-controllers`. */
   readonly 'initial-controllers': string | false | undefined;
 }
 
@@ -19,11 +19,11 @@ export interface FirstVoter {
   readonly id: number;
   readonly host: string;
   readonly port: number;
-  /** Null: a random one. */
+  /** Null if a random id should be generated. */
   readonly directoryId: string | null;
 }
 
-/** Null when the configuration names the voters, or the node is to join a cluster. */
+/** Returns the initial voters. Null if the config lists static voters, or if the node will join an existing cluster. */
 export async function firstVoters(args: VoterArgs, config: BrokerConfig): Promise<readonly FirstVoter[] | null> {
   const { standalone } = args;
   const list = args['join-later'] ? false : args['initial-controllers'];
@@ -48,7 +48,7 @@ export async function firstVoters(args: VoterArgs, config: BrokerConfig): Promis
   return [{ id: config.nodeId, host: advertised?.host ?? host, port: advertised?.port ?? port, directoryId: null }];
 }
 
-/** Kafka's `DynamicVoters.parse`. */
+/** Parses an `--initial-controllers` list, like Kafka's `DynamicVoters.parse`. */
 export async function parseFirstVoters(text: string): Promise<readonly FirstVoter[]> {
   const remedy = 'write id@host:port:directory-id,…; ids of directories come from `jackdaw server random-uuid`';
   const parts = text.split(',').map((part) => part.trim());

@@ -1,5 +1,5 @@
 /**
- * What `group describe` shows: for every partition of a group where it stands, how far behind, and who reads it.
+ * Collects the data for `group describe`: each partition's committed offset, lag and assigned member.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import {
@@ -19,11 +19,11 @@ import {
 
 export interface GroupRow extends TopicPartition {
   readonly group: string;
-  /** Null: the group has committed nothing for the partition. */
+  /** The committed offset, or null if the group has none for this partition. */
   readonly currentOffset: number | null;
   readonly leaderEpoch: number | null;
   readonly logEndOffset: number | null;
-  /** Without a commit: all records of the partition. Null: its end is not known. */
+  /** Null if the log end offset is unknown. Without a committed offset, all records in the partition count as lag. */
   readonly lag: number | null;
   readonly consumerId: string | null;
   readonly host: string | null;
@@ -32,9 +32,9 @@ export interface GroupRow extends TopicPartition {
 
 export interface GroupView {
   readonly group: GroupDescription | ShareGroupDescription;
-  /** host:port of the coordinator. */
+  /** The coordinator's host:port. */
   readonly coordinator: string;
-  /** By topic and partition. */
+  /** Sorted by topic and partition. */
   readonly rows: readonly GroupRow[];
 }
 
@@ -56,7 +56,7 @@ export async function viewGroup(cluster: Cluster, groupId: string): Promise<Grou
   const commits = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one]));
   const keys = new Map<string, TopicPartition>([...commits, ...owners]);
   const { logs, partitions } = await logsOf(cluster, [...keys.values()]);
-  // Without members nobody says what a group reads: it is the topics of which it has committed something.
+  // An empty group has no assignment, so list all partitions of the topics for which it has committed offsets.
   if (group.protocolType === 'consumer' && group.members.length === 0) {
     for (const one of partitions) keys.set(partitionKey(one.topic, one.partition), one);
   }
@@ -80,7 +80,7 @@ export async function viewGroup(cluster: Cluster, groupId: string): Promise<Grou
   return sortedView(cluster, group, rows);
 }
 
-/** Partitions may have many readers: none is named. */
+/** Builds the view of a share group. Rows name no member, because many members can consume the same partition. */
 async function viewShareGroup(cluster: Cluster, group: ShareGroupDescription): Promise<GroupView> {
   const offsets = await fetchShareOffsets(cluster, group.groupId);
   const { logs } = await logsOf(cluster, offsets);
@@ -102,19 +102,19 @@ function sortedView(cluster: Cluster, group: GroupView['group'], rows: readonly 
   };
 }
 
-/** GROUP_ID_NOT_FOUND, whatever the broker's version says about a group that it does not have. */
+/** Normalizes the ways in which different broker versions report a missing group to GROUP_ID_NOT_FOUND. */
 function groupError(groupId: string, error: KafkaError | undefined): KafkaError {
   const isMissing = error === undefined || error.codeName === 'GROUP_ID_NOT_FOUND';
   return isMissing ? new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, `group "${groupId}" does not exist`) : error;
 }
 
 interface Logs {
-  /** By partition. */
+  /** The log start and end offsets, keyed by `partitionKey`. */
   readonly logs: ReadonlyMap<string, { readonly start: number; readonly end: number }>;
   readonly partitions: readonly TopicPartition[];
 }
 
-/** All partitions of these topics that have a leader; a committed topic may have been deleted since. */
+/** Fetches the offsets of all partitions of these topics that have a leader. Topics deleted since the commit are skipped. */
 async function logsOf(cluster: Cluster, some: readonly TopicPartition[]): Promise<Logs> {
   const topics = [...new Set(some.map((one) => one.topic))];
   if (topics.length === 0) return { logs: new Map(), partitions: [] };

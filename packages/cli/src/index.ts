@@ -1,4 +1,4 @@
 /**
- * The command line as a function, for tests and for programs that embed it: what `bin/jackdaw.js` calls.
+ * Exports `main`, the entry point that `bin/jackdaw.js` calls, for tests and programs that embed the CLI.
  */
 export { main } from './main.ts';

@@ -1,8 +1,8 @@
 /**
- * The way in: decides in a few lines what is asked for, and loads no more than that needs.
+ * The CLI's entry point, which loads only the code that the requested command needs.
  *
- * `jackdaw`, `--help` and `version` are answered from the manifest alone, without the option parser. Everything else goes
- * through `run.ts`. The result is the process's exit code; nothing here or below calls process.exit.
+ * `jackdaw`, `--help` and `version` are handled from the manifest, without the option parser. Everything else goes through
+ * `run.ts`. `main` returns the exit code instead of calling process.exit.
  */
 import { bareCall, completeCommand } from './call.ts';
 import { groups, singles } from './manifest.ts';
@@ -18,7 +18,7 @@ export async function main(argv: readonly string[]): Promise<number> {
     process.stdout.write(`jackdaw ${readVersion()}\n`);
     return 0;
   }
-  // `help topic create` is what git and kubectl understand as well.
+  // Support `help topic create`, as git and kubectl do.
   if (first === 'help') return main([...argv.slice(1), '--help']);
   if (first === '--get-completions') {
     const { printCompletions } = await import('./completion/candidates.ts');

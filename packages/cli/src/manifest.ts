@@ -1,5 +1,5 @@
 /**
- * Every command by name. Help and completion are made from this list; a command's own file is loaded when it is run.
+ * The list of all commands, from which help and completion are generated. A command's module is loaded only when it runs.
  */
 import type { CommandEntry, CommandGroup } from './command.ts';
 
@@ -458,7 +458,7 @@ export const singles: readonly CommandEntry[] = [
   { usage: 'version', describe: 'Print the version', load: () => import('./commands/version.ts') },
 ];
 
-/** The command's word and its aliases. */
+/** Returns the command's name and aliases. */
 export function namesOf(entry: CommandEntry): string[] {
   return [entry.usage.split(' ')[0] as string, ...(entry.aliases ?? [])];
 }

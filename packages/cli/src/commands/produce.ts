@@ -1,5 +1,5 @@
 /**
- * `jackdaw produce`: a record for each line of standard input or a file, or the same record --count times.
+ * `jackdaw produce`: produces one record per line of standard input or a file, or the same record --count times.
  */
 import { createReadStream } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -94,12 +94,12 @@ function producerOptions(compression: string, acks: string, times: { lingerMs: n
 }
 
 interface Source extends ReaderOptions {
-  /** By a schema; null: bytes stay as they are. */
+  /** Serializes records with a schema. Null if the bytes are sent unchanged. */
   readonly encode: Encode | null;
   readonly file: string | undefined;
   readonly fixedKey: string | undefined;
   readonly fixedHeaders: readonly { readonly key: string; readonly value: string }[];
-  /** Undefined: lines are read. */
+  /** The fixed value for every record, or null for tombstones. Undefined if records are read from input lines. */
   readonly value: string | null | undefined;
   readonly count: number | undefined;
 }
@@ -122,7 +122,7 @@ async function* records(context: Context, source: Source): AsyncGenerator<LineOr
   let number = 0;
   for await (const line of eachLine(input, context.signal)) {
     number++;
-    // Files end in empty lines; where a key or JSON is to be read, they cannot be records.
+    // Skip empty lines, which often end a file, when lines must be parsed for a key, headers or JSON.
     if (line.length === 0 && hasParts) continue;
     yield atLine(number, () => {
       const { headers, key, value } = parse(line);
@@ -131,7 +131,7 @@ async function* records(context: Context, source: Source): AsyncGenerator<LineOr
   }
 }
 
-/** A line that is no record. */
+/** Thrown for an input line that cannot be parsed as a record. */
 class BadLineError extends UsageError {
   readonly line: number;
 
@@ -157,7 +157,7 @@ interface Sending {
   readonly rate: number | undefined;
 }
 
-/** Records that may wait for their acknowledgement; reading stops beyond. */
+/** The maximum number of unacknowledged records. Reading input pauses at this limit. */
 const maxOutstanding = 20_000;
 
 async function sendAll(context: Context, producer: ProduceSink, { source, base, isSync, rate }: Sending): Promise<ExitCode> {
@@ -205,14 +205,14 @@ async function sendAll(context: Context, producer: ProduceSink, { source, base, 
   return isInterrupted ? exitCodes.interrupted : exitCodes.done;
 }
 
-/** Whatever was sent does not count: the whole input can be sent again. */
+/** Builds the error for an aborted transaction. Nothing was committed, so the whole input can be sent again. */
 function aborted(cause: Error | undefined): Error {
   const exitCode = cause === undefined ? exitCodes.interrupted : exitCodes.failed;
   const reason = cause === undefined ? 'interrupted' : cause.message;
   return new CommandError('ABORTED', `the transaction was aborted, nothing was written: ${reason}`, { exitCode, cause });
 }
 
-/** Nothing was written: only the line is wrong. Else whoever corrects it must know where to go on. */
+/** Builds the error for a bad input line. If earlier records were written, the hint says where to resume to avoid duplicates. */
 function stoppedAt(badLine: BadLineError, delivered: number): Error {
   if (delivered === 0) return badLine;
   return new CommandError('BAD_LINE', `${badLine.message}; ${delivered} record(s) before it are written`, {

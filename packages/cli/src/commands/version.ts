@@ -1,5 +1,5 @@
 /**
- * `jackdaw version` with options; without any, `main` answers by itself.
+ * `jackdaw version` when it is given options. `main` handles the plain form directly.
  */
 import { defineCommand } from '../command.ts';
 import { readVersion } from '../version.ts';

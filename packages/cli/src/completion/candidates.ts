@@ -1,7 +1,7 @@
 /**
- * The words that may follow what has been typed: commands, options, and names of topics and groups from the cluster.
+ * Computes shell completions: commands, options, and topic and group names from the cluster.
  *
- * A cluster that does not answer at once gives no names; pressing Tab must never hang or print an error.
+ * Pressing Tab must never hang or print an error, so a slow or unreachable cluster yields no names.
  */
 import type { Cluster, listGroups, listTopics } from '@jackdaw/client';
 import type { CommandEntry } from '../command.ts';
@@ -11,12 +11,12 @@ import { connectionSettings } from '../settings.ts';
 import { shells } from './scripts.ts';
 import { findEntry, optionNames } from '../typed-command.ts';
 
-/** Longest wait for the cluster. */
+/** The maximum time to wait for the cluster. */
 const timeoutMs = 1500;
-/** Names offered at most. */
+/** The maximum number of completions offered. */
 const maxNames = 1000;
 
-/** Prints one candidate a line. The last of `words` is the one being typed, perhaps ''. */
+/** Prints one completion per line. The last argument is the one being typed, and may be empty. */
 export async function printCompletions(words: readonly string[]): Promise<number> {
   const candidates = await completionsFor(words).catch(() => []);
   if (candidates.length > 0) process.stdout.write(`${candidates.join('\n')}\n`);
@@ -40,7 +40,7 @@ export async function completionsFor(words: readonly string[]): Promise<string[]
   return plain.length > 0 ? [] : fitting([...groups.map((candidate) => candidate.name), ...singles.flatMap(namesOf)]);
 }
 
-/** Names for the positionals that the usage line shows. */
+/** Returns completions for the positional arguments in the command's usage line. */
 async function argumentNames(entry: CommandEntry, words: readonly string[]): Promise<string[]> {
   if (/[<[]topics?\b/.test(entry.usage)) return entry.usage.startsWith('create') ? [] : topicNames(words);
   if (/[<[]groups?\b/.test(entry.usage)) return groupNames(words);

@@ -1,5 +1,5 @@
 /**
- * The completion scripts: thin, they ask `jackdaw --get-completions` for the words that fit.
+ * Shell completion scripts. They are thin wrappers around `jackdaw --get-completions`.
  */
 
 export const shells = ['bash', 'zsh', 'fish'] as const;

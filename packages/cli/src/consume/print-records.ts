@@ -1,8 +1,8 @@
 /**
- * Prints records until there is a reason to end: Ctrl-C, a closed pipe, a count, the end of the log, or silence.
+ * Prints records until Ctrl-C, a closed pipe, the record limit, the end of the log or an idle timeout.
  *
- * Nothing is polled before what was printed has been taken over, so that a slow reader holds up the fetching, and a group commits
- * what somebody has got.
+ * The next poll waits until the printed output has been written. A slow reader therefore applies backpressure to fetching, and
+ * a group commits only records that reached the output.
  */
 import { partitionKey, type ConsumedRecord } from '@jackdaw/client';
 import type { Context } from '../command.ts';
@@ -11,26 +11,26 @@ import type { RecordWriter } from '../output/record-format.ts';
 import type { RecordSource } from './record-source.ts';
 
 export interface Printing {
-  /** What to say on a terminal when nothing comes. */
+  /** The message shown on a terminal when no records arrive. */
   readonly whenWaiting: string;
   readonly source: RecordSource;
   readonly printer: { readonly write: RecordWriter; readonly filter: RecordFilter | undefined };
   readonly limits: {
     readonly maxMessages: number;
     readonly timeoutMs: number;
-    /** With --exit: where each partition ended at the start. */
+    /** With --exit, each partition's end offset when the command started. */
     readonly ends: ReadonlyMap<string, number> | undefined;
     readonly until: number | undefined;
   };
 }
 
-/** How often the ends are looked at while nothing comes. */
+/** The poll timeout, which sets how often the end conditions are checked while idle. */
 const pollMs = 250;
 
-/** Whoever looks at nothing for so long wonders. */
+/** The idle time after which the user is told that the command is waiting for records. */
 const waitingMs = 1_000;
 
-/** The number of records printed. */
+/** Prints records from the source and returns how many were printed. */
 export async function printRecords(context: Context, { source, printer, limits, whenWaiting }: Printing): Promise<number> {
   const { out, outputClosed } = context;
   const end = AbortSignal.any([context.signal, outputClosed]);
@@ -38,7 +38,7 @@ export async function printRecords(context: Context, { source, printer, limits, 
   let count = 0;
   let rest: ConsumedRecord[] = [];
   let lastRecordMs = performance.now();
-  // In the output of a script it would be in the way.
+  // Show the waiting message only on a terminal, to keep it out of script output.
   let hasToldOfWaiting = out.stderr.isTTY !== true;
   const onEnd = (): void => source.interrupt();
   end.addEventListener('abort', onEnd, { once: true });
@@ -57,7 +57,7 @@ export async function printRecords(context: Context, { source, printer, limits, 
         for (const [i, record] of rest.entries()) {
           if (count >= limits.maxMessages || end.aborted) break;
           const isMeant = !isPastLimit(record, limits, finished) && (isWanted === null || (await isWanted(i)));
-          // Somebody may have pressed Ctrl-C while the filter worked.
+          // Ctrl-C may have arrived while the filter was running.
           if (end.aborted) break;
           if (isMeant) {
             out.raw(printer.write(record));
@@ -78,7 +78,10 @@ export async function printRecords(context: Context, { source, printer, limits, 
   }
 }
 
-/** By a record's place: what the filter says. It looks at many in one go. Null without a filter. */
+/**
+ * Returns a function that tells whether the record at an index passes the filter, which is evaluated in chunks. Null if there
+ * is no filter.
+ */
 function verdictsOf(
   records: readonly ConsumedRecord[],
   filter: RecordFilter | undefined,
@@ -94,7 +97,7 @@ function verdictsOf(
   return (place) => verdicts[place - first] ?? look(place);
 }
 
-/** Records that a filter is given together; it stops earlier when they take long. */
+/** The maximum number of records passed to the filter at once. A slow filter evaluates fewer. */
 const maxLook = 1_000;
 
 function isPastLimit(record: ConsumedRecord, { ends, until }: Printing['limits'], finished: Set<string>): boolean {
@@ -104,7 +107,7 @@ function isPastLimit(record: ConsumedRecord, { ends, until }: Printing['limits']
   return finished.has(key);
 }
 
-/** With --exit: every partition has been read to where its end was at the start. With @a:@b: every one has passed b. */
+/** Whether every partition has reached its initial end offset (--exit) or passed the end timestamp (`@from:@to`). */
 function isAtEnd(source: RecordSource, ends: ReadonlyMap<string, number> | undefined, finished: ReadonlySet<string>): boolean {
   if (source.partitions.length > 0 && source.partitions.every((one) => finished.has(partitionKey(one.topic, one.partition))))
     return true;

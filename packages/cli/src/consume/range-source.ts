@@ -1,13 +1,13 @@
 /**
- * Records of chosen offsets, as a page of the console shows them: in the order of time over all partitions, where they are few
- * enough to be held together.
+ * A record source for explicit offset ranges. Like the console, it orders records by timestamp across partitions, provided that
+ * they are few enough to buffer.
  */
 import { Consumer, listOffsets, partitionKey, type ConsumedRecord } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
 import type { PartitionRange } from '../input/offset-ranges.ts';
 import type { RecordSource, SourceOptions } from './record-source.ts';
 
-/** More are printed as they come. */
+/** The maximum number of records to buffer and sort. Larger ranges are printed in arrival order. */
 const maxSorted = 10_000;
 
 export async function openRanges(
@@ -49,7 +49,7 @@ export async function openRanges(
   return total > maxSorted ? source : sorted(source);
 }
 
-/** Gives all records at once, when the last has come. */
+/** Wraps a source to buffer its records and return them in timestamp order once all have arrived. */
 function sorted(source: RecordSource & { readonly ends: ReadonlyMap<string, number> }): RecordSource {
   const records: ConsumedRecord[] = [];
   let isGiven = false;
@@ -65,7 +65,7 @@ function sorted(source: RecordSource & { readonly ends: ReadonlyMap<string, numb
       isGiven = true;
       return records.splice(0).sort((a, b) => a.timestamp - b.timestamp || a.partition - b.partition || a.offset - b.offset);
     },
-    // Until then nothing has been read, as far as the reader knows.
+    // Report no progress until the buffered records have been returned, so that the caller keeps polling.
     position: (one) => (isGiven ? source.position(one) : -1),
   };
 }

@@ -1,5 +1,5 @@
 /**
- * Where `jackdaw consume` gets its records from: some partitions, or what a group assigns to its member.
+ * The record sources of `jackdaw consume`: manually assigned partitions, or membership in a consumer group.
  */
 import { Consumer, GroupConsumer, partitionKey, type Cluster, type ConsumedRecord, type TopicPartition } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -7,24 +7,24 @@ import { UsageError } from '../failure.ts';
 import { startsOf, type OffsetRange } from '../input/start-offset.ts';
 
 export interface RecordSource {
-  /** What a person should know before the first record. */
+  /** Warnings to show before the first record. */
   readonly warnings: readonly string[];
-  /** Those that are read; none for a group, whose partitions change. */
+  /** The assigned partitions. Empty for a group, whose assignment changes. */
   readonly partitions: readonly TopicPartition[];
-  /** Where each partition ends for this reader, by partition; absent: nowhere. */
+  /** The offset at which to stop reading each partition, keyed by `partitionKey`. Absent if the source is unbounded. */
   readonly ends?: ReadonlyMap<string, number>;
   poll(timeoutMs: number): Promise<ConsumedRecord[]>;
   position(one: TopicPartition): number | undefined;
-  /** Makes a waiting `poll` return. */
+  /** Wakes up a blocked `poll`. */
   interrupt(): void;
   close(end: SourceEnd): Promise<void>;
 }
 
-/** What became of the records that `poll` has returned. A group gets back what was not printed. */
+/** Reports which polled records were printed, so that a group does not commit the others. */
 export interface SourceEnd {
-  /** Records of the last poll that were neither printed nor passed over. */
+  /** Records from the last poll that were neither printed nor filtered out. */
   readonly rest: readonly ConsumedRecord[];
-  /** False when the output broke off, so that nobody knows how much of it was read. */
+  /** False if the output failed, in which case it is unknown how much of it was read. */
   readonly isOutputWhole: boolean;
 }
 
@@ -75,7 +75,7 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
   }
   const known = await cluster.fetchMetadata(topics);
   const missing = known.topics.filter((topic) => topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-  /** First offset of each partition that was handed out after the last commit. */
+  /** The first offset per partition returned since the last commit. */
   const handedOut = new Map<string, FirstOffset>();
   const consumer = new GroupConsumer(cluster, {
     ...{ groupId, topics, isolationLevel, autoOffsetReset: start },
@@ -90,7 +90,7 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
   return {
     warnings: missing.map((topic) => `topic "${topic.name}" does not exist; the group waits until it does`),
     partitions: [],
-    // What was handed out before is dealt with when the next poll begins, and may be committed by it.
+    // The caller has processed all earlier records by the time it polls again, so this poll may commit them.
     poll: async (timeoutMs) => {
       const records = await consumer.poll(timeoutMs);
       noteFirst(handedOut, records);
@@ -106,7 +106,7 @@ interface FirstOffset extends TopicPartition {
   readonly offset: number;
 }
 
-/** Adds the first record of each partition that is not there yet. */
+/** Records the first offset of each partition that is not in the map yet. */
 function noteFirst(first: Map<string, FirstOffset>, records: readonly ConsumedRecord[]): Map<string, FirstOffset> {
   for (const { topic, partition, offset } of records) {
     const key = partitionKey(topic, partition);

@@ -1,7 +1,8 @@
 /**
- * Where `jackdaw consume --share` gets its records from: a share group, which gives each to one of its members.
+ * The record source of `jackdaw consume --share`: a share group, which delivers each record to one member.
  *
- * What was printed is acknowledged before more is asked for. The rest goes back when the command ends, and others get it.
+ * Printed records are acknowledged before the next poll. Unprinted records are released to other members when the command
+ * exits.
  */
 import { ShareConsumer, type AcknowledgeType, type Cluster, type ConsumedRecord, type SharedRecord } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
@@ -20,11 +21,11 @@ export interface ShareChoice {
   readonly type: AcknowledgeType;
 }
 
-/** Who chooses among records takes the others from the workers for whom they are meant. */
+/** Options that filter records. They are rejected with --share, because skipped records would be lost to the other members. */
 const choosing = ['partition', 'range', 'filter', 'contains', 'where'] as const;
 const placing = ['offset', 'from-beginning'] as const;
 
-/** What `--share` and the options beside it ask for; null without it. */
+/** Validates `--share` and its related options. Returns null without `--share`. */
 export function shareChoiceOf(args: ShareArgs & Readonly<Record<string, unknown>>): ShareChoice | null {
   const { share, reject, release, group } = args;
   if (!share && (reject || release)) throw new UsageError(`--${reject ? 'reject' : 'release'} needs --share`);
@@ -58,7 +59,7 @@ interface ShareSetup extends ShareChoice {
   readonly warn: (text: string) => void;
 }
 
-/** Most records that wait for being printed. */
+/** The maximum number of acquired records waiting to be printed. */
 const maxHeld = 500;
 
 export function openShare(cluster: Cluster, { groupId, type, topics, maxMessages, warn }: ShareSetup): RecordSource {

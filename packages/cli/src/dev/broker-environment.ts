@@ -1,6 +1,6 @@
 /**
- * The environment of a development broker: that of the shell, without the keys that make the brokers one cluster on this machine.
- * `dev up` gives those to each; in a shell they come from the .env of a compose file, for another broker.
+ * Builds a development broker's environment: the shell's, minus the variables for the configs that define the local cluster.
+ * `dev up` sets those itself. If the shell has them, they are usually meant for another broker, such as one in a compose file.
  */
 import { fromBroker } from '../broker-package.ts';
 import type { Context } from '../command.ts';
@@ -11,18 +11,21 @@ type Env = Readonly<Record<string, string | undefined>>;
 
 export interface BrokerEnvironment {
   readonly env: Env;
-  /** Kafka's variables that configure these brokers, too, which whoever has them for something else may not expect. */
+  /**
+   * The inherited `KAFKA_` variables that will configure the brokers, which may surprise a user who set them for something
+   * else.
+   */
   readonly ofKafka: readonly string[];
 }
 
-/** Names of keys that `dev up` decides, alone or by those that go with them. */
+/** Matches the config keys that `dev up` sets itself, or that depend on ones that it sets. */
 const ownKeys =
   /^((node|broker|cluster)\.id|process\.roles|(advertised\.)?listeners|(.*\.)?listener\..*|(metadata\.)?log\.dirs?|admin\.port)$/;
 const otherOwnKeys =
   /^(controller\.quorum\.(voters|bootstrap\.servers)|security\.inter\.broker\.protocol|schema\.registry\.port)$/;
 
 export async function brokerEnvironment(shell: Env): Promise<BrokerEnvironment> {
-  // The broker package is much code to load.
+  // Avoid loading the large broker package if no variable is relevant.
   if (!Object.keys(shell).some((name) => /^((KAFKA|JACKDAW)_|CLUSTER_ID$)/.test(name))) return { env: shell, ofKafka: [] };
   const readEnvironment = await fromBroker('readEnvironment');
   const env: Record<string, string | undefined> = { ...shell };
@@ -34,7 +37,7 @@ export async function brokerEnvironment(shell: Env): Promise<BrokerEnvironment> 
   return { env, ofKafka };
 }
 
-/** What brokers get that this command starts. */
+/** Returns the listener host, invocation and environment for the brokers that this command spawns. */
 export async function surroundingsOf({ env, out }: Context): Promise<Surroundings & BrokerEnvironment> {
   return { host: await clientHost(), call: out.call, ...(await brokerEnvironment(env)) };
 }

@@ -1,8 +1,8 @@
 /**
- * One broker of a development cluster as a child process: its settings, its start, its end.
+ * Configures, starts and stops one development broker as a child process.
  *
- * The child is a process group of its own, so that Ctrl-C in the terminal reaches only us and we stop the brokers in order. It
- * writes to a log file, not to us, so that it can outlive us (`--detach`).
+ * The child runs in its own process group, so that Ctrl-C reaches only the CLI, which then shuts the brokers down gracefully.
+ * It writes to a log file so that it can outlive the CLI (`--detach`).
  */
 import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
@@ -20,16 +20,16 @@ import { createRunFile, stopFileOf, type RunFile } from './windows-process.ts';
 const stopTimeoutMs = 15_000;
 const checkIntervalMs = 25;
 
-/** Raft wants 1, 3 or 5 voters; further brokers follow. */
+/** Returns the quorum size for a number of brokers: 1, 3 or 5. Any further brokers are observers. */
 export function voterCount(brokers: number): number {
   if (brokers >= 5) return 5;
   return brokers >= 3 ? 3 : 1;
 }
 
-/** One arena of glibc's for all threads: 6 MB less for each broker at the same speed. */
+/** Limits glibc to one malloc arena, which saves 6 MB per broker with no loss of speed. */
 const leanAllocation = { MALLOC_ARENA_MAX: '1' };
 
-/** `key=value` settings of one broker: what makes the cluster, then what the user gave. */
+/** Returns a broker's `key=value` settings: the cluster's own, followed by the user's overrides. */
 export function brokerSettings(state: DevState, broker: DevBroker, { host, call }: Omit<Surroundings, 'env'>): string[] {
   const count = state.brokers.length;
   const name = state.isSecure === true ? 'SASL_SSL' : 'PLAINTEXT';
@@ -53,7 +53,7 @@ export function brokerSettings(state: DevState, broker: DevBroker, { host, call 
   ];
 }
 
-/** None where `--set` says something else. */
+/** Returns the schema registry port setting, unless the user overrides it with `--set`. */
 function registrySettings({ sets }: DevState, { registryPort }: DevBroker): string[] {
   const isSet = sets.some((set) => set.startsWith('schema.registry.port='));
   return registryPort === undefined || isSet ? [] : [`schema.registry.port=${registryPort}`];
@@ -61,7 +61,7 @@ function registrySettings({ sets }: DevState, { registryPort }: DevBroker): stri
 
 function quorumSettings({ brokers, hasChanged }: DevState, broker: DevBroker): string[] {
   if (hasChanged === true) {
-    // Any of them can become a voter when another one leaves.
+    // Every broker gets the controller role, so that any of them can replace a departing voter.
     const addresses = brokers.map(({ grpcPort }) => `127.0.0.1:${grpcPort}`).join(',');
     return ['process.roles=broker,controller', `controller.quorum.bootstrap.servers=${addresses}`];
   }
@@ -73,14 +73,14 @@ function quorumSettings({ brokers, hasChanged }: DevState, broker: DevBroker): s
 }
 
 export interface Surroundings {
-  /** What the broker listens on for clients. */
+  /** The host that the client listener binds to. */
   readonly host: string;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** How the reader of the console calls this program. */
+  /** The program name and options that the console uses in the CLI commands that it suggests. */
   readonly call: Pick<Call, 'program' | 'place'>;
 }
 
-/** Starts the broker and returns who it is; it serves some time later. */
+/** Spawns the broker and returns its process identity without waiting for it to serve clients. */
 export function spawnBroker(state: DevState, broker: DevBroker, surroundings: Surroundings): ProcessIdentity {
   mkdirSync(broker.dataDir, { recursive: true });
   const bin = fileURLToPath(new URL('../../../bin/jackdaw.js', import.meta.url));
@@ -112,7 +112,10 @@ function identify(pid: number, run: RunFile | null): ProcessIdentity | undefined
   return run === null ? identityOf(pid) : { pid, startedAt: run.path };
 }
 
-/** SIGTERM, and SIGKILL when that is not enough. A paused broker is woken first: it could not hear the signal. */
+/**
+ * Stops the broker with SIGTERM, then SIGKILL after a timeout. Also sends SIGCONT, because a suspended process cannot handle
+ * SIGTERM.
+ */
 export async function stopBroker(broker: DevBroker): Promise<'stopped' | 'killed'> {
   signalProcess(broker.process, 'SIGTERM');
   signalProcess(broker.process, 'SIGCONT');
@@ -137,7 +140,7 @@ async function isGone(identity: ProcessIdentity | null, timeoutMs: number): Prom
   return true;
 }
 
-/** The last lines that a broker wrote, for an error message. */
+/** Returns the last lines of the broker's log, for an error message. */
 export function logTail(broker: DevBroker, lines = 8): string[] {
   try {
     return readFileSync(broker.logFile, 'utf8').trimEnd().split('\n').slice(-lines);

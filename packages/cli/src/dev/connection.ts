@@ -1,5 +1,5 @@
 /**
- * A connection to a development cluster, whatever the options say about other ones.
+ * Connects to a development cluster, ignoring the global connection options.
  */
 import { Cluster, KafkaError } from '@jackdaw/client';
 import type { Context } from '../command.ts';
@@ -8,7 +8,7 @@ import { stateOf } from './process-identity.ts';
 import { clientSecurity, loginOfClients } from './security.ts';
 import { bootstrapOf, type DevState } from './state.ts';
 
-/** Runs `work` on a connection to the brokers that run, and closes it. */
+/** Connects to the running brokers, runs `work` and closes the connection. */
 export async function withCluster<Result>(
   state: DevState,
   { timeoutMs }: Pick<Context, 'timeoutMs'>,
@@ -31,7 +31,7 @@ export async function withCluster<Result>(
   }
 }
 
-/** Whether the login in the file for clients counts: its password may have been changed since the file was written. */
+/** Whether the credentials in client.properties still work. The password may have changed since the file was written. */
 export async function isLoginValid(
   state: DevState,
   directory: string,
@@ -43,7 +43,7 @@ export async function isLoginValid(
     await cluster.close();
     return true;
   } catch (error) {
-    // Whatever else is wrong is not the file's fault.
+    // Only an authentication failure shows that the credentials are invalid.
     return !(error instanceof KafkaError && error.codeName === 'SASL_AUTHENTICATION_FAILED');
   }
 }

@@ -1,16 +1,16 @@
 /**
- * Where a browser finds the console of a development cluster, by what `--set` tells its brokers.
+ * Derives the URLs of a development cluster's console, admin server and schema registry from its ports and `--set` overrides.
  */
 import type { DevState } from './state.ts';
 
 export interface AdminAddress {
-  /** Of the admin port, with metrics and health. */
+  /** The URL of the admin server, which serves metrics and health checks. */
   readonly admin: string;
-  /** Null where the console is off. */
+  /** The console's URL, or null if the console is disabled. */
   readonly console: string | null;
 }
 
-/** Of the first broker's schema registry; null: it has none. */
+/** Returns the URL of the first broker's schema registry, or null if it has none. */
 export function registryAddress({ brokers: [broker], sets }: DevState): string | null {
   const valueOf = (key: string): string | undefined =>
     sets
@@ -22,7 +22,7 @@ export function registryAddress({ brokers: [broker], sets }: DevState): string |
   return port > 0 ? `${protocol}://127.0.0.1:${port}` : null;
 }
 
-/** Of the first broker. Null: it has no admin port. */
+/** Returns the first broker's admin and console URLs, or null if its admin port is disabled. */
 export function adminAddress({ brokers, sets }: DevState): AdminAddress | null {
   const [broker] = brokers;
   const valueOf = (key: string): string | undefined =>
@@ -33,7 +33,7 @@ export function adminAddress({ brokers, sets }: DevState): AdminAddress | null {
   if (broker === undefined || valueOf('admin.port')?.startsWith('-') === true) return null;
   const protocol = valueOf('admin.security.protocol')?.toUpperCase() === 'SSL' ? 'https' : 'http';
   const host = valueOf('admin.host') ?? '';
-  // One address of this machine has only itself; all others have this one, too.
+  // A server bound to a specific address is reachable only there. Wildcard and localhost binds are reachable at 127.0.0.1.
   const isOne = !['', '0.0.0.0', '::', 'localhost'].includes(host);
   const shown = isOne ? (host.includes(':') ? `[${host}]` : host) : '127.0.0.1';
   const admin = `${protocol}://${shown}:${broker.adminPort}/`;

@@ -1,5 +1,5 @@
 /**
- * How much data a development cluster holds, told before it is removed.
+ * Summarizes a development cluster's data, for the warning shown before it is deleted.
  */
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,9 +7,9 @@ import { formatBytes } from '../input/quantities.ts';
 import type { DevBroker } from './state.ts';
 
 export interface Contents {
-  /** Without Kafka's own topics. */
+  /** The topic names, excluding internal topics. */
   readonly topics: readonly string[];
-  /** As text: topics, and space on the disk. */
+  /** A summary of the topic count and disk usage. */
   readonly text: string;
 }
 
@@ -35,7 +35,7 @@ function namesIn(directory: string): string[] {
   }
 }
 
-/** Blocks, not sizes: index files are longer than what they take. Files that vanish meanwhile count nothing. */
+/** Returns disk usage from allocated blocks, because index files are sparse. Files deleted during the scan count as zero. */
 function diskSpaceOf(path: string): number {
   const stat = lstatSync(path, { throwIfNoEntry: false });
   if (stat === undefined) return 0;

@@ -1,8 +1,9 @@
 /**
- * Two directories with one cluster id, because one is a copy of the other, must not run at the same time on each other's ports.
+ * Prevents a copy of a development cluster from starting while the original, which has the same cluster id, still serves on its
+ * ports.
  *
- * A cluster's metadata names the addresses at which its brokers last registered. Until they have registered again, the brokers of
- * a copy would find the original there, take it for themselves, and read from its partitions.
+ * The metadata holds the addresses at which the brokers last registered. Until the copy's brokers register again, they would
+ * connect to the original at those addresses, mistake it for their own cluster and fetch from its partitions.
  */
 import { Cluster } from '@jackdaw/client';
 import { shellWord } from '../call.ts';
@@ -10,10 +11,10 @@ import { CommandError } from '../failure.ts';
 import { stateOf } from './process-identity.ts';
 import { originalOf, type DevState } from './state.ts';
 
-/** A broker on this machine answers in milliseconds; what does not is none, or is stuck. */
+/** The probe timeout. A local broker responds within milliseconds, so anything slower is stuck or not a broker. */
 const timeoutMs = 2_000;
 
-/** Throws when a broker of the same cluster id serves where none of this directory's brokers can be. */
+/** Throws if a broker with the same cluster id is serving on a former port or on a stopped broker's port. */
 export async function expectNoCopyRunning(directory: string, state: DevState): Promise<void> {
   const stopped = state.brokers.filter((broker) => stateOf(broker.process) === 'stopped').map((broker) => broker.port);
   const ports = [...new Set([...(state.formerPorts ?? []), ...stopped])];
@@ -29,7 +30,7 @@ export async function expectNoCopyRunning(directory: string, state: DevState): P
   });
 }
 
-/** Undefined where no broker answers. */
+/** Returns the cluster id of the broker on the port, or undefined if no broker responds. */
 async function clusterIdAt(port: number): Promise<string | null | undefined> {
   const options = { connectTimeoutMs: timeoutMs, requestTimeoutMs: timeoutMs, deadlineMs: timeoutMs };
   const cluster = await Cluster.connect({ bootstrapServers: `127.0.0.1:${port}`, ...options }).catch(() => undefined);

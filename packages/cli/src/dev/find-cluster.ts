@@ -1,16 +1,19 @@
 /**
- * Which development cluster a command is about that does not say so: the usual one, or that of `npm start`, whose data lies in
- * the clone.
+ * Chooses the development cluster for a command without --data-dir: the default one, or the one that `npm start` keeps in the
+ * repository clone.
  */
 import { resolve } from 'node:path';
 import type { Context } from '../command.ts';
 import { stateOf } from './process-identity.ts';
 import { devDirectory, readState } from './state.ts';
 
-/** Of `npm start` (package.json), seen from the clone. */
+/** The data directory of `npm start` (see package.json), relative to the clone. */
 const directoryOfStart = 'data';
 
-/** The directory given, else the usual one; unless there is more of a cluster in ./data. Hints name it from then on. */
+/**
+ * Returns the given directory, or else the default one. Prefers ./data if its cluster ranks higher (running, then stopped, then
+ * absent), and then adds it to later hints.
+ */
 export function clusterDirectory(given: string | undefined, { env, out }: Pick<Context, 'env' | 'out'>): string {
   const usual = devDirectory(given, env);
   const ofStart = resolve(directoryOfStart);
@@ -19,14 +22,14 @@ export function clusterDirectory(given: string | undefined, { env, out }: Pick<C
   return ofStart;
 }
 
-/** 0: there is no cluster, 1: one that is stopped, 2: one that runs. */
+/** Ranks a directory: 0 if it has no cluster, 1 if its cluster is stopped, and 2 if it is running. */
 function lifeIn(directory: string): number {
   try {
     const state = readState(directory);
     if (state === undefined) return 0;
     return state.brokers.some((broker) => stateOf(broker.process) !== 'stopped') ? 2 : 1;
   } catch {
-    // Something else is called dev.json there; the command says so if it is about that directory.
+    // The dev.json there is not a state file. That is reported only if the command ends up using this directory.
     return 0;
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Whether a development cluster's directory is still the one that its state file was written in.
+ * Detects whether a development cluster's directory is the one that its state file was written in, or a copy.
  *
- * A directory that was moved takes its brokers along. In one that was copied, perhaps while the cluster ran, the processes and
- * the locks that stand in the files are the original's, which nothing here may touch.
+ * A moved directory keeps its brokers. In a copy, possibly made while the cluster was running, the recorded processes and locks
+ * belong to the original and must not be touched.
  */
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -11,7 +11,7 @@ import type { DevBroker, DevState } from './state.ts';
 
 export interface Home {
   readonly path: string;
-  /** Device and inode: they go along with a move, and a copy has others. Empty when unknown. */
+  /** The device and inode numbers, which survive a move but differ in a copy. Empty if unknown. */
   readonly id: string;
 }
 
@@ -19,7 +19,10 @@ export function thisHome(directory: string): Home {
   return { path: realpathOf(directory), id: idOf(directory) };
 }
 
-/** 0.1.0 noted no home, but the absolute path of each broker's data. */
+/**
+ * Returns the directory in which the state was written. For state files from 0.1.0, derives it from the first broker's data
+ * path.
+ */
 export function homeOf(state: DevState): Home {
   return state.home ?? { path: dirname(resolve(state.brokers[0]?.dataDir ?? '.')), id: '' };
 }
@@ -27,12 +30,12 @@ export function homeOf(state: DevState): Home {
 export function isHome(directory: string, home: Home): boolean {
   if (realpathOf(directory) === realpathOf(home.path)) return true;
   if (home.id !== '') return home.id === idOf(directory);
-  // Of 0.1.0 only the path is known: when nothing is there any more, the directory was moved.
+  // State files from 0.1.0 record only the path. If nothing exists there any more, the directory was moved.
   const there = idOf(home.path);
   return there === '' || there === idOf(directory);
 }
 
-/** Removes the locks of the given processes, which hold them in the original. */
+/** Removes copied lock files that name the original cluster's processes. */
 export function dropCopiedLocks(brokers: readonly DevBroker[]): void {
   for (const { dataDir, process } of brokers) {
     const lock = join(dataDir, '.lock');
@@ -45,12 +48,12 @@ function holderOf(lock: string): unknown {
     const content: unknown = JSON.parse(readFileSync(lock, 'utf8'));
     return typeof content === 'object' && content !== null ? Reflect.get(content, 'processId') : undefined;
   } catch {
-    // None, or one that was cut off: the broker knows what to do with it.
+    // The lock file is missing or truncated, which the broker handles by itself.
     return undefined;
   }
 }
 
-/** Empty when there is nothing. */
+/** Returns the directory's device and inode, or an empty string if it does not exist. */
 function idOf(directory: string): string {
   try {
     const stat = statSync(directory, { bigint: true, throwIfNoEntry: false });

@@ -1,8 +1,8 @@
 /**
- * Ports for a development cluster: the Kafka ports are as asked for, the others step aside when theirs are taken.
+ * Allocates ports for a development cluster.
  *
- * A Kafka port that is taken is an error, because clients are told the number; for gRPC and admin any free port will do,
- * unless the user has named one.
+ * A Kafka port that is in use is an error, because clients depend on the number. The gRPC and admin ports fall back to any free
+ * port unless the user specified them.
  */
 import { lookup } from 'node:dns/promises';
 import { createServer } from 'node:net';
@@ -11,11 +11,13 @@ import { CommandError, UsageError } from '../failure.ts';
 export interface PortPlan {
   readonly count: number;
   readonly kafkaPort: number;
-  /** Undefined: Kafka's port + 100, or what is free. */
+  /** The first gRPC port. Defaults to the Kafka port + 100, or any free port if that is in use. */
   readonly grpcPort: number | undefined;
-  /** Undefined: from 9644 on, or what is free. */
+  /** The first admin port. Defaults to 9644, or any free port if that is in use. */
   readonly adminPort: number | undefined;
-  /** Undefined: from 8081 on, past those that are taken; any free one, where Kafka's port is not the usual one. */
+  /**
+   * The first schema registry port. Defaults to the first free port from 8081, or any free port if the Kafka port is not 9092.
+   */
   readonly registryPort?: number | undefined;
 }
 
@@ -23,7 +25,7 @@ export interface BrokerPorts {
   readonly port: number;
   readonly grpcPort: number;
   readonly adminPort: number;
-  /** Of the schema registry. Brokers that an earlier release has started have none. */
+  /** The schema registry port. Absent for brokers started by an earlier release. */
   readonly registryPort?: number;
 }
 
@@ -31,9 +33,9 @@ const grpcOffset = 100;
 const firstAdminPort = 9644;
 const usualKafkaPort = 9092;
 const firstRegistryPort = 8081;
-/** No port: then any free one is taken. */
+/** An out-of-range port number, used as a preference that means "any free port". */
 const anywhere = 65_536;
-/** That of the Confluent registry is often taken by one, and people look for the next. */
+/** How many ports above the default to try. A Confluent registry often occupies 8081, and users expect the next port. */
 const registryNeighbours = 100;
 
 export async function choosePorts(plan: PortPlan): Promise<BrokerPorts[]> {
@@ -53,12 +55,12 @@ export async function choosePorts(plan: PortPlan): Promise<BrokerPorts[]> {
     });
     result.push({ port, grpcPort, adminPort });
   }
-  // Whoever chooses the ports of several clusters has not thought of this one: two that start at once would take the same.
+  // Users who pick Kafka ports for several clusters rarely set this port, and concurrent starts would race for the default.
   const first = plan.kafkaPort === usualKafkaPort ? firstRegistryPort : anywhere;
   return withRegistryPorts(result, { taken, explicit: plan.registryPort, first });
 }
 
-/** For brokers that are added to a cluster: behind its own ports, past those that are taken. */
+/** Allocates ports for added brokers, continuing after the cluster's highest ports and avoiding those in use. */
 export async function nextPorts(count: number, existing: readonly BrokerPorts[]): Promise<BrokerPorts[]> {
   const taken = new Set(existing.flatMap(({ port, grpcPort, adminPort }) => [port, grpcPort, adminPort]));
   const after = (of: 'port' | 'adminPort'): number => Math.max(...existing.map((one) => one[of])) + 1;
@@ -85,7 +87,7 @@ interface RegistryChoice {
   readonly first?: number;
 }
 
-/** Each the next that is free behind the one before. */
+/** Assigns each broker a schema registry port: the next free one after the previous broker's. */
 export async function withRegistryPorts<Ports extends object>(
   brokers: readonly Ports[],
   { taken, explicit, first = firstRegistryPort }: RegistryChoice,
@@ -108,7 +110,7 @@ interface Choice {
   readonly preferred: number;
   readonly what: string;
   readonly option: string;
-  /** Ports given out already; the choice is added. */
+  /** The ports already allocated. The chosen port is added to this set. */
   readonly taken: Set<number>;
 }
 
@@ -131,8 +133,8 @@ export async function expectFree(port: number, what: string, hint: string): Prom
 }
 
 /**
- * What brokers listen on for clients: `localhost`, which is 127.0.0.1 and on most machines ::1 as well, so that a client reaches
- * them whichever it takes. 127.0.0.1 where that name is missing, or means something else.
+ * Returns the host for client listeners. Prefers `localhost`, which usually covers both 127.0.0.1 and ::1, so that clients can
+ * use either. Falls back to 127.0.0.1 if the name does not resolve to loopback addresses.
  */
 export async function clientHost(): Promise<string> {
   const found = await lookup('localhost', { all: true }).catch(() => []);
@@ -141,7 +143,7 @@ export async function clientHost(): Promise<string> {
   return isLoopback ? 'localhost' : '127.0.0.1';
 }
 
-/** Free at both addresses of this machine: else localhost would be somebody else for some clients. */
+/** Whether the port is free on both 127.0.0.1 and ::1. Otherwise `localhost` would lead some clients to another process. */
 async function isFree(port: number): Promise<boolean> {
   return (await isFreeAt('127.0.0.1', port)) && (await isFreeAt('::1', port));
 }
@@ -163,7 +165,7 @@ async function anyFree(): Promise<number> {
   }
 }
 
-/** Takes the port for a moment; the number that was got. Rejects when it is taken. */
+/** Binds the port briefly and returns the bound port number. Rejects if the port is in use. */
 function listen(host: string, port: number): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer();

@@ -1,8 +1,8 @@
 /**
- * Whether a process that was started earlier is still that process: its pid and the moment it began, together.
+ * Identifies a process by its pid and start time, because pids are reused and a stored pid alone proves nothing.
  *
- * Pids are used again, so a pid in a file proves nothing. On Linux the start time in clock ticks and the state come from
- * /proc/PID/stat; on macOS and others `ps` tells both. Windows tells neither: there it is a file that the process has open.
+ * On Linux, the start time and state come from /proc/PID/stat. On macOS and other Unix systems they come from `ps`. Windows
+ * offers neither, so there a process is identified by a file that it holds open.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { isRunning, signalWindowsProcess } from './windows-process.ts';
 
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Opaque; equal for the same process only. Under Windows the path of its file. */
+  /** An opaque value that distinguishes processes with the same pid. On Windows, the path of the process's run file. */
   readonly startedAt: string;
 }
 
@@ -21,17 +21,17 @@ export type ProcessState = 'running' | 'paused' | 'stopped';
 
 interface Observed {
   readonly startedAt: string;
-  /** First letter as `ps` and /proc show it. */
+  /** The process state letter, as shown by `ps` and /proc. */
   readonly letter: string;
 }
 
-/** The identity of a live process, or undefined when there is none of that pid. Not under Windows. */
+/** Returns the identity of the live process with this pid, or undefined if there is none. Not supported on Windows. */
 export function identityOf(pid: number): ProcessIdentity | undefined {
   const observed = observe(pid);
   return observed === undefined || observed.letter === 'Z' ? undefined : { pid, startedAt: observed.startedAt };
 }
 
-/** `stopped` also when the pid now belongs to another process. */
+/** Returns the process's state, which is `stopped` if its pid has been reused by another process. */
 export function stateOf(identity: ProcessIdentity | null): ProcessState {
   if (identity === null) return 'stopped';
   if (isWindows) return isRunning(identity.startedAt) ? 'running' : 'stopped';
@@ -40,14 +40,14 @@ export function stateOf(identity: ProcessIdentity | null): ProcessState {
   return observed.letter === 'T' || observed.letter === 't' ? 'paused' : 'running';
 }
 
-/** Throws where the system stops no process for a while. */
+/** Throws on Windows, which cannot suspend a process. */
 export function expectPauses(): void {
   if (!isWindows) return;
   const hint = '`jackdaw dev kill ID` stops one as a crash would';
   throw new CommandError('NOT_ON_WINDOWS', 'Windows cannot pause a process', { hint });
 }
 
-/** Sends a signal if the process is still the one that is meant; false when it is gone. */
+/** Sends a signal if the identified process is still alive. Returns false if it has exited. */
 export function signalProcess(identity: ProcessIdentity | null, signal: NodeJS.Signals): boolean {
   if (identity === null || stateOf(identity) === 'stopped') return false;
   try {
@@ -69,12 +69,15 @@ function observeProc(pid: number): Observed | undefined {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     return parseProcStat(stat);
   } catch {
-    // No such process, or it ended while we looked.
+    // The process does not exist, or exited during the read.
     return undefined;
   }
 }
 
-/** The name in field 2 may hold blanks and parentheses; the fields after its last ")" are state (3) … start time (22). */
+/**
+ * Extracts the state (field 3) and start time (field 22). Parsing starts after the last ")", because the name in field 2 may
+ * contain spaces and parentheses.
+ */
 export function parseProcStat(stat: string): Observed | undefined {
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const letter = fields[0];

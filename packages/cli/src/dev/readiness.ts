@@ -1,5 +1,6 @@
 /**
- * Waits until a development cluster serves: every expected broker is in the metadata, unfenced, and there is a controller.
+ * Waits until a development cluster serves clients: there is a controller, and every expected broker is registered and
+ * unfenced.
  */
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -12,18 +13,18 @@ import { clientSecurity } from './security.ts';
 import { bootstrapOf, type DevBroker, type DevState } from './state.ts';
 
 const checkIntervalMs = 100;
-/** Under load a broker takes its time to answer. */
+/** A generous timeout, because a broker under load responds slowly. */
 const answerTimeoutMs = 5_000;
 
 interface Waiting {
-  /** Brokers that must be there; they must also stay alive meanwhile. */
+  /** The brokers to wait for. The wait fails if any of them exits. */
   readonly brokers: readonly DevBroker[];
-  /** Longest time without any progress. */
+  /** The maximum time without progress. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-/** Resolves when the brokers serve. Throws when one of them ends, or the time is over. */
+/** Resolves when the brokers serve clients. Throws if one of them exits or the wait times out. */
 export async function waitUntilServing(state: DevState, { brokers, timeoutMs, signal }: Waiting): Promise<void> {
   const patience = new Patience(timeoutMs, performance.now());
   while (!signal.aborted) {
@@ -39,7 +40,7 @@ export async function waitUntilServing(state: DevState, { brokers, timeoutMs, si
   }
 }
 
-/** Resolves when the brokers can be reached by the others of the cluster, without which they do not serve. */
+/** Resolves when the brokers accept inter-broker connections, which happens before they serve clients. */
 export async function waitUntilListening({ brokers, timeoutMs, signal }: Waiting): Promise<void> {
   const endMs = performance.now() + timeoutMs;
   while (!signal.aborted && performance.now() < endMs) {
@@ -68,7 +69,10 @@ function expectAlive(brokers: readonly DevBroker[]): void {
   throw new CommandError('BROKER_ENDED', message, { hint: `its log is ${ended.logFile}` });
 }
 
-/** Ends waiting when nothing has changed for some time; and after ten times as long anyway, for brokers that only complain. */
+/**
+ * A timeout that restarts whenever there is progress. It always expires after ten times its length, in case brokers only keep
+ * logging errors.
+ */
 export class Patience {
   readonly #quietMs: number;
   readonly #startMs: number;
@@ -81,7 +85,7 @@ export class Patience {
     this.#changedMs = nowMs;
   }
 
-  /** `signs` is any text that changes with progress. */
+  /** Whether the timeout has expired. Any change in `signs` counts as progress. */
   isOver(nowMs: number, signs: string): boolean {
     if (signs !== this.#signs) this.#changedMs = nowMs;
     this.#signs = signs;
@@ -112,7 +116,7 @@ async function whatIsMissing(state: DevState, brokers: readonly DevBroker[]): Pr
   }
 }
 
-/** Asking again would change nothing, and each refusal is a line in a broker's log. */
+/** Authentication errors are not retried: a retry cannot succeed, and each failure adds a line to the broker's log. */
 const loginErrors: ReadonlySet<string> = new Set(['SASL_AUTHENTICATION_FAILED', 'UNSUPPORTED_SASL_MECHANISM']);
 
 function refusedLogin(error: KafkaError): CommandError {

@@ -1,9 +1,9 @@
 /**
- * The security of a development cluster (`dev up --secure`): an authority and a first user of its own, in a directory beside the
- * brokers' data. Secrets go to the brokers in a file, for everybody on the machine sees the arguments of a process.
+ * Sets up security for a development cluster (`dev up --secure`): a CA and an initial user, stored next to the brokers' data.
+ * Secrets are passed to brokers in a file, because process arguments are visible to all local users.
  *
- * The `dev` commands have a login of their own. It is one of PLAIN, whose passwords stand in the brokers' file only, so that
- * nothing that people do to their users and passwords locks these commands out.
+ * The `dev` commands have their own SASL/PLAIN credentials, which the brokers read from that file. Changes to SCRAM users and
+ * passwords therefore cannot lock these commands out.
  */
 import { existsSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -26,17 +26,17 @@ import { bootstrapOf, type DevState } from './state.ts';
 
 const hosts = ['localhost', '127.0.0.1', '::1'];
 export const administrator = 'admin';
-/** As the `dev` commands call themselves. */
+/** The user name with which the `dev` commands authenticate. */
 const ownName = 'jackdaw-dev';
 
 const files = ['ca.pem', 'ca.key', 'broker.properties', 'client.properties', 'dev.properties'] as const;
 
-/** In the cluster's directory: for all brokers, for clients, and for the `dev` commands. */
+/** Returns the path of a file in the cluster's `security` directory. */
 export function securityFile(directory: string, name: (typeof files)[number]): string {
   return join(directory, 'security', name);
 }
 
-/** Makes what is missing, and tells the clients' file the ports of this run. */
+/** Creates any missing security files, and updates client.properties with the current ports. */
 export function prepareSecurity(directory: string, state: DevState): void {
   const file = securityFile(directory, 'client.properties');
   const bootstrap = bootstrapOf(state);
@@ -62,7 +62,7 @@ export function prepareSecurity(directory: string, state: DevState): void {
   addOwnLogin(directory);
 }
 
-/** To the brokers' file, which may be one of 0.2.0 or have been changed since. */
+/** Adds the `dev` commands' credentials to broker.properties, which may date from 0.2.0 or have been edited. */
 function addOwnLogin(directory: string): void {
   const login = newLogin(ownName);
   const file = securityFile(directory, 'broker.properties');
@@ -80,7 +80,7 @@ function replaceProperties(file: string, entries: ReadonlyMap<string, string>): 
   writeFileSync(file, propertiesText([], [...entries]), { mode: 0o600 });
 }
 
-/** Whether the brokers have an authorizer, by their file or by `--set`. */
+/** Whether the brokers have an authorizer, configured in broker.properties or with `--set`. */
 export function isClosed(directory: string, { sets }: DevState): boolean {
   const isSet = (value: string | undefined): boolean => (value ?? '').trim() !== '';
   const set = sets.findLast((one) => one.startsWith('authorizer.class.name='));
@@ -88,7 +88,10 @@ export function isClosed(directory: string, { sets }: DevState): boolean {
   return isSet(parseProperties(readFileSync(securityFile(directory, 'broker.properties'), 'utf8')).get('authorizer.class.name'));
 }
 
-/** A setting of a secured cluster, `key=value`, in which the `dev` commands have their place. */
+/**
+ * Extends a `key=value` setting so that the `dev` commands keep access: adds their super user or the PLAIN mechanism where
+ * relevant.
+ */
 export function withOwnLogin(setting: string): string {
   const [key = '', value = ''] = setting.split(/=(.*)/s);
   const added = (separator: string, item: string): string =>
@@ -102,12 +105,12 @@ export function withOwnLogin(setting: string): string {
   return /(^|\.)sasl\.enabled\.mechanisms$/.test(key) ? added(',', 'PLAIN') : setting;
 }
 
-/** How clients get in, by the file that is there for them. */
+/** Returns the TLS and SASL options from client.properties. */
 export function loginOfClients(directory: string): Pick<ClientOptions, 'tls' | 'sasl'> {
   return securityOptions(parseProperties(readFileSync(securityFile(directory, 'client.properties'), 'utf8')));
 }
 
-/** How this program's own client gets in. Brokers that 0.2.0 has started know only the first user. */
+/** Returns the TLS and SASL options for the `dev` commands. Falls back to the initial user for brokers started by 0.2.0. */
 export function clientSecurity(state: DevState): Pick<ClientOptions, 'tls' | 'sasl'> {
   const [broker] = state.brokers;
   if (state.isSecure !== true || broker === undefined) return {};
@@ -116,7 +119,10 @@ export function clientSecurity(state: DevState): Pick<ClientOptions, 'tls' | 'sa
   return existsSync(own) ? securityOptions(parseProperties(readFileSync(own, 'utf8'))) : loginOfClients(directory);
 }
 
-/** Removes what `prepareSecurity` has made. Returns where there is something left, made by somebody else; null: nowhere. */
+/**
+ * Removes the files that `prepareSecurity` created. Returns the directory's path if other files remain in it, and otherwise
+ * null.
+ */
 export function removeSecurity(directory: string): string | null {
   const path = join(directory, 'security');
   if (!existsSync(path)) return null;

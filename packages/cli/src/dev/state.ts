@@ -1,9 +1,9 @@
 /**
- * What is remembered about a development cluster: a JSON file in its data directory, through which every `dev` command finds it.
+ * The persistent state of a development cluster: a JSON file in its data directory, which every `dev` command reads.
  *
- * Data and logs are always those beside the file, so that a directory can be moved and copied (dev/home.ts). The file is
- * replaced as a whole (written aside, then renamed), so that a reader never sees half of it. Windows refuses that while anybody
- * reads it, or a virus scanner does: then it is tried again.
+ * Data and log paths are always derived from the file's location, so that the directory can be moved or copied (dev/home.ts).
+ * The file is replaced atomically by a rename. On Windows the rename fails while a reader or a virus scanner has the file open,
+ * so it is retried.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -18,38 +18,44 @@ export interface DevBroker {
   readonly port: number;
   readonly grpcPort: number;
   readonly adminPort: number;
-  /** Of the schema registry; undefined for a broker that an earlier release has started. */
+  /** The schema registry port. Undefined for a broker started by an earlier release. */
   readonly registryPort?: number;
-  /** Absolute. Version 0.1.0 reads both paths from the file; since then they follow from where the file is. */
+  /** An absolute path. Only 0.1.0 reads this and `logFile` from the state file; later versions derive them from its location. */
   readonly dataDir: string;
   readonly logFile: string;
-  /** Null while it has not been started, or after it was stopped. */
+  /** Null if the broker has not been started or has been stopped. */
   readonly process: ProcessIdentity | null;
 }
 
 export interface DevState {
   readonly version: 1;
   readonly clusterId: string;
-  /** As given with --set, with `{id}` still in it. */
+  /** The `--set` values, with `{id}` unexpanded. */
   readonly sets: readonly string[];
   readonly brokers: readonly DevBroker[];
-  /** Clients log in over TLS, and brokers have certificates (dev/security.ts). */
+  /** True if brokers have certificates and clients authenticate over TLS (dev/security.ts). */
   readonly isSecure?: boolean;
-  /** Brokers were added or removed since: the quorum itself knows who votes, and the list of brokers does not say it. */
+  /** True once brokers have been added or removed. The voters can then no longer be derived from the broker list. */
   readonly hasChanged?: boolean;
-  /** Where the file was written; 0.1.0 did not note it. */
+  /** The directory in which the file was written. Absent in files from 0.1.0. */
   readonly home?: Home;
-  /** Kafka ports of earlier runs, until the cluster has served on its present ones: its metadata still names them. */
+  /**
+   * The Kafka ports of earlier runs. Kept until the cluster has served on its current ports, because its metadata still
+   * contains the old ones.
+   */
   readonly formerPorts?: readonly number[];
 }
 
-/** --data-dir, then JACKDAW_DEV_DIR, then where this system keeps such things of a user. Absolute. */
+/** Returns the absolute cluster directory: --data-dir, else JACKDAW_DEV_DIR, else the platform's per-user state directory. */
 export function devDirectory(given: string | undefined, env: Readonly<Record<string, string | undefined>>): string {
   const base = env['XDG_STATE_HOME'] ?? (isWindows ? env['LOCALAPPDATA'] : undefined) ?? join(homedir(), '.local', 'state');
   return resolve(given ?? env['JACKDAW_DEV_DIR'] ?? join(base, 'jackdaw', 'dev'));
 }
 
-/** The cluster in the directory. In a copy of another's directory no broker runs: the processes are the other's. */
+/**
+ * Reads the cluster's state. In a copied directory all brokers count as stopped, because the recorded processes belong to the
+ * original.
+ */
 export function readState(directory: string): DevState | undefined {
   const state = readStateFile(directory);
   if (state === undefined) return undefined;
@@ -63,13 +69,13 @@ export function readState(directory: string): DevState | undefined {
   return { ...state, home, brokers };
 }
 
-/** The directory of which this one is a copy, while that is still there. */
+/** Returns the directory that this one was copied from, if that still holds a cluster. */
 export function originalOf(directory: string, state: DevState): string | undefined {
   const home = homeOf(state);
   return isHome(directory, home) || !existsSync(stateFile(home.path)) ? undefined : home.path;
 }
 
-/** Where a broker's data and log are. */
+/** Returns the paths of a broker's data directory and log file. */
 export function placesOf(directory: string, id: number): Pick<DevBroker, 'dataDir' | 'logFile'> {
   return { dataDir: join(directory, `broker-${id}`), logFile: join(directory, `broker-${id}.log`) };
 }
@@ -83,7 +89,9 @@ function readStateFile(directory: string): DevState | undefined {
   );
 }
 
-/** The state in a file's text; throws CommandError when it is none. Brokers are signalled by what stands here. */
+/**
+ * Parses a state file and throws CommandError if it is invalid. Validation matters because signals are sent to the pids in it.
+ */
 export function parseState(text: string, file: string): DevState {
   const content = parsed(text);
   if (!isState(content)) {
@@ -94,7 +102,7 @@ export function parseState(text: string, file: string): DevState {
   return content;
 }
 
-/** The state, where a command is about a cluster that must exist. */
+/** Reads the cluster's state, and throws if there is no cluster in the directory. */
 export function expectState(directory: string): DevState {
   const state = readState(directory);
   if (state !== undefined) return state;
@@ -103,7 +111,7 @@ export function expectState(directory: string): DevState {
   });
 }
 
-/** With the first state that is written into a copied directory it becomes a cluster of its own. */
+/** Writes the state file. The first write into a copied directory makes it an independent cluster. */
 export function writeState(directory: string, state: DevState): void {
   mkdirSync(directory, { recursive: true });
   const replaced = readStateFile(directory);
@@ -112,12 +120,12 @@ export function writeState(directory: string, state: DevState): void {
   }
   const file = stateFile(directory);
   const aside = `${file}.${process.pid}`;
-  // The values of --set can be passwords.
+  // Restrict access, because --set values may contain passwords.
   writeFileSync(aside, `${JSON.stringify({ ...state, home: thisHome(directory) }, null, 2)}\n`, { mode: 0o600 });
   insist(() => renameSync(aside, file));
 }
 
-/** Reads, changes one broker and writes. */
+/** Updates one broker in the state file and returns the new state. */
 export function updateBroker(directory: string, id: number, change: Partial<DevBroker>): DevState {
   const state = expectState(directory);
   const brokers = state.brokers.map((broker) => (broker.id === id ? { ...broker, ...change } : broker));
@@ -126,7 +134,7 @@ export function updateBroker(directory: string, id: number, change: Partial<DevB
   return next;
 }
 
-/** Removes a broker from the cluster, with its data and log. It must have stopped. */
+/** Removes a stopped broker from the state file and deletes its data and log. */
 export function forgetBroker(directory: string, id: number): void {
   const state = expectState(directory);
   const { dataDir, logFile } = expectBroker(state, id);
@@ -151,7 +159,7 @@ function stateFile(directory: string): string {
   return join(directory, 'dev.json');
 }
 
-/** Undefined when it is no JSON. */
+/** Parses JSON, or returns undefined if the text is invalid. */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -177,7 +185,7 @@ function isBroker(broker: unknown): boolean {
   return typeof broker['dataDir'] === 'string' && typeof broker['logFile'] === 'string' && isIdentity(broker['process']);
 }
 
-/** A pid of 0 or less would mean a group of processes. */
+/** Validates a stored process identity. The pid must be positive, because other values would signal a process group. */
 function isIdentity(process: unknown): boolean {
   if (process === null) return true;
   return (

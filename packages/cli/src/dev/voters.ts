@@ -1,6 +1,6 @@
 /**
- * Whether enough voters of a development cluster run: without a majority of them no broker serves, and whoever waits for one
- * waits in vain.
+ * Checks whether a majority of a development cluster's voters is running. Without one, no broker serves clients and waiting is
+ * pointless.
  */
 import { CommandError } from '../failure.ts';
 import { voterCount } from './broker-process.ts';
@@ -9,11 +9,14 @@ import type { DevState } from './state.ts';
 
 export interface MissingVoters {
   readonly count: number;
-  /** Brings them back, in backquotes. */
+  /** The command that restores the missing voters, in backticks. */
   readonly command: string;
 }
 
-/** Null when enough of them run, or when only the quorum itself knows who votes. */
+/**
+ * Returns how many more voters must run. Null if a majority is running, or if the state file cannot tell which brokers are
+ * voters.
+ */
 export function missingVoters(state: Pick<DevState, 'brokers' | 'hasChanged'>): MissingVoters | null {
   if (state.hasChanged === true) return null;
   const voters = state.brokers.slice(0, voterCount(state.brokers.length));
@@ -26,12 +29,12 @@ export function missingVoters(state: Pick<DevState, 'brokers' | 'hasChanged'>): 
   return { count, command: count === 1 ? `\`jackdaw dev start ${stopped.id}\`` : '`jackdaw dev start`' };
 }
 
-/** "one more voter: `jackdaw dev start 2`" */
+/** Formats a message such as "one more voter: `jackdaw dev start 2`". */
 export function missingText({ count, command }: MissingVoters): string {
   return `${count === 1 ? 'one more voter' : `${count} more voters`}: ${command}`;
 }
 
-/** For commands that need a cluster which serves. */
+/** Throws if too few voters are running for the cluster to serve clients. */
 export function expectQuorum(state: DevState): void {
   const missing = missingVoters(state);
   if (missing === null) return;

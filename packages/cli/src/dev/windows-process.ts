@@ -1,20 +1,20 @@
 /**
- * The process of a broker under Windows, where nobody is told when a process began, and where every signal kills.
+ * Manages broker processes on Windows, where process start times are unavailable and every signal kills the process.
  *
- * Each gets a file that it alone has open, from before its first instruction until its end (`holdFile`): as long as that is so,
- * it runs. What it is asked by means of a second file, which it looks for (`server start --stop-file`), is to stop in order.
+ * Each broker holds a run file open exclusively for its whole lifetime (`holdFile`), so a held file means that the broker is
+ * running. A graceful shutdown is requested by creating a second file that the broker polls for (`server start --stop-file`).
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { holdFile, removeFile, type HeldFile } from '@jackdaw/log/system-files';
 import { CommandError } from '../failure.ts';
 
-/** To be handed to a new process, and then released here. */
+/** A held run file, to be inherited by a new process and then released by the parent. */
 export interface RunFile extends HeldFile {
   readonly path: string;
 }
 
-/** Begins with `prefix`, and is one of its own for every process: nobody is taken for a successor. */
+/** Creates and holds a run file. A random suffix after `prefix` keeps a process from being confused with its successor. */
 export function createRunFile(prefix: string): RunFile {
   const path = `${prefix}.${randomBytes(4).toString('hex')}.run`;
   const held = holdFile(path);
@@ -22,7 +22,7 @@ export function createRunFile(prefix: string): RunFile {
   return { ...held, path };
 }
 
-/** Where its process looks for the wish that it stops. */
+/** Returns the path that the process polls for a shutdown request. */
 export function stopFileOf(runFile: string): string {
   return `${runFile}.stop`;
 }
@@ -30,14 +30,14 @@ export function stopFileOf(runFile: string): string {
 export function isRunning(runFile: string): boolean {
   const held = existsSync(runFile) ? holdFile(runFile) : null;
   if (held === 'taken') return true;
-  // Left behind by a power failure; it goes as it is released.
+  // A file that nobody holds was left by a power failure. Releasing it deletes it.
   held?.release();
-  // Killed before it saw the wish.
+  // A stop file remains if the process was killed before it saw the request.
   removeFile(stopFileOf(runFile));
   return false;
 }
 
-/** To one that runs. It can be killed and be asked to stop in order; the other signals of `dev` commands are about pauses. */
+/** Emulates SIGKILL and SIGTERM for a running process. Other signals only pause or resume, and are ignored. */
 export function signalWindowsProcess({ pid, runFile }: { pid: number; runFile: string }, signal: NodeJS.Signals): void {
   if (signal === 'SIGKILL') process.kill(pid, signal);
   if (signal === 'SIGTERM') writeFileSync(stopFileOf(runFile), '');

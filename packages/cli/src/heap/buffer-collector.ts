@@ -1,25 +1,28 @@
 /**
- * Frees the buffers that traffic leaves behind while they are few.
+ * Triggers minor garbage collections to free dead buffers before they pile up.
  *
- * Record bytes lie outside of V8's heap, and what points to them is small and young: a collection of the young generation, of one
- * to three ms, finds nearly all of them. V8 itself begins one whenever 32 MB have come together in Node 20, but not in Node 24:
- * there only a full collection frees them, of 20 to 50 ms, about once a second under load. Measured with Node 24 and
- * producer-perf, 1 KiB records: a broker's peak 190 → 138 MB, its CPU time less by a tenth, one full collection for 16.
+ * Record bytes live outside V8's heap and are referenced by small, young objects, so a minor collection (1 to 3 ms) frees
+ * nearly all of them. Node 20 starts one after every 32 MB of external allocation. Node 24 does not, and frees them only in
+ * full collections (20 to 50 ms, about once a second under load). Measured with Node 24 and producer-perf with 1 KiB records:
+ * peak memory fell from 190 to 138 MB, CPU time by a tenth, and full collections from 16 to 1.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-/** More often, and buffers that are still in use would grow old: those only a full collection frees. */
+/**
+ * The growth in external memory that triggers a collection. A lower value would promote live buffers to the old generation,
+ * which only a full collection frees.
+ */
 const maxGarbageBytes = 10 << 20;
 
 type Collect = (options: { type: 'minor' }) => void;
 
 export class BufferCollector {
   #collect: Collect | null = null;
-  /** Bytes outside of the heap that are in use, as far as known: the least since the last collection. */
+  /** An estimate of live external memory: the lowest reading since the last collection. */
   #usedBytes = Infinity;
 
-  /** Collects if enough has come together. */
+  /** Runs a minor collection if enough garbage has accumulated. */
   look(): void {
     const { external_memory: bytes } = getHeapStatistics();
     this.#usedBytes = Math.min(this.#usedBytes, bytes);
@@ -31,8 +34,8 @@ export class BufferCollector {
 }
 
 /**
- * V8's own `gc`, which only a context made under this flag has. The flag goes again: V8's code cache fits the flags at start.
- * Where there is none, buffers wait for V8 to collect them by itself: that is slower, and nothing to end a broker for.
+ * Obtains V8's `gc` function from a context created under --expose-gc. The flag is then reset, because the code cache must
+ * match the startup flags. Returns a no-op if `gc` is unavailable, which leaves collection to V8.
  */
 function collectFunction(): Collect {
   setFlagsFromString('--expose-gc');

@@ -1,8 +1,8 @@
 /**
- * How V8 collects garbage in a broker process.
+ * Tunes V8's garbage collector for a broker process.
  *
- * A broker's JavaScript heap is small (some 20 MB), while the record bytes that pass through lie outside of it. V8's own ways are
- * made for programs with more of the one and less of the other.
+ * A broker's JavaScript heap is small (about 20 MB), while the record bytes passing through it live outside the heap. V8's
+ * defaults assume the opposite.
  */
 import { setFlagsFromString } from 'node:v8';
 import { fromBroker } from '../broker-package.ts';
@@ -10,20 +10,23 @@ import { BufferCollector } from './buffer-collector.ts';
 import { YoungGeneration } from './young-generation.ts';
 
 const flags = [
-  // V8 counts those bytes toward the limit that it derives from the heap's size, and walks all of it too often then (Node 20).
-  // A wider margin makes that rare; with one of 500 a broker that many single records keep busy took 264 MB for 208.
+  // V8 counts external bytes toward a limit derived from the heap size, which causes too many full collections (Node 20). A
+  // wider margin makes them rare. With 500, a broker handling many single-record requests used 264 MB instead of 208.
   '--heap-growing-percent=150',
-  // A thread of its own frees them some time after the collection that found them, when more have long been asked for: under
-  // load a broker's peak was 143 MB with it and 133 without, at the same CPU time.
+  // Concurrent sweeping frees buffers late, after new ones have already been allocated. Under load, peak memory was 143 MB with
+  // it and 133 MB without, at the same CPU time.
   '--no-concurrent-array-buffer-sweeping',
-  // There is little to look through in a small space for new objects, and the broker stands still until each helping thread had
-  // its turn on busy cores: 0.34 s in small collections for 0.47 in three million records of 100 bytes.
+  // The young generation is small, and on busy cores the broker stalls until every helper thread has been scheduled. Without
+  // helpers, minor collections took 0.34 s instead of 0.47 s for three million 100-byte records.
   '--no-parallel-scavenge',
 ];
-/** At least; the watch of the event loop makes 40 of it. */
+/** The minimum interval between heap checks. The event-loop monitor's timer makes it 40 ms in practice. */
 const lookEveryMs = 35;
 
-/** For a process that is nothing but a broker; a program that embeds one keeps its own settings. Does not keep the process. */
+/**
+ * Applies the GC tuning. Only for a dedicated broker process; programs that embed a broker keep their own settings. Does not
+ * keep the process alive.
+ */
 export async function tendHeap(): Promise<void> {
   for (const flag of flags) setFlagsFromString(flag);
   const buffers = new BufferCollector();

@@ -1,20 +1,23 @@
 /**
- * Keeps V8's space for new objects at the size that a broker has use for.
+ * Caps V8's young generation at the size that a broker needs.
  *
- * V8 doubles it, up to 32 MB, when many new objects stay in use, and a broker that creates or loads a thousand partitions has
- * just that once. The space then stays: 30 MB of a broker's 137 with 1,000 partitions. The limit itself can only be given to
- * Node at its start, the factor by which the space grows at any time.
+ * V8 doubles the young generation, up to 32 MB, when many new objects survive. That happens once when a broker creates or loads
+ * a thousand partitions, and the space then stays large: 30 MB of 137 MB with 1,000 partitions. The size limit can be set only
+ * at Node's startup, but the growth factor can be changed at any time.
  */
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 
-/** Both halves. With half of it, objects grow old while they are in use, and take their buffers with them: 166 MB for 137. */
+/**
+ * The target size of both semi-spaces together. At half this size, live objects and their buffers are promoted: 166 MB instead
+ * of 137.
+ */
 const enoughBytes = 8 << 20;
 
 export class YoungGeneration {
   #heapBytes = 0;
   #mayGrow = true;
 
-  /** Lets the space grow as long as it is small; V8 makes it smaller when the process has been quiet. */
+  /** Allows growth only while the young generation is below the target. V8 shrinks it again when the process is idle. */
   look(): void {
     const { total_heap_size: heapBytes } = getHeapStatistics();
     if (heapBytes === this.#heapBytes) return;

@@ -1,5 +1,5 @@
 /**
- * Which records `consume` prints: those that `--contains`, `--where` and `--filter` all accept.
+ * Combines the `--contains`, `--where` and `--filter` options of `consume`. A record is printed only if all of them accept it.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { recordSearch, type ConsumedRecord, type RecordSearch, type SearchTerms } from '@jackdaw/client';
@@ -12,7 +12,7 @@ export interface FilterArguments {
   readonly where: string | undefined;
 }
 
-/** Undefined: all. */
+/** Returns the combined filter, or undefined if no filter option is given. */
 export function acceptedRecords({ filter, contains = '', where = '' }: FilterArguments): RecordFilter | undefined {
   const search = searchOf({ contains, where });
   const isAccepted = filter === undefined ? null : recordFilter(filter);
@@ -21,7 +21,7 @@ export function acceptedRecords({ filter, contains = '', where = '' }: FilterArg
     await nextTurn();
     const found = records.filter((record) => search.matches(record));
     const verdicts = isAccepted === null ? found.map(() => true) : found.length === 0 ? [] : await isAccepted(found);
-    // The expression may have had time for some of them only.
+    // The expression may have evaluated only some of the records within its time slice.
     const end = verdicts.length < found.length ? records.indexOf(found[verdicts.length] as ConsumedRecord) : records.length;
     const accepted = new Set(found.filter((_, i) => verdicts[i] === true));
     return records.slice(0, end).map((record) => accepted.has(record));

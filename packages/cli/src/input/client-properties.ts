@@ -1,15 +1,15 @@
 /**
- * Names in client properties: which this program reads, which belong to Kafka's clients, and which are slips.
+ * Validates client property names: those that the CLI reads, those that other Kafka clients use, and typos.
  *
- * People bring the files of their applications, so what only a Java client needs (serializers, acks) is passed over in silence.
- * A slip in a name that says which cluster is meant or how to get in stops the command: without that line it would go to
- * another cluster, or in the clear.
+ * Users reuse their applications' files, so properties that only a Java client needs (serializers, acks) are silently ignored.
+ * A typo in a connection or security property is an error, because ignoring it could connect to the wrong cluster or without
+ * encryption.
  */
 import { ConfigProviders, type ProviderSources } from '@jackdaw/client/security';
 import { UsageError } from '../failure.ts';
 import { slipOf } from './suggest.ts';
 
-/** What this program reads. */
+/** The properties that the CLI reads. */
 const read = `
 bootstrap.servers sasl.jaas.config sasl.mechanism sasl.oauthbearer.client.credentials.client.id
 sasl.oauthbearer.client.credentials.client.secret sasl.oauthbearer.scope sasl.oauthbearer.token.endpoint.url sasl.password
@@ -20,7 +20,7 @@ ssl.endpoint.identification.algorithm ssl.key.location ssl.key.password ssl.keys
 ssl.keystore.location ssl.keystore.password ssl.truststore.certificates ssl.truststore.location ssl.truststore.password
 `;
 
-/** What librdkafka calls them, in the files of its many clients. */
+/** Maps librdkafka's property names to the Java client's. */
 const aliases: ReadonlyMap<string, string> = new Map([
   ['metadata.broker.list', 'bootstrap.servers'],
   ['sasl.mechanisms', 'sasl.mechanism'],
@@ -30,7 +30,7 @@ const aliases: ReadonlyMap<string, string> = new Map([
   ['ssl.key.pem', 'ssl.keystore.key'],
 ]);
 
-/** Names of Kafka's consumers, producers and admin clients, of all versions since 2.0. */
+/** The properties of Kafka's consumer, producer and admin clients, in all versions since 2.0. */
 const kafkas = `
 acks allow.auto.create.topics auto.commit.interval.ms auto.include.jmx.reporter auto.offset.reset batch.size
 bootstrap.servers buffer.memory check.crcs client.dns.lookup client.id client.rack compression.gzip.level
@@ -69,7 +69,7 @@ ssl.truststore.password ssl.truststore.type transaction.timeout.ms transaction.t
 value.deserializer value.serializer
 `;
 
-/** Names behind these are a plug-in's, a vendor's or the user's own. */
+/** Prefixes under which plugins, vendors or users define their own property names. */
 const openPrefixes =
   /^(metrics\.context|schema\.registry|(key|value)\.(de)?serializer|(basic|bearer)\.auth|confluent|config\.providers)\./;
 
@@ -77,14 +77,14 @@ const readNames = wordsOf(read);
 const knownNames = new Set([...readNames, ...aliases.keys(), ...wordsOf(kafkas)]);
 
 export interface KnownProperties {
-  /** The option that brought them. */
+  /** The command-line option that supplied the properties. */
   readonly origin: string;
   readonly properties: ReadonlyMap<string, string>;
-  /** Names that nobody knows, each with the one that it may stand for. */
+  /** Warnings about unknown names, with a suggested correction where there is one. */
   readonly warnings: readonly string[];
 }
 
-/** The properties under Kafka's names. Throws UsageError for a slip that matters. */
+/** Returns the properties under their Java client names. Throws UsageError for a likely typo of a property that the CLI reads. */
 export function knownProperties(given: ReadonlyMap<string, string>, origin: string): KnownProperties {
   const properties = new Map<string, string>();
   const unknown: string[] = [];
@@ -106,8 +106,8 @@ export function knownProperties(given: ReadonlyMap<string, string>, origin: stri
 }
 
 /**
- * What all sources say together, the last one first, with the values for which references such as `${env:NAME}` stand. Only what
- * this program reads is looked at. Throws UsageError where one leads nowhere: the reference itself would be the password.
+ * Merges the sources, with later ones taking precedence, and resolves references such as `${env:NAME}` in the properties that
+ * the CLI reads. Throws UsageError for an unresolved reference, which could otherwise be sent as the password.
  */
 export function effectiveProperties(sources: readonly KnownProperties[], from: ProviderSources): Map<string, string> {
   const properties = new Map(sources.flatMap((source) => [...source.properties]));

@@ -1,28 +1,28 @@
 /**
- * Asking before something that cannot be undone.
+ * Asks for confirmation before an irreversible operation.
  *
- * On a terminal a word has to be typed: the name of what goes, or yes. Elsewhere nobody can answer, and nothing waits for one:
- * the command fails at once, or goes on where scripts have always relied on that. `--yes` says the answer in advance.
+ * On a terminal, the user must type the resource's name or "yes". Without a terminal the command never waits: it fails, or
+ * proceeds if existing scripts rely on that. `--yes` confirms in advance.
  */
 import { createInterface } from 'node:readline/promises';
 import type { Cluster } from '@jackdaw/client';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes, UsageError } from '../failure.ts';
 
-/** Which cluster is about to lose something: the address in use, and what answers there. */
+/** Describes the target cluster for a confirmation prompt: its bootstrap address and cluster id. */
 export function placeOf(context: Context, cluster: Cluster): string {
   return `${context.bootstrap} (cluster ${cluster.clusterId ?? 'without an id'})`;
 }
 
 export interface Question {
-  /** What will be gone, and how much of it. */
+  /** Describes what will be lost. */
   readonly warning: string;
-  /** What has to be typed. */
+  /** The text that the user must type to confirm. */
   readonly answer: string;
   readonly withoutTerminal: 'refuse' | 'goOn';
 }
 
-/** Returns when the answer is yes; throws otherwise. */
+/** Resolves if the operation is confirmed, and throws otherwise. */
 export async function confirm(context: Context, { warning, answer, withoutTerminal }: Question): Promise<void> {
   const canAsk = context.stdin.isTTY && context.out.stderr.isTTY === true;
   if (!context.globals.yes && !canAsk && withoutTerminal === 'refuse') {
@@ -37,12 +37,12 @@ async function ask(context: Context, question: string): Promise<string> {
   const prompt = createInterface({ input: context.stdin, output: process.stderr });
   const cancelled = new CommandError('CANCELLED', 'nothing was changed', { exitCode: exitCodes.interrupted });
   try {
-    // Ctrl-D ends the input without an answer.
+    // Ctrl-D closes the input without an answer.
     const ended = new Promise<never>((_resolve, reject) => prompt.once('close', () => reject(cancelled)));
     const answer = await Promise.race([prompt.question(question, { signal: context.signal }), ended]);
     return answer.trim();
   } catch (error) {
-    // Ctrl-C, here or as a signal. The question's line has no end yet.
+    // The prompt was cancelled, typically by Ctrl-C, so finish its line.
     process.stderr.write('\n');
     throw error instanceof Error && error.name === 'AbortError' ? cancelled : error;
   } finally {

@@ -1,7 +1,8 @@
 /**
- * Text files as editors and Windows save them: with a byte-order mark, in UTF-16, or in an old code page.
+ * Decodes text files as editors and Windows save them: with a byte-order mark, in UTF-16, or in a legacy code page.
  *
- * The mark is no text and is dropped, and UTF-16 becomes UTF-8. What cannot be told for certain is refused by name.
+ * The byte-order mark is dropped and UTF-16 is converted to UTF-8. UTF-32 and unmarked UTF-16 are rejected with an error that
+ * names the encoding.
  */
 import { readFileSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
@@ -12,7 +13,7 @@ interface Encoding {
   readonly markBytes: number;
 }
 
-/** Bytes of any text, in any pieces, without the mark; UTF-16 as UTF-8, everything else as it is. */
+/** Strips the byte-order mark from a chunked stream and converts UTF-16 to UTF-8. Other bytes pass through unchanged. */
 export async function* withoutMark(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
   let start = Buffer.alloc(0);
   let decoder: TextDecoder | undefined;
@@ -33,7 +34,10 @@ export async function* withoutMark(input: AsyncIterable<Buffer>): AsyncGenerator
   else if (decoder !== undefined) yield Buffer.from(decoder.decode());
 }
 
-/** A small text file. Without a mark it is UTF-8, or where it cannot be that, Latin-1 as Java reads properties. */
+/**
+ * Reads a small text file. Without a byte-order mark it is decoded as UTF-8, or if that fails, as Latin-1 like Java properties
+ * files.
+ */
 export function readTextFile(file: string): string {
   const bytes = readFileSync(file);
   const { name, markBytes } = encodingOf(bytes);
@@ -57,7 +61,10 @@ const marks: readonly (readonly [bytes: readonly number[], name: Encoding['name'
   [[0xfe, 0xff], 'utf-16be'],
 ];
 
-/** Whether more bytes are needed to know. Somebody who types must not wait for the next line. */
+/**
+ * Whether these bytes could be the start of a byte-order mark. Any other input is passed on at once, so that typed lines are
+ * not delayed.
+ */
 function mayBeMark(start: Buffer): boolean {
   return marks.some(([mark]) => start.length < mark.length && start.every((byte, i) => byte === mark[i]));
 }
@@ -71,7 +78,7 @@ function encodingOf(start: Buffer): Encoding {
   return { name: 'utf-8', markBytes: 0 };
 }
 
-/** Letters of ASCII with a zero before or after each. */
+/** Whether the text starts with ASCII characters interleaved with zero bytes. */
 function isUnmarkedUtf16(start: Buffer): boolean {
   const pairs = Math.min(start.length >> 1, 32);
   const isText = (byte: number | undefined): boolean =>

@@ -1,21 +1,23 @@
 /**
- * Lines of a stream, as they come: a terminal's, a pipe's or a file's, of any size.
+ * Splits a terminal, pipe or file stream of any size into lines as data arrives.
  *
- * A line ends at \n or \r\n and nowhere else: JSON may hold the other line ends of Unicode. Its bytes are what stands there.
+ * Only \n and \r\n end a line, because JSON may contain other Unicode line separators. Lines are returned as raw bytes.
  */
 import type { Readable } from 'node:stream';
 import { UsageError } from '../failure.ts';
 import { withoutMark } from './encoding.ts';
 
-/** No broker takes a record that long; a file without line ends must not fill the memory. */
+/**
+ * The maximum line length. It exceeds any broker's record size limit, and keeps a file without newlines from exhausting memory.
+ */
 const maxLineBytes = 100 * 1024 * 1024;
 
 const lineFeed = 10;
 const carriageReturn = 13;
 
-/** Ends with the stream, or when `signal` is aborted. */
+/** Yields each line until the stream ends or `signal` is aborted. */
 export async function* eachLine(input: Readable, signal: AbortSignal): AsyncGenerator<Buffer, void> {
-  /** The beginning of a line whose end has not come yet. */
+  /** The chunks of the current, unfinished line. */
   let open: Buffer[] = [];
   let openBytes = 0;
   for await (const chunk of withoutMark(chunksOf(input, signal))) {
@@ -40,7 +42,7 @@ async function* chunksOf(input: Readable, signal: AbortSignal): AsyncGenerator<B
   try {
     if (!signal.aborted) for await (const chunk of input) yield chunk as Buffer;
   } catch (error) {
-    // A stream that is ended before its end says so.
+    // Destroying the stream on abort raises a premature-close error, which is expected.
     if (!signal.aborted) throw error;
   } finally {
     signal.removeEventListener('abort', onAbort);

@@ -1,6 +1,6 @@
 /**
- * A new password: asked for on the terminal, unseen and twice, or read from a file. As an option it works too, with a warning:
- * every user of the machine can read it there while the command runs, and the shell remembers it.
+ * Reads a new password from a file, or prompts for it twice without echo. Passing it as an option also works but causes a
+ * warning, because it is visible in the process list and the shell history.
  */
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline/promises';
@@ -32,7 +32,7 @@ export async function newPassword(context: Context, args: PasswordArgs, user: st
   return given;
 }
 
-/** Without the end of the line that editors add. */
+/** Reads the password from a file or standard input, without the trailing newline. */
 async function readPassword(context: Context, file: string): Promise<string> {
   const content = file === '-' ? await textOf(context.stdin) : await readFile(file, 'utf8');
   const password = content.replace(/\r?\n$/, '');

@@ -1,12 +1,12 @@
 /**
- * `--range` of consume: `0:17-42,2:5`, partitions with their first and last offset.
+ * Parses the `--range` option of `consume`, such as `0:17-42,2:5`: partitions with their first and last offsets.
  */
 import { UsageError } from '../failure.ts';
 
 export interface PartitionRange {
   readonly partition: number;
   readonly from: number;
-  /** Behind the last one. */
+  /** The exclusive end offset. */
   readonly to: number;
 }
 
@@ -18,7 +18,7 @@ export interface RangeArguments {
   readonly 'from-beginning': boolean;
 }
 
-/** Null: none were given. */
+/** Returns the ranges, or null if `--range` is absent. */
 export function parseOffsetRanges({ range: given, ...others }: RangeArguments): PartitionRange[] | null {
   if (given === undefined) return null;
   const other = (['offset', 'partition', 'group', 'from-beginning'] as const).find((name) => (others[name] ?? false) !== false);

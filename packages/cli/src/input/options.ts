@@ -1,8 +1,8 @@
 /**
- * Small builders for yargs options, so that every command treats values alike.
+ * Builders for yargs options, so that all commands parse values consistently.
  *
- * Values are read as strings and converted here: yargs' own numbers would turn a topic called 123 into a number and an
- * unreadable count into NaN. An option that was given twice, but takes one value, is an error instead of a surprise.
+ * Values are read as strings and converted here, because yargs would turn a topic named 123 into a number and an invalid count
+ * into NaN. Repeating a single-valued option is an error.
  */
 import { parseDuration, parseInteger, type IntegerRange } from './quantities.ts';
 import { MissingName, UsageError } from '../failure.ts';
@@ -13,12 +13,12 @@ export interface TextOption {
   readonly describe: string;
 }
 
-/** One string. */
+/** Defines an option that takes one string. */
 export function text(name: string, describe: string): TextOption & { readonly coerce: (value: unknown) => string | undefined } {
   return { type: 'string', requiresArg: true, describe, coerce: (value) => single(value, name) };
 }
 
-/** One whole number. */
+/** Defines an option that takes one integer. */
 export function integer(
   name: string,
   describe: string,
@@ -31,7 +31,7 @@ export function integer(
   return { type: 'string', requiresArg: true, describe, coerce };
 }
 
-/** A duration in milliseconds, written like 30s. */
+/** Defines an option that takes a duration such as 30s, parsed to milliseconds. */
 export function duration(
   name: string,
   describe: string,
@@ -43,12 +43,12 @@ export function duration(
   return { type: 'string', requiresArg: true, describe, coerce };
 }
 
-/** An option that may be repeated, one value each time. */
+/** Defines a repeatable option that takes one value each time. */
 export function repeated(describe: string): { type: 'string'; array: true; nargs: 1; requiresArg: true; describe: string } {
   return { type: 'string', array: true, nargs: 1, requiresArg: true, describe };
 }
 
-/** The same, but that it means something without a value, too. */
+/** Defines a repeatable option that may also be given without a value. */
 export function repeatedOrBare(describe: string): { type: 'string'; array: true; describe: string } {
   return { type: 'string', array: true, describe };
 }
@@ -64,13 +64,13 @@ function single(value: unknown, name: string): string | undefined {
   throw new UsageError(`--${name} needs a value`);
 }
 
-/** Names given as words and, as with Kafka's tools, through an option; each may hold several, separated by commas. */
+/** Collects unique names from positional arguments and from a Kafka-style option. Each value may be a comma-separated list. */
 export function namesFrom(words: readonly string[] | undefined, option: readonly string[] | undefined): string[] {
   const all = [...(words ?? []), ...(option ?? [])].flatMap((name) => name.split(','));
   return [...new Set(all.map((name) => name.trim()).filter((name) => name !== ''))];
 }
 
-/** Like {@link namesFrom}, where at least one is needed. */
+/** Like {@link namesFrom}, but throws if there are no names. */
 export function expectNames(kind: string, words: readonly string[] | undefined, option: readonly string[] | undefined): string[] {
   const names = namesFrom(words, option);
   if (names.length === 0) throw new MissingName(kind);

@@ -1,10 +1,10 @@
 /**
- * Java properties files, as Kafka's tools take them with --command-config: the broker's reader, for a map.
+ * Parses Java properties files, as given to --command-config, into a map using the broker's parser.
  */
 import { parsePropertiesFile, withPlainSpaces } from '@jackdaw/client/security';
 import { UsageError } from '../failure.ts';
 
-/** Throws UsageError with the line; `what` says whose. */
+/** Parses properties text. On a syntax error, throws a UsageError that gives the line and names the source as `what`. */
 export function parseProperties(content: string, what = 'properties'): Map<string, string> {
   const parsed = parsePropertiesFile(withPlainSpaces(content));
   if (!parsed.ok) throw new UsageError(`${what}: ${parsed.error}`);

@@ -1,13 +1,13 @@
 /**
- * Text into quantities: durations, times, counts, key=value pairs; and quantities into text for people.
+ * Parses and formats durations, timestamps, counts, byte sizes and key=value pairs.
  *
- * Every parser throws UsageError with the option's name in it, so that the message says what to correct.
+ * Every parser throws a UsageError that names the option, so that the user knows what to correct.
  */
 import { UsageError } from '../failure.ts';
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** "30s", "500ms", "1h30m", "2d", or a bare number of milliseconds. */
+/** Parses a duration such as "30s", "500ms", "1h30m" or "2d", or a plain number of milliseconds. */
 export function parseDuration(text: string, option: string): number {
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h|d)/g)];
@@ -17,7 +17,7 @@ export function parseDuration(text: string, option: string): number {
   return parts.reduce((sum, part) => sum + Number(part[1]) * (unitMs[part[2] as string] as number), 0);
 }
 
-/** An ISO-8601 duration such as PT1H30M or P2DT3H, as kafka-consumer-groups takes it, or one of {@link parseDuration}. */
+/** Parses an ISO-8601 duration such as PT1H30M, as kafka-consumer-groups does, or any format of {@link parseDuration}. */
 export function parseIsoDuration(text: string, option: string): number {
   if (!/^p/i.test(text)) return parseDuration(text, option);
   const match = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text);
@@ -27,7 +27,7 @@ export function parseIsoDuration(text: string, option: string): number {
   return days * 86_400_000 + hours * 3_600_000 + minutes * 60_000 + Math.round(seconds * 1000);
 }
 
-/** Milliseconds since the epoch from a number, or from an ISO-8601 time; without a zone it is UTC, as in Kafka's tools. */
+/** Parses epoch milliseconds or an ISO-8601 time. A time without a zone is UTC, as in Kafka's tools. */
 export function parseTimestamp(text: string, option: string): number {
   if (/^\d+$/.test(text)) return Number(text);
   const iso = /^\d{4}-\d{2}-\d{2}(?:[T ]\d{2}:\d{2}(?::\d{2}(?:\.\d{1,9})?)?(Z|[+-]\d{2}:?\d{2})?)?$/.exec(text);
@@ -52,7 +52,7 @@ export function parseInteger(text: string, option: string, range: IntegerRange =
   return value;
 }
 
-/** A regular expression for whole names. */
+/** Compiles a regular expression that must match a whole name. */
 export function parsePattern(text: string, option: string): RegExp {
   try {
     return new RegExp(`^(?:${text})$`);
@@ -61,7 +61,7 @@ export function parsePattern(text: string, option: string): RegExp {
   }
 }
 
-/** "a=b" pairs in order; the value may contain "=" and be empty. */
+/** Parses "key=value" pairs, preserving their order. A value may be empty or contain "=". */
 export function parsePairs(pairs: readonly string[], option: string): Map<string, string> {
   const result = new Map<string, string>();
   for (const pair of pairs) {
@@ -86,7 +86,7 @@ const byteUnits: Readonly<Record<string, number>> = {
   gib: 2 ** 30,
 };
 
-/** "10MB", "512KiB", "500k", or a bare number of bytes; also with "/s" behind it. */
+/** Parses a size such as "10MB", "512KiB" or "500k", or a plain number of bytes. A trailing "/s" is allowed. */
 export function parseBytes(text: string, option: string): number {
   const [, number = '', unit = ''] = /^(\d+(?:\.\d+)?) ?([a-z]*)(?:\/s)?$/i.exec(text) ?? [];
   const factor = byteUnits[unit.toLowerCase()];
@@ -95,7 +95,7 @@ export function parseBytes(text: string, option: string): number {
   return Math.round(Number(number) * factor);
 }
 
-/** 1536 → "1.5 KiB". */
+/** Formats a byte count in binary units, such as "1.5 KiB" for 1536. */
 export function formatBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
   let value = bytes;
@@ -107,7 +107,7 @@ export function formatBytes(bytes: number): string {
   return unit === 0 ? `${bytes} B` : `${value.toFixed(value < 10 ? 1 : 0)} ${units[unit]}`;
 }
 
-/** 93_784_000 → "1d2h"; the two largest units that count. */
+/** Formats a duration with its two largest units, such as "1d2h" for 93_784_000. */
 export function formatDuration(durationMs: number): string {
   if (durationMs < 1000) return `${Math.round(durationMs)}ms`;
   const units: readonly (readonly [string, number])[] = [

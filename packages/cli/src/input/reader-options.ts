@@ -1,5 +1,5 @@
 /**
- * How `produce` reads lines: its own flags, and what kafka-console-producer calls --reader-property.
+ * Determines how `produce` parses lines, from its own flags and kafka-console-producer's --reader-property settings.
  */
 import { UsageError } from '../failure.ts';
 import { schemaProperties } from '../schema/schema-encoder.ts';

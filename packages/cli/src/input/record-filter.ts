@@ -1,30 +1,34 @@
 /**
- * `--filter` of consume: a JavaScript expression over the record.
+ * Implements the `--filter` option of `consume`: a JavaScript expression evaluated for each record.
  *
- * It is the user's own code on the user's own machine; a context of its own only keeps it from tripping over this program's
- * names. That context is made once, and many records are looked at in one go, but not for long: between two goes signals are
- * heard. A time limit ends a loop in the expression.
+ * The expression is the user's own code, so its separate VM context is not a sandbox and only avoids name clashes. The context
+ * is created once. Records are evaluated in short time slices so that signals are handled in between, and a timeout stops
+ * endless loops.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { createContext, Script, type Context } from 'node:vm';
 import type { ConsumedRecord } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
 
-/** Longest evaluation for one record. */
+/** The maximum evaluation time for one record. */
 const timeLimitMs = 1_000;
-/** How long nobody hears Ctrl-C. */
+/** The length of one time slice, during which Ctrl-C is not handled. */
 const goMs = 20;
 
-/** Whether each of the first of these records is wanted: of one at least, and of as many as there was time for. */
+/**
+ * Returns whether each record matches. The result covers as many leading records as fit into one time slice, and at least one.
+ */
 export type RecordFilter = (records: readonly ConsumedRecord[]) => Promise<readonly boolean[]>;
 
-/** By which the expression's program finds the records; no name that it could use by mistake. */
+/**
+ * The global key under which the evaluation loop finds its record callback. A symbol cannot clash with names in the expression.
+ */
 const step = Symbol.for('jackdaw.filter');
 
 export function recordFilter(expression: string): RecordFilter {
   const variables = new Variables();
   const evaluate = evaluatorOf(expression, variables.context);
-  /** Found while there were records before it to be printed first. */
+  /** An evaluation error, deferred until the records before it have been printed. */
   let failure: { readonly record: ConsumedRecord | undefined; readonly error: Error } | undefined;
   return async (records) => {
     await nextTurn();
@@ -51,10 +55,10 @@ export function recordFilter(expression: string): RecordFilter {
 
 type Next = (last: unknown) => boolean;
 
-/** Calls `next` before each evaluation, with the result of the last one. */
+/** Compiles the expression into a loop that calls `next` with the previous result before each evaluation. */
 function evaluatorOf(expression: string, variables: Context): (next: Next) => void {
   try {
-    // By itself first, so that what is wrong with it is said of it alone.
+    // Compile the expression alone first, so that syntax errors refer only to the user's code.
     void new Script(`(${expression}\n)`);
   } catch (error) {
     throw new UsageError(`--filter: ${error instanceof Error ? error.message : String(error)}`);
@@ -70,7 +74,7 @@ function evaluatorOf(expression: string, variables: Context): (next: Next) => vo
 
 function explain(error: unknown, record: ConsumedRecord | undefined): Error {
   const place = record === undefined ? '' : ` at ${record.topic}-${record.partition} offset ${record.offset}`;
-  // Errors of the other context are of another class.
+  // Errors from the other VM context are not instances of this context's Error class.
   const isError = typeof error === 'object' && error !== null && 'message' in error;
   if (isError && 'code' in error && error.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') {
     return new UsageError(`--filter failed${place}: it took longer than ${timeLimitMs} ms`, 'does a loop in it never end?');
@@ -78,7 +82,7 @@ function explain(error: unknown, record: ConsumedRecord | undefined): Error {
   return new UsageError(`--filter failed${place}: ${isError ? String(error.message) : String(error)}`);
 }
 
-/** Each record finds its own variables and no others, whatever the expression did to those before. */
+/** Holds the expression's global variables and resets them for each record, so that no state leaks between evaluations. */
 class Variables {
   readonly context: Context = createContext({});
   readonly #forget: (name: string) => void;
@@ -86,7 +90,8 @@ class Variables {
   #value: string | null = null;
 
   constructor() {
-    // From outside, a variable that the expression has made would only lose its value.
+    // Delete from inside the context. Deleting from outside would only clear the value of a variable that the expression
+    // created.
     this.#forget = new Script('(name) => { delete globalThis[name]; }').runInContext(this.context) as (name: string) => void;
   }
 
@@ -108,7 +113,7 @@ class Variables {
   }
 }
 
-/** The value as JSON, or null when it is none; then `json?.field` is undefined and the filter goes on. */
+/** Parses the value as JSON. Returns null if it is not valid JSON, so that `json?.field` is undefined instead of throwing. */
 function parseJson(text: string | null): unknown {
   if (text === null) return null;
   try {

@@ -1,29 +1,29 @@
 /**
- * A line into a record to produce: plain value, key and value with a separator, by a format like `%k %v`, or with headers in
- * front as kafka-console-producer reads them. Bytes stay what they are, whatever their encoding.
+ * Parses an input line into a record: a plain value, a key and value with a separator, a format such as `%k %v`, or leading
+ * headers as in kafka-console-producer. Bytes are preserved regardless of their encoding.
  */
 import { UsageError } from '../failure.ts';
 
 export interface LineRecord {
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
   readonly key: Uint8Array | null;
-  /** Null is a tombstone. */
+  /** Null for a tombstone. */
   readonly value: Uint8Array | null;
 }
 
 export interface LineFormat {
-  /** Splits key from value at its first occurrence. */
+  /** The first occurrence of this text separates the key from the value. */
   readonly keySeparator?: string | undefined;
-  /** Pieces %k and %v with fixed text around them. */
+  /** A template of %k and %v placeholders and literal text. */
   readonly format?: string | undefined;
-  /** This text means null, in key and value. */
+  /** The text that represents a null key or value. */
   readonly nullMarker?: string | undefined;
   readonly headers?: HeadersFormat | undefined;
-  /** Take a line without a separator as a value. */
+  /** Treats a line without the separator as a value instead of failing. */
   readonly ignoresErrors?: boolean | undefined;
 }
 
-/** Headers stand before the key: `name:value,name:value` and a delimiter. */
+/** The format of headers, which precede the key as `name:value,name:value` followed by a delimiter. */
 export interface HeadersFormat {
   readonly delimiter: string;
   readonly separator: string;
@@ -88,7 +88,7 @@ function formatParser(format: string, toNull: (bytes: Buffer) => Buffer | null):
   };
 }
 
-/** The text's UTF-8 with a character for each byte: what patterns see of a line. */
+/** Converts text to a string with one character per UTF-8 byte, which is the form in which lines are matched. */
 function binary(text: string): string {
   return Buffer.from(text).toString('latin1');
 }
@@ -101,7 +101,7 @@ function literal(text: string): string {
   return text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 }
 
-/** \n, \t, \r, \0, \\ as people type them in a shell. */
+/** Expands the escape sequences \n, \t, \r, \0 and \\. */
 export function unescapeText(text: string): string {
   const characters: ReadonlyMap<string, string> = new Map([
     ['n', '\n'],
@@ -112,7 +112,7 @@ export function unescapeText(text: string): string {
   return text.replace(/\\(.)/gs, (_whole, character: string) => characters.get(character) ?? character);
 }
 
-/** "name:value", as `-H` takes it. */
+/** Parses a `-H` argument of the form "name:value". */
 export function parseHeader(text: string): { key: string; value: string } {
   const at = text.search(/[:=]/);
   if (at <= 0) throw new UsageError(`--header: "${text}" is not name:value`);

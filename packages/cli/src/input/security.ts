@@ -1,5 +1,5 @@
 /**
- * The security of client properties, with mistakes as the user of a command is told of them.
+ * Converts client properties into TLS and SASL options, and reports invalid settings as usage errors.
  */
 import type { ClientOptions } from '@jackdaw/client';
 import { clientSecurity, ClientSecurityError } from '@jackdaw/client/security';

@@ -1,5 +1,5 @@
 /**
- * `--offset` of consume: start, end, N, +N, -N, @time, @time:@time.
+ * Parses the `--offset` option of `consume`: start, end, N, +N, -N, @time or @time:@time.
  */
 import { listOffsets, type Assignment, type Cluster, type StartPosition, type TopicPartition } from '@jackdaw/client';
 import { parseTimestamp } from './quantities.ts';
@@ -7,7 +7,7 @@ import { UsageError } from '../failure.ts';
 
 export interface OffsetRange {
   readonly start: StartPosition | { readonly afterStart: number } | { readonly beforeEnd: number };
-  /** Records at or after this time (ms) end a partition. */
+  /** Reading a partition stops at the first record with this timestamp or a later one. */
   readonly untilTimestamp: number | undefined;
 }
 
@@ -30,11 +30,11 @@ export function parseOffsetRange(given: string): OffsetRange {
 
 export interface Starts {
   readonly assignments: readonly Assignment[];
-  /** Offsets that were asked for and are not in the log. */
+  /** Warnings about requested offsets that are outside the log. */
   readonly warnings: readonly string[];
 }
 
-/** The range applied to partitions; offsets are brought into what each log holds. */
+/** Resolves the start position for each partition, clamping offsets to the log's range. */
 export async function startsOf(cluster: Cluster, partitions: readonly TopicPartition[], { start }: OffsetRange): Promise<Starts> {
   if (typeof start !== 'number' && (typeof start !== 'object' || 'timestamp' in start))
     return { assignments: partitions.map((one) => ({ ...one, start })), warnings: [] };
@@ -46,7 +46,7 @@ export async function startsOf(cluster: Cluster, partitions: readonly TopicParti
     const wanted = typeof start === 'number' ? start : 'afterStart' in start ? first + start.afterStart : end - start.beforeEnd;
     const name = `${one.topic}-${one.partition}`;
     if (wanted > end) warnings.push(`${name} ends at offset ${end}, before ${wanted}: only new records will come`);
-    // "The last 100" of fewer is all there is, and needs no word.
+    // Asking for the last N records of a shorter log needs no warning.
     if (wanted < first && typeof start === 'number')
       warnings.push(`${name} begins at offset ${first}: what was at ${wanted} is gone`);
     return { ...one, start: Math.min(Math.max(wanted, first), end) };

@@ -1,8 +1,8 @@
 /**
- * "Did you mean": the known name that is nearest to a mistyped one.
+ * "Did you mean" suggestions: finds the known name closest to a mistyped one.
  *
- * Distance is Damerau–Levenshtein (one insertion, deletion, replacement or swap of neighbours costs 1). A suggestion is
- * only made when it is nearer than half of what was typed, because a far one confuses more than none.
+ * Uses the Damerau–Levenshtein distance, in which an insertion, deletion, substitution or transposition costs 1. A name is
+ * suggested only if the distance is below half the input's length, because a poor suggestion is worse than none.
  */
 import { UsageError } from '../failure.ts';
 
@@ -20,8 +20,8 @@ export function nearestName(typed: string, names: Iterable<string>): string | un
 }
 
 /**
- * The name of which the typed one is a slip of the keyboard: one or two letters are wrong, or only the separators and capitals.
- * That is certain enough to refuse what was typed.
+ * Returns the name that the input is almost certainly a typo of: it differs by one or two letters, or only in separators and
+ * case. Such a match is reliable enough to reject the input.
  */
 export function slipOf(typed: string, names: Iterable<string>): string | undefined {
   const lettersOf = (name: string): string => name.toLowerCase().replaceAll(/[._-]/g, '');
@@ -39,7 +39,10 @@ export function slipOf(typed: string, names: Iterable<string>): string | undefin
   return best;
 }
 
-/** Throws for a slip among the names; a warning that lists the other unknown ones. `origin` is the option that brought them. */
+/**
+ * Throws if a name is a likely typo, and returns a warning that lists the other unknown names. `origin` is the option that
+ * supplied them.
+ */
 export function unknownNames(given: Iterable<string>, known: readonly string[], origin: string): string[] {
   const unknown = [...given].filter((name) => !known.includes(name));
   for (const name of unknown) {

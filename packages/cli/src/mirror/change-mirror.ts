@@ -1,10 +1,10 @@
 /**
- * Settings of a mirror that exists.
+ * Changes the configs of an existing mirror.
  */
 import { alterConfigs, listMirrors, type Cluster, type ConfigChange } from '@jackdaw/client';
 import { CommandError } from '../failure.ts';
 
-/** Throws when there is no such mirror: changing a setting would otherwise create one without a source. */
+/** Throws if the mirror does not exist. Without this check, changing a config would create a mirror with no source. */
 export async function expectMirror(cluster: Cluster, name: string): Promise<void> {
   const names = await listMirrors(cluster);
   if (names.includes(name)) return;

@@ -1,5 +1,5 @@
 /**
- * What a mirror would copy, and what prevents it, before anything is changed.
+ * Previews which topics a mirror would copy, and which it cannot, without changing anything.
  */
 import { fetchBatches, listOffsets, listTopics, type Cluster, type TopicMetadata } from '@jackdaw/client';
 import { isSelected, type Selection } from '@jackdaw/mirror';
@@ -9,7 +9,7 @@ export interface PreviewedTopic {
   readonly name: string;
   readonly nameHere: string;
   readonly partitions: number;
-  /** Why it is not copied; null: it is. */
+  /** The reason why the topic cannot be copied, or null if it can. */
   readonly obstacle: string | null;
 }
 
@@ -33,11 +33,14 @@ export async function preview(source: Cluster, target: Cluster, { topics, prefix
   return previews;
 }
 
-/** Records from before Kafka 0.11 are at the start of a log. */
+/**
+ * Checks for message formats older than Kafka 0.11. Such records are at the start of a log, so only the first batches are
+ * fetched.
+ */
 async function oldFormat(source: Cluster, { name: topic, partitions }: TopicMetadata): Promise<string | null> {
   const led = partitions.filter(({ leaderId }) => leaderId >= 0);
   if (led.length === 0) return null;
-  // Retention may have removed the first offsets.
+  // Look up the log start offsets, because retention may have deleted the first records.
   const from = await listOffsets(
     source,
     led.map(({ partition }) => ({ topic, partition, at: 'earliest' })),

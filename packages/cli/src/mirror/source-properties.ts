@@ -1,19 +1,19 @@
 /**
- * The client properties of a source, as the cluster stores them. Brokers cannot read the files of this machine, so keys and
- * certificates are stored as text.
+ * Converts a mirror source's client properties into the form that the cluster stores. Brokers cannot read the CLI's files, so
+ * keys and certificates are inlined as PEM text.
  */
 import { readFileSync } from 'node:fs';
 import { readKeyStore, type KeyStore } from '@jackdaw/client/security';
 import { UsageError } from '../failure.ts';
 import { mirrorSettings } from './words.ts';
 
-/** PEM files under librdkafka's names, with the settings that take their text. */
+/** Pairs each of librdkafka's PEM file properties with the property that holds the same content inline. */
 const pemFiles = [
   ['ssl.certificate.location', 'ssl.keystore.certificate.chain'],
   ['ssl.key.location', 'ssl.keystore.key'],
 ] as const;
 
-/** Only what a mirror reads. Throws UsageError when a file cannot be read. */
+/** Returns only the properties that a mirror uses, with files inlined. Throws UsageError if a file cannot be read. */
 export function keptProperties(properties: ReadonlyMap<string, string>): Map<string, string> {
   const kept = new Map([...properties].filter(([name, value]) => mirrorSettings.has(name) && value !== ''));
   for (const [location, text] of pemFiles) {

@@ -1,12 +1,12 @@
 /**
- * The progress of mirrored topics, and how it is listed.
+ * Computes and lists the progress of mirrored topics.
  */
 import { mirrorLag, problemOf, type MirroredTopic } from '@jackdaw/client';
 import type { Listing } from '../output/output.ts';
 import { formatDuration } from '../input/quantities.ts';
 
 export interface TopicRate {
-  /** Offsets a second, since the last look; null at the first. */
+  /** Offsets copied per second since the previous sample. Null for the first sample. */
   readonly rate: number | null;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Settings of mirrors by which a source is reached, under the names that Kafka's clients have for them.
+ * The mirror config keys for connecting to the source cluster. They have the same names as Kafka's client properties.
  */
 import { mirrorConfigKeys } from '@jackdaw/metadata';
 

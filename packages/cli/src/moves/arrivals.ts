@@ -1,11 +1,11 @@
 /**
- * Replicas that a move is only bringing: they are not in sync yet, and nothing is wrong with that.
+ * Tracks replicas that a reassignment is still adding, which are expected to be out of sync.
  *
- * The same rule as in `kafka-topics`: what counts as missing, and as the replication factor, is without them.
+ * As in `kafka-topics`, they count neither as missing from the ISR nor toward the replication factor.
  */
 import { partitionKey, type OngoingReassignment, type PartitionMetadata, type TopicMetadata } from '@jackdaw/client';
 
-/** Brokers by `partitionKey`. */
+/** The ids of the replicas being added to each partition, keyed by `partitionKey`. */
 export type Arrivals = ReadonlyMap<string, readonly number[]>;
 
 export function arrivalsOf(ongoing: readonly OngoingReassignment[]): Arrivals {
@@ -21,7 +21,7 @@ export function missingReplicas(
   return replicas.filter((id) => !isr.includes(id) && !adding.includes(id));
 }
 
-/** That of the first partition, as everywhere. */
+/** Returns the replica count of the topic's first partition, excluding replicas that are being added. */
 export function replicationFactor({ name, partitions }: TopicMetadata, arriving: Arrivals): number {
   const first = partitions[0];
   if (first === undefined) return 0;

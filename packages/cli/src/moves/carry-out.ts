@@ -1,5 +1,5 @@
 /**
- * Begins moves, calls them off and follows them to their end, for every command that does.
+ * Starts, cancels and follows partition reassignments. Shared by the `partition` commands.
  */
 import {
   alterReassignments,
@@ -28,7 +28,7 @@ import { MovesWatch } from './watch-moves.ts';
 
 const defaultIntervalMs = 1_000;
 
-/** All that plans are held against. */
+/** Reads the cluster state against which reassignment plans are validated. */
 export async function readSituation(cluster: Cluster): Promise<Situation> {
   const { brokers } = await describeCluster(cluster);
   const { topics, ongoing } = await readMovingTopics(cluster);
@@ -39,7 +39,7 @@ export async function readSituation(cluster: Cluster): Promise<Situation> {
   return { topics: new Map(topics.map((topic) => [topic.name, topic])), brokers, ongoing, minIsr };
 }
 
-/** Checks the moves, begins them, and with `--watch` shows them until they have ended. */
+/** Validates and starts the reassignments. With `--watch`, shows their progress until they complete. */
 export async function carryOut(context: Context, moves: readonly Move[], args: MoveArgs): Promise<ExitCode> {
   const cluster = await context.connect();
   const situation = await readSituation(cluster);
@@ -54,7 +54,7 @@ export async function carryOut(context: Context, moves: readonly Move[], args: M
     context.out.note('nothing was changed');
     return exitCodes.done;
   }
-  // Before the moves begin, or the first of them would have the network to itself.
+  // Set the throttle first, or the reassignments would start at full speed.
   if (typeof throttle === 'number') await setLimit(cluster, limitedMoves(wanted, situation.ongoing), throttle);
   const outcomes = await alterReassignments(
     cluster,
@@ -96,7 +96,7 @@ async function printBegun(context: Context, moves: readonly Move[], outcomes: re
   );
 }
 
-/** Calls off the moves of these partitions, or all there are. */
+/** Cancels the reassignments of the given partitions, or all reassignments if `chosen` is null. */
 export async function callOff(context: Context, chosen: readonly TopicPartition[] | null): Promise<ExitCode> {
   const cluster = await context.connect();
   const ongoing = (await listReassignments(cluster)).filter((one) => isAmong(one, chosen));
@@ -132,7 +132,10 @@ export async function callOff(context: Context, chosen: readonly TopicPartition[
   return sumUp(outcomes);
 }
 
-/** Brokers of Kafka, and of older releases, leave them in the order of the move: it is seen here. */
+/**
+ * Returns a lookup of each partition's current replicas. After a cancellation, Kafka and older Jackdaw releases keep the
+ * reassignment's replica order, so it must be read back.
+ */
 async function replicasByPartition(cluster: Cluster): Promise<(one: TopicPartition) => readonly number[]> {
   const topics = await listTopics(cluster, { atController: true });
   const partitions = topics.flatMap(({ name, partitions: own }) =>
@@ -146,7 +149,7 @@ export function isAmong({ topic, partition }: TopicPartition, chosen: readonly T
   return chosen === null || chosen.some((one) => one.topic === topic && one.partition === partition);
 }
 
-/** Draws the moves until none of the chosen is left; the limit goes with the last move of the cluster. */
+/** Displays progress until the chosen reassignments complete. Then removes the throttle if no other reassignment is running. */
 export async function follow(
   context: Context,
   cluster: Cluster,
@@ -170,7 +173,7 @@ export async function follow(
   await forgetLimits(context, cluster);
 }
 
-/** A limit that nothing needs any more would slow down whatever catches up next. */
+/** Removes the replication throttle if no reassignment is running, because it would slow down later replica catch-up. */
 export async function forgetLimits(context: Context, cluster: Cluster): Promise<void> {
   if ((await listReassignments(cluster)).length > 0) return;
   const limits = await currentLimits(cluster);

@@ -1,8 +1,8 @@
 /**
- * The limit on what moves may take, as Kafka's tools set it: a rate on each broker, and on each topic the replicas for which it
- * holds.
+ * Manages the replication throttle for reassignments as Kafka's tools do: a rate on each broker, and a list of throttled
+ * replicas on each topic.
  *
- * It is configuration, and outlives the moves. Whoever sees the last one end takes it away.
+ * These configs outlive the reassignments. The command that sees the last reassignment complete removes them.
  */
 import {
   alterConfigs,
@@ -19,7 +19,7 @@ import {
 export const rateKeys = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate'] as const;
 const replicaKeys = ['leader.replication.throttled.replicas', 'follower.replication.throttled.replicas'] as const;
 
-/** Where a partition comes from and where it goes: what counts for the limit. */
+/** A partition's source and target brokers, which determine the throttled replicas. */
 export interface LimitedMove {
   readonly topic: string;
   readonly partition: number;
@@ -31,7 +31,7 @@ export function limitedOf({ topic, partition, replicas, adding }: OngoingReassig
   return { topic, partition, sources: replicas.filter((id) => !adding.includes(id)), targets: adding };
 }
 
-/** For these moves and no others. Throws what the first broker refuses. */
+/** Sets the throttle for exactly these reassignments. Throws the first error that a broker returns. */
 export async function setLimit(cluster: Cluster, moves: readonly LimitedMove[], bytesPerSecond: number): Promise<void> {
   const rate = String(bytesPerSecond);
   for (const id of new Set(moves.flatMap(({ sources, targets }) => [...sources, ...targets]))) {
@@ -53,12 +53,12 @@ export async function setLimit(cluster: Cluster, moves: readonly LimitedMove[], 
 }
 
 export interface Limits {
-  /** By broker, in bytes a second. */
+  /** The throttle rate in bytes per second, by broker id. */
   readonly brokers: ReadonlyMap<number, number>;
   readonly topics: readonly string[];
 }
 
-/** What is set now on these topics, and on these brokers where they answer. */
+/** Reads the throttle configs of the given topics and brokers, skipping unresponsive brokers. */
 export async function readLimits(
   cluster: Cluster,
   { brokers, topics }: { readonly brokers: readonly number[]; readonly topics: readonly string[] },

@@ -1,5 +1,5 @@
 /**
- * Moves as rows: from where to where, how much of it is done, how long it takes yet.
+ * Formats reassignments as rows with their source, target, progress and estimated remaining time.
  */
 import { formatBytes, formatDuration } from '../input/quantities.ts';
 import type { Listing } from '../output/output.ts';
@@ -56,7 +56,7 @@ export function progressListing(moves: readonly MoveProgress[]): Listing<MovePro
   };
 }
 
-/** One line for all of them, when there are several. */
+/** Summarizes the progress of all reassignments in one line. */
 export function summary(moves: readonly MoveProgress[]): string {
   const sum = (read: (move: MoveProgress) => number | null): number =>
     moves.reduce((total, move) => total + (read(move) ?? 0), 0);
@@ -104,7 +104,7 @@ function leftText(seconds: number | null): string {
   return seconds === null ? '' : formatDuration(Math.ceil(seconds) * 1_000);
 }
 
-/** The text of kafka-reassign-partitions --list. */
+/** Formats reassignments like kafka-reassign-partitions --list. */
 function kafkaLines(moves: readonly MoveProgress[]): string[] {
   if (moves.length === 0) return ['No partition reassignments found.'];
   const rows = moves.map((move) => {

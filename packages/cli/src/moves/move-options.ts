@@ -1,5 +1,5 @@
 /**
- * Options that every command has which moves partitions.
+ * The options shared by the commands that reassign partitions.
  */
 import type { Argv } from 'yargs';
 import { UsageError } from '../failure.ts';
@@ -25,7 +25,7 @@ export function withMoveOptions<Args>(yargs: Argv<Args>): Argv<Args & MoveArgs> 
     .option('cancel', flag('Call moves off: the partitions stay where they were'));
 }
 
-/** Bytes a second; null takes the limit away; undefined leaves it as it is. */
+/** Parses `--throttle` into bytes per second. Null means remove the throttle, and undefined means leave it unchanged. */
 export function throttleOf({ throttle }: { readonly throttle: string | undefined }): number | null | undefined {
   if (throttle === undefined) return undefined;
   if (throttle === 'off' || throttle === 'none') return null;

@@ -1,8 +1,8 @@
 /**
- * Topics together with what is moving, as of one moment.
+ * Reads topic metadata together with a consistent list of ongoing reassignments.
  *
- * Brokers tell them in two answers, and moves begin and end between these. While a partition moves, its list of replicas has the
- * old ones and the new ones: whoever does not know of the move takes it for a partition with more replicas than it shall have.
+ * They come from separate requests, and reassignments can start or complete in between. During a reassignment the replica list
+ * contains both old and new replicas, so a missed reassignment would look like a higher replication factor.
  */
 import { listReassignments, listTopics, partitionKey } from '@jackdaw/client';
 import type { Cluster, OngoingReassignment, TopicMetadata } from '@jackdaw/client';
@@ -16,7 +16,10 @@ export async function readMovingTopics(cluster: Cluster): Promise<MovingTopics> 
   return whileMoving(cluster, () => listTopics(cluster, { atController: true }));
 }
 
-/** The same for topics that are read in another way. Without the right to see moves, or a quorum, there are none. */
+/**
+ * Calls `read` for the topics and returns them with the matching reassignments. The list is empty if there is no controller or
+ * the user is not authorized to list them.
+ */
 export async function whileMoving(cluster: Cluster, read: () => Promise<readonly TopicMetadata[]>): Promise<MovingTopics> {
   const list = async (): Promise<OngoingReassignment[]> =>
     cluster.controllerId < 0 ? [] : listReassignments(cluster).catch(unlessRefused);
@@ -31,7 +34,7 @@ function unlessRefused(error: unknown): [] {
   throw error;
 }
 
-/** Of the moves, the first for each partition that has the same replicas as the topic. */
+/** Returns, for each partition, the first reassignment whose replica set matches the topic metadata. */
 export function movesAsOf(topics: readonly TopicMetadata[], moves: readonly OngoingReassignment[]): OngoingReassignment[] {
   const keyOf = (topic: string, partition: number, replicas: readonly number[]): string =>
     `${partitionKey(topic, partition)} ${replicas.toSorted((a, b) => a - b).join()}`;

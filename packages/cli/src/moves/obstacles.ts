@@ -1,8 +1,8 @@
 /**
- * Why partitions that are on their way do not arrive, and what to do about it. No I/O.
+ * Explains why reassignments are not completing, and suggests remedies. Performs no I/O.
  *
- * A move ends when its new replicas are in sync and enough of the others are, too. Until then it waits, for days if need be: for
- * a broker that is down, for one that catches up, or because producers come first.
+ * A reassignment completes when its new replicas and enough of the others are in sync. It waits indefinitely for a broker that
+ * is down or catching up, and slows down to give producers priority.
  */
 import { partitionKey, type OngoingReassignment, type PartitionMetadata, type TopicMetadata } from '@jackdaw/client';
 import { formatBytes } from '../input/quantities.ts';
@@ -19,10 +19,10 @@ export interface MovesSeen {
   readonly isDown: (brokerId: number) => boolean;
 }
 
-/** Partitions that are named; the others are counted. */
+/** The maximum number of partitions listed by name. The rest are only counted. */
 const maxNames = 3;
 
-/** Each reason once, with the partitions that it holds up. */
+/** Returns each distinct obstacle once, with the partitions that it blocks. */
 export function obstaclesToMoves({ ongoing, topics, isDown }: MovesSeen): Obstacle[] {
   const partitions = new Map(
     topics.flatMap(({ name, partitions: own }) => own.map((one) => [partitionKey(name, one.partition), one] as const)),
@@ -45,7 +45,7 @@ export function namesText(names: readonly string[]): string {
 }
 
 interface Found {
-  /** Equal for moves that wait for the same. */
+  /** Groups reassignments that are blocked for the same reason. */
   readonly key: string;
   readonly obstacleOf: (names: string) => Obstacle;
 }
@@ -81,7 +81,7 @@ export function brokersText(ids: readonly number[]): string {
   return ids.length === 1 ? `broker ${ids[0]}` : `brokers ${ids.join(', ')}`;
 }
 
-/** What brokers give to moving replicas, by broker, where producers have noticed more. */
+/** Reports brokers that slow down reassignments to protect producers. `held` maps each such broker to its current rate. */
 export function obstacleOfProducers(held: ReadonlyMap<number, number>): Obstacle[] {
   if (held.size === 0) return [];
   const rates = [...held].map(([id, bytesPerSecond]) => `broker ${id} sends ${formatBytes(bytesPerSecond)}/s`).join(', ');

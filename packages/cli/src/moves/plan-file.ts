@@ -1,5 +1,5 @@
 /**
- * Kafka's file of reassignments, as kafka-reassign-partitions reads and prints it: `{"version":1,"partitions":[…]}`.
+ * Reads and writes the JSON plan format of kafka-reassign-partitions: `{"version":1,"partitions":[…]}`.
  */
 import type { TopicPartition } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
@@ -10,7 +10,7 @@ export interface PlannedPartition extends TopicPartition {
 
 const example = '{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[4,5,6]}]}';
 
-/** Throws a UsageError that says which entry is wrong. */
+/** Parses a plan. Throws a UsageError that identifies the invalid entry. */
 export function parsePlan(text: string): PlannedPartition[] {
   const plan = parseJson(text);
   if (!isRecord(plan)) throw new UsageError('the plan is not a JSON object', example);
@@ -57,7 +57,7 @@ function isId(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }
 
-/** In the form of Kafka's tool, so that either can read it. */
+/** Serializes a plan in the format that kafka-reassign-partitions reads. */
 export function planText(partitions: readonly PlannedPartition[]): string {
   const entries = partitions.map(({ topic, partition, replicas }) => {
     return { topic, partition, replicas, log_dirs: replicas.map(() => 'any') };

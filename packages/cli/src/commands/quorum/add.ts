@@ -1,5 +1,5 @@
 /**
- * `jackdaw quorum add ID`: makes a node that follows the metadata quorum a voter of it.
+ * `jackdaw quorum add ID`: promotes an observer of the metadata quorum to a voter.
  */
 import { defineCommand } from '../../command.ts';
 import { parseInteger } from '../../input/quantities.ts';

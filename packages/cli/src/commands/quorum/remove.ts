@@ -1,5 +1,5 @@
 /**
- * `jackdaw quorum remove ID`: takes a voter out of the metadata quorum. The node goes on as a broker, if it is one.
+ * `jackdaw quorum remove ID`: removes a voter from the metadata quorum. If the node is also a broker, it continues as one.
  */
 import { defineCommand } from '../../command.ts';
 import { parseInteger } from '../../input/quantities.ts';

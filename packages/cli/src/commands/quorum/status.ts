@@ -1,5 +1,5 @@
 /**
- * `jackdaw quorum status`: the metadata quorum; with `-o kafka` the text of `kafka-metadata-quorum describe --status`.
+ * `jackdaw quorum status`: describes the metadata quorum. `-o kafka` matches `kafka-metadata-quorum describe --status`.
  */
 import { describeCluster, describeQuorum, type QuorumDescription, type QuorumReplica } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
@@ -63,7 +63,7 @@ export const command = defineCommand({
 
 const silentAfterMs = 10_000;
 
-/** An observer that has just joined, or a voter that was away, is catching up until it has the leader's whole log. */
+/** Returns a replica's state for display. A new or returning replica is "catching up" until it has the leader's entire log. */
 function stateOf(replica: QuorumReplica, leaderId: number): string {
   if (replica.replicaId === leaderId) return 'in step';
   if (replica.lastFetchTimestamp < 0) return 'not heard';

@@ -1,5 +1,5 @@
 /**
- * `jackdaw quota list`: how much users, clients and addresses may take.
+ * `jackdaw quota list`: lists the quotas of users, client ids and IP addresses.
  */
 import { listQuotas } from '@jackdaw/client';
 import { quotaListing } from '../../access/quota-listing.ts';

@@ -1,5 +1,5 @@
 /**
- * `jackdaw quota remove`: lifts limits, all of them or those that are named.
+ * `jackdaw quota remove`: removes the named quotas of an entity, or all of them.
  */
 import { listQuotas } from '@jackdaw/client';
 import { changeQuotas } from '../../access/alter-quotas.ts';

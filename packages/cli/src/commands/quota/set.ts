@@ -1,5 +1,5 @@
 /**
- * `jackdaw quota set`: how much a user, a client or an address may take.
+ * `jackdaw quota set`: sets quotas for a user, a client id or an IP address.
  */
 import { changeQuotas } from '../../access/alter-quotas.ts';
 import { expectEntity, expectFitting, quotaWordOf, withEntity } from '../../access/quota-words.ts';

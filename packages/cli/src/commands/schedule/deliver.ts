@@ -1,5 +1,5 @@
 /**
- * `jackdaw schedule deliver`: records that wait go to their target now.
+ * `jackdaw schedule deliver`: delivers pending scheduled records to their target topics immediately.
  */
 import { alterScheduledRecords } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

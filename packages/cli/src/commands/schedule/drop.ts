@@ -1,5 +1,5 @@
 /**
- * `jackdaw schedule drop`: records that wait are never delivered.
+ * `jackdaw schedule drop`: discards pending scheduled records so that they are never delivered.
  */
 import { alterScheduledRecords } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

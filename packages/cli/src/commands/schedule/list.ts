@@ -1,5 +1,5 @@
 /**
- * `jackdaw schedule list`: the records that wait until they are due, the soonest first.
+ * `jackdaw schedule list`: lists pending scheduled records in order of due time.
  */
 import { listScheduledRecords } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

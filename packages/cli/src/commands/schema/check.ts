@@ -1,5 +1,5 @@
 /**
- * `jackdaw schema check`: whether a schema could be registered as the next version; exit code 1 when not.
+ * `jackdaw schema check`: checks whether a schema can be registered as a subject's next version. Exits with code 1 if not.
  */
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
@@ -29,7 +29,7 @@ export const command = defineCommand({
   },
 });
 
-/** A subject without versions takes any schema; older registries call it unknown. */
+/** Runs the compatibility check. A subject without versions accepts any schema, but older registries report it as not found. */
 async function verdictOn(
   registry: RegistryClient,
   sent: SentSchema,

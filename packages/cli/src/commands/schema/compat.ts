@@ -1,5 +1,5 @@
 /**
- * `jackdaw schema compat`: which new versions a subject takes, or all of them. With a level, sets it.
+ * `jackdaw schema compat`: shows or sets the compatibility level of a subject, or the global default.
  */
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
@@ -21,7 +21,7 @@ export const command = defineCommand({
       .option('unset', flag('Remove the subject’s own level'))
       .option('schema-registry', registryOption),
   run: async (args, context) => {
-    // `schema compat full` is about all subjects.
+    // A single argument that names a level, as in `schema compat full`, sets the global default.
     const isForAll = args.level === undefined && levelNamed(args.subject ?? '') !== undefined;
     const subject = isForAll ? undefined : args.subject;
     const wanted = isForAll ? args.subject : args.level;

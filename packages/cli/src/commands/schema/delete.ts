@@ -1,6 +1,6 @@
 /**
- * `jackdaw schema delete`: takes a subject, or a version of it, out of use. Consumers still find its schemas by their ids, until
- * it is deleted permanently.
+ * `jackdaw schema delete`: soft-deletes a subject or one version. Consumers can still fetch its schemas by id until it is
+ * deleted permanently.
  */
 import { defineCommand } from '../../command.ts';
 import { confirm } from '../../input/confirm.ts';

@@ -1,5 +1,5 @@
 /**
- * `jackdaw schema get`: the text of a schema, by its subject or by the id that records carry.
+ * `jackdaw schema get`: prints a schema, selected by subject or by schema id.
  */
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
@@ -39,7 +39,7 @@ async function withId(registry: RegistryClient, id: number): Promise<FoundSchema
   return { id, ...(await registry.ask<Omit<FoundSchema, 'id'>>(`/schemas/ids/${id}`)) };
 }
 
-/** Registries keep Avro and JSON in one line. */
+/** Pretty-prints Avro and JSON schemas, which registries store on a single line. */
 function readable({ schema, schemaType = 'AVRO' }: FoundSchema): string {
   if (schemaType === 'PROTOBUF') return schema.trimEnd();
   try {

@@ -1,12 +1,12 @@
 /**
- * `jackdaw schema list`: subjects with their latest versions.
+ * `jackdaw schema list`: lists subjects with their latest versions.
  */
 import { defineCommand } from '../../command.ts';
 import { flag } from '../../input/options.ts';
 import { registryOf, registryOption, type RegistryClient } from '../../schema/registry-client.ts';
 import { versionListing, type DescribedSchema } from '../../schema/schema-version.ts';
 
-/** As many as a registry gives at once. */
+/** The maximum number of schemas that a registry returns per request. */
 const pageSize = 1_000;
 
 export const command = defineCommand({

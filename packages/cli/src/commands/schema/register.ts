@@ -1,5 +1,5 @@
 /**
- * `jackdaw schema register`: adds a version to a subject. What is there already keeps its id.
+ * `jackdaw schema register`: registers a new version of a subject. A schema that is already registered keeps its id.
  */
 import { defineCommand } from '../../command.ts';
 import { registryOf } from '../../schema/registry-client.ts';
@@ -13,7 +13,7 @@ export const command = defineCommand({
     const registry = await registryOf(context, args['schema-registry']);
     const query = args.normalize === true ? '?normalize=true' : '';
     const { id } = await registry.ask<{ id: number }>(`${pathOf(args.subject)}/versions${query}`, { method: 'POST', body: sent });
-    // Registries of other makers say no more than the id.
+    // Look up the version separately, because other registries return only the id.
     const described = await registry.ask<DescribedSchema>(`${pathOf(args.subject)}${query}`, { method: 'POST', body: sent });
     await context.out.listing(versionListing([{ ...described, id }], ''));
   },

@@ -1,5 +1,5 @@
 /**
- * `jackdaw schema versions`: all versions of a subject.
+ * `jackdaw schema versions`: lists all versions of a subject.
  */
 import { defineCommand } from '../../command.ts';
 import { flag } from '../../input/options.ts';

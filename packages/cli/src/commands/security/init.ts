@@ -1,6 +1,6 @@
 /**
- * `jackdaw security init`: an authority, certificates, a first user, and the configurations of brokers and clients that go with
- * them.
+ * `jackdaw security init`: generates a certificate authority, broker certificates, an initial user, and matching broker and
+ * client configs.
  */
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -23,7 +23,7 @@ import { propertiesText, writeSecretFiles } from '../../security/secret-files.ts
 
 const kafkaPort = 9092;
 const controllerPort = 9192;
-/** Raft wants 1, 3 or 5 voters; further brokers follow. */
+/** The supported quorum sizes, largest first. Any further brokers are observers. */
 const voterCounts = [5, 3, 1];
 
 export const command = defineCommand({
@@ -89,7 +89,10 @@ function linesFor({ directory, hosts, user, command }: Written): string[] {
   ];
 }
 
-/** `super.users` separates names by semicolons, and the first one would be another user. */
+/**
+ * Validates the user name. `super.users` is a semicolon-separated list, so a semicolon in the name would grant access to a
+ * different user.
+ */
 function expectUserName(name: string): void {
   if (name !== '' && name.trim() === name && !name.includes(';')) return;
   throw new UsageError(`--user: "${name}" is no name of a user`, 'without semicolons, and without blanks at its ends');

@@ -1,6 +1,6 @@
 /**
- * `jackdaw security issue`: one more certificate from the authority that `security init` made, for a new broker, a client, or in
- * place of one that ends.
+ * `jackdaw security issue`: issues a certificate from the CA created by `security init`, for a new broker, a client, or a
+ * renewal.
  */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -59,7 +59,10 @@ function readAuthority(directory: string, name: string): string {
   });
 }
 
-/** Brokers refuse a new certificate that lacks a name of the old one. */
+/**
+ * Returns the existing certificate's subject alternative names. Brokers reject a replacement certificate that lacks any of
+ * them.
+ */
 function hostsOf(path: string): string[] {
   if (!existsSync(path)) {
     throw new CommandError('NOT_FOUND', `there is no ${path} to renew`, { hint: 'without --renew it is made' });

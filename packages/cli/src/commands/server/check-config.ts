@@ -1,5 +1,5 @@
 /**
- * `jackdaw server check-config`: all mistakes and warnings of a configuration, without starting anything.
+ * `jackdaw server check-config`: reports all errors and warnings in a broker config without starting the broker.
  */
 import { defineCommand, type Command } from '../../command.ts';
 import { loadServerConfig, serverOptions } from '../../server-config.ts';

@@ -1,19 +1,19 @@
 /**
- * Ends a crash loop (B18): a broker that dies of the same fault right after every start would be started again for ever
- * by whatever supervises it, with an election and a registration for the others each time.
+ * Crash loop protection (B18). A broker that crashes right after every start would be restarted forever by its supervisor,
+ * causing an election and a registration each time.
  *
- * Each death by an error of its own soon after a start is counted in a file beside the data; one that has served for a
- * while starts from nothing. At the limit the next start refuses and says what the last error was. To be killed, to lose
- * power or to be stopped is no crash.
+ * Each crash shortly after startup is counted in a file next to the data, and the count resets once a broker has run for a
+ * while. At the limit, the next start fails and reports the last error. Being killed, losing power or shutting down does not
+ * count as a crash.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeFile } from '@jackdaw/log/system-files';
 import { CommandError } from '../../failure.ts';
 
-/** Fast crashes in a row after which a start is refused. */
+/** The number of consecutive fast crashes after which the broker refuses to start. */
 export const maxFastCrashes = 10;
-/** A broker that has lived this long is over what made it crash. */
+/** A crash after this much uptime is not a fast crash, and resets the count. */
 export const fastCrashMs = 60_000;
 
 interface Crashes {
@@ -26,14 +26,14 @@ export class CrashLoop {
   readonly #startedMs: number;
   readonly #nowMs: () => number;
 
-  /** `nowMs` is a clock that does not jump. */
+  /** `nowMs` must be a monotonic clock. */
   constructor(directory: string, nowMs: () => number) {
     this.#path = join(directory, 'crashes.json');
     this.#nowMs = nowMs;
     this.#startedMs = nowMs();
   }
 
-  /** Throws when this broker has crashed too often. */
+  /** Throws if the broker has reached the limit of consecutive fast crashes. */
   expectEnded(): void {
     const { count, lastError } = readCrashes(this.#path);
     if (count < maxFastCrashes) return;
@@ -46,7 +46,7 @@ export class CrashLoop {
     );
   }
 
-  /** Notes a death by an error. Does not throw: the disk may be what failed. */
+  /** Records a crash. Never throws, because the disk may be the cause of the crash. */
   onCrash(error: unknown): void {
     const isFast = this.#nowMs() - this.#startedMs < fastCrashMs;
     const count = isFast ? readCrashes(this.#path).count + 1 : 0;
@@ -55,21 +55,21 @@ export class CrashLoop {
       mkdirSync(join(this.#path, '..'), { recursive: true });
       writeFileSync(this.#path, `${JSON.stringify(crashes)}\n`);
     } catch {
-      // Then it is not counted.
+      // The crash goes uncounted.
     }
   }
 
-  /** The broker was stopped in order. */
+  /** Resets the count after a clean shutdown. */
   onStopped(): void {
     try {
       removeFile(this.#path);
     } catch {
-      // Then the count stays, and is one too high at worst.
+      // The old count remains, which at worst makes the limit trigger early.
     }
   }
 }
 
-/** A file that cannot be read counts as none. */
+/** Reads the crash count. An unreadable file counts as zero crashes. */
 function readCrashes(path: string): Crashes {
   try {
     const value: unknown = JSON.parse(readFileSync(path, 'utf8'));
@@ -78,7 +78,7 @@ function readCrashes(path: string): Crashes {
       if (Number.isSafeInteger(count) && typeof lastError === 'string') return { count: Number(count), lastError };
     }
   } catch {
-    // Not there, or half written.
+    // The file is missing or was only partly written.
   }
   return { count: 0, lastError: '' };
 }

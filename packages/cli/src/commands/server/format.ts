@@ -1,8 +1,9 @@
 /**
- * `jackdaw server format`: writes meta.properties into the data directories, as kafka-storage does.
+ * `jackdaw server format`: writes meta.properties into the data directories, like kafka-storage.
  *
- * Never needed (a broker formats at its first start), but it fixes the cluster id and shows permission trouble beforehand.
- * Without an id it takes that of `server start`, which is the same on all nodes that have the same voters.
+ * This step is optional, because a broker formats its directories on first start. It pins the cluster id and reveals permission
+ * problems early. The default id is the one that `server start` would derive, which is the same on all nodes with the same
+ * voters.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -44,7 +45,7 @@ export const command = defineCommand({
     const given = args['cluster-id'];
     const { config } = await loadServerConfig(args, context);
     if (given !== undefined) {
-      // The same rules as for the key.
+      // Validate the id with the same rules as the `cluster.id` config.
       await loadServerConfig({ ...args, set: [...(args.set ?? []), `cluster.id=${given}`] }, context);
       if (config.clusterId !== null && config.clusterId !== given) {
         const message = `the configuration says cluster.id=${config.clusterId}, and --cluster-id ${given}`;
@@ -57,7 +58,7 @@ export const command = defineCommand({
     const directories = config.logDirs.map((dir) => ({ dir, existing: readMeta(dir) }));
     const formatted = directories.find(({ existing }) => existing !== undefined)?.existing?.get('cluster.id');
     const clusterId = given ?? config.clusterId ?? formatted ?? (await idOfVoters(config, voters)) ?? randomClusterId();
-    // Nothing is written before all directories are known to be right.
+    // Validate all directories before writing anything.
     const users = await usersOf(args['add-scram'] ?? [], config, context);
     for (const { dir, existing } of directories) {
       if (existing === undefined) continue;
@@ -76,20 +77,20 @@ export const command = defineCommand({
 
 type Config = Awaited<ReturnType<typeof loadServerConfig>>['config'];
 
-/** Undefined without the option; false for --no-initial-controllers. */
+/** Parses `--initial-controllers`. Returns undefined if it is absent, and false for `--no-initial-controllers`. */
 function givenVoters(value: unknown): string | false | undefined {
   if (value === undefined || value === false) return value;
   if (typeof value === 'string' && value !== '') return value;
   throw new UsageError('--initial-controllers needs one list of voters', 'write id@host:port:directory-id,…');
 }
 
-/** All nodes that are told the same voters are of the same cluster. */
+/** Derives the cluster id from the voters, so that all nodes configured with the same voters get the same id. */
 async function idOfVoters(config: Config, voters: readonly FirstVoter[] | null): Promise<string | null> {
   if (voters !== null && voters.length > 1) return (await fromBroker('clusterIdOf'))(voters);
   return (await fromBroker('clusterIdOfConfig'))(config);
 }
 
-/** The directory by whose id Kafka's tools know a voter. */
+/** Returns the directory whose id identifies this voter in Kafka's tools. */
 function placeOfVote({ logDirs, metadataLogDir }: Config): string | undefined {
   return logDirs.includes(metadataLogDir) ? metadataLogDir : logDirs[0];
 }
@@ -108,7 +109,7 @@ interface FirstUsers {
   readonly content: Uint8Array;
 }
 
-/** Null without any. Once there is a cluster, its users are made as everywhere. */
+/** Encodes the `--add-scram` users, or returns null if there are none. Throws if the node already belongs to a cluster. */
 async function usersOf(given: readonly string[], config: Config, context: Context): Promise<FirstUsers | null> {
   if (given.length === 0) return null;
   if (existsSync(join(config.metadataLogDir, 'raft')))
@@ -126,7 +127,7 @@ async function usersOf(given: readonly string[], config: Config, context: Contex
 function writeUsers(directory: string, { fileName, content }: FirstUsers): void {
   mkdirSync(directory, { recursive: true });
   const path = join(directory, fileName);
-  // A file that is there keeps its mode, whoever may read it.
+  // Remove any existing file first, because overwriting it would keep its possibly permissive mode.
   rmSync(path, { force: true });
   writeFileSync(path, content, { mode: 0o600, flag: 'wx' });
 }

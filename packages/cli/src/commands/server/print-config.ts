@@ -1,5 +1,5 @@
 /**
- * `jackdaw server print-config`: every key with its value and where that comes from; secrets are hidden.
+ * `jackdaw server print-config`: prints every config key with its effective value and source. Secrets are masked.
  */
 import { fromBroker } from '../../broker-package.ts';
 import { defineCommand } from '../../command.ts';

@@ -1,5 +1,5 @@
 /**
- * `jackdaw server random-uuid`: an id for `server format -t`, as `kafka-storage random-uuid` makes it.
+ * `jackdaw server random-uuid`: prints a random id for `server format -t`, like `kafka-storage random-uuid`.
  */
 import { randomClusterId } from '../../cluster-id.ts';
 import { defineCommand } from '../../command.ts';

@@ -1,5 +1,5 @@
 /**
- * `jackdaw server start`: one broker in this process, until SIGTERM or Ctrl-C.
+ * `jackdaw server start`: runs one broker in this process until SIGTERM or Ctrl-C.
  */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { tendHeap } from '../../heap/tend-heap.ts';
 import { CrashLoop } from './crash-loop.ts';
 import { loadServerConfig, serverOptions } from '../../server-config.ts';
 
-/** From the end of the broker to that of the process, at most. */
+/** The maximum time that the process stays alive after the broker has closed. */
 const lingerMs = 1_000;
 const stopFileIntervalMs = 100;
 const idTaken = 'NODE_ID_TAKEN';
@@ -40,7 +40,7 @@ export const command: Command = defineCommand({
       signal: context.signal,
     };
     const broker = await startBroker(loaded.config, options).catch((error: unknown) => {
-      // Stopped while it waited for a quorum to join.
+      // The broker was stopped while waiting to join a quorum.
       if (context.signal.aborted && error === context.signal.reason) return null;
       throw explainStart(error, loaded.config);
     });
@@ -52,11 +52,11 @@ export const command: Command = defineCommand({
     const end = AbortSignal.any([context.signal, fatal.signal, signalOfFile(args['stop-file'])]);
     if (!end.aborted) await once(end, 'abort');
     await broker.close();
-    // Connections to peers that cannot be reached outlive the broker by minutes, and would keep the process.
+    // Connection attempts to unreachable peers can outlive the broker by minutes and would keep the process alive.
     setTimeout(() => process.exit(), lingerMs).unref();
     if (fatal.signal.aborted) {
       const error = explainFatal(fatal.signal.reason, loaded.config);
-      // Whoever starts it again until the other process has ended is right to do so.
+      // A node id conflict is not counted as a crash, because restarting until the other process exits is the right response.
       if (!(error instanceof CommandError) || error.code !== idTaken) crashLoop.onCrash(fatal.signal.reason);
       throw error;
     }
@@ -65,7 +65,7 @@ export const command: Command = defineCommand({
   },
 });
 
-/** Aborted once the file is there, which is removed then. */
+/** Returns a signal that aborts when the stop file appears. The file is then deleted. */
 function signalOfFile(path: string | undefined): AbortSignal {
   const stop = new AbortController();
   if (path === undefined) return stop.signal;
@@ -78,7 +78,7 @@ function signalOfFile(path: string | undefined): AbortSignal {
   return stop.signal;
 }
 
-/** A disk that failed under a running broker is no bug of it, and neither is another process with its id. */
+/** Converts disk failures and node id conflicts into a CommandError, so that they are not reported as bugs. */
 function explainFatal(error: unknown, config: BrokerConfig): unknown {
   if (error instanceof Error && error.name === 'StorageError') return explainStart(error, config);
   if (error instanceof Error && error.name === 'NodeIdTakenError') {
@@ -89,7 +89,7 @@ function explainFatal(error: unknown, config: BrokerConfig): unknown {
   return new CommandError('STORAGE', `${error.message}: ${error.cause.message}`, { hint, cause: error });
 }
 
-/** A taken port, a foreign or unusable directory in words, with what to do; everything else as it is. */
+/** Converts common startup failures, such as a port in use or an unusable directory, into a CommandError with a hint. */
 function explainStart(error: unknown, config: BrokerConfig): unknown {
   if (!(error instanceof Error)) return error;
   const code = 'code' in error ? String(error.code) : '';
@@ -112,7 +112,7 @@ function explainStart(error: unknown, config: BrokerConfig): unknown {
   return known === undefined ? error : new CommandError(known.code, message, { hint: known.hint, cause: error });
 }
 
-/** What this broker wants a port for, and the key that says which: it may stand in no file. */
+/** Returns the purpose of a port and the config key that sets it. The key helps because the port may be a default. */
 function ownerOfPort({ admin, api, controllerListener, listeners }: BrokerConfig, port: number): { what: string; key: string } {
   const listener = listeners.find((candidate) => candidate.port === port);
   if (listener !== undefined) return { what: `listener ${listener.name}`, key: 'listeners' };
@@ -124,7 +124,7 @@ function ownerOfPort({ admin, api, controllerListener, listeners }: BrokerConfig
   return admin?.port === port ? { what: 'metrics and health checks', key: 'admin.port' } : { what: 'unknown', key: '--set' };
 }
 
-/** By the kinds of the log's StorageError. */
+/** The error code and hint for each kind of StorageError. */
 const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new Map([
   ['exists', { code: 'DIRECTORY_IN_USE', hint: 'stop the other process, or give this node a directory of its own in log.dirs' }],
   [
@@ -140,7 +140,7 @@ const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new
   ['notFound', { code: 'STORAGE', hint: 'the disk must be writable and sound; log.dirs chooses another' }],
 ]);
 
-/** Its directory is called that; what is in it, other voters have as well. */
+/** The error code and hint for a corrupt `raft` directory, whose contents can be recovered from the other voters. */
 const damagedQuorum = {
   code: 'DAMAGED',
   hint: 'if a majority of the other voters is sound, remove this directory: the node gets from them what was in it',

@@ -1,5 +1,5 @@
 /**
- * `jackdaw topic alter`: more partitions, configs set and removed, in that order.
+ * `jackdaw topic alter`: adds partitions, then sets and removes configs.
  */
 import { alterConfigs, createPartitions, describeTopics, type Cluster, type ConfigChange, type Outcome } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

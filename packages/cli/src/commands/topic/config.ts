@@ -1,5 +1,5 @@
 /**
- * `jackdaw topic config get|set|unset TOPIC …`: configs key by key, with where each value comes from.
+ * `jackdaw topic config get|set|unset TOPIC …`: reads or changes topic configs and shows each value's source.
  */
 import { defineCommand } from '../../command.ts';
 import { carryOutConfig } from '../../config-entries.ts';

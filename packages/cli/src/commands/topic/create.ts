@@ -1,5 +1,5 @@
 /**
- * `jackdaw topic create`: one request for all names, an outcome for each.
+ * `jackdaw topic create`: creates the topics in one request and reports the result for each.
  */
 import { createTopics, listTopics, type CreatedTopic, type NewTopic } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
@@ -60,7 +60,7 @@ function forgiveExisting(topic: CreatedTopic): CreatedTopic {
   return topic.error?.codeName === 'TOPIC_ALREADY_EXISTS' ? { ...topic, error: undefined } : topic;
 }
 
-/** "1:2,2:3" → [[1,2],[2,3]] */
+/** Parses a replica assignment such as "1:2,2:3" into [[1,2],[2,3]]. */
 export function parseAssignment(given: string | undefined): number[][] | undefined {
   if (given === undefined) return undefined;
   return given.split(',').map((partition) =>
@@ -71,7 +71,7 @@ export function parseAssignment(given: string | undefined): number[][] | undefin
   );
 }
 
-/** Kafka's warning about names that meet in metric names, and which existing topic would be met. */
+/** Warns about topic names that collide in metric names, as Kafka's tool does, and names the conflicting topic. */
 async function warnOfCollisions(
   names: readonly string[],
   existing: () => Promise<string[]>,

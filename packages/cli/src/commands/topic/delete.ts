@@ -1,5 +1,5 @@
 /**
- * `jackdaw topic delete`: asks for the name to be typed when the topic holds records.
+ * `jackdaw topic delete`: deletes topics. If a topic contains records, the user must confirm by typing its name.
  */
 import { deleteTopics, describeTopics, listOffsets, type Cluster, type DescribedTopic } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
@@ -33,7 +33,7 @@ export const command = defineCommand({
   },
 });
 
-/** An empty topic goes without a question. */
+/** Asks for confirmation unless the topic is known to be empty. */
 async function confirmTopic(context: Context, cluster: Cluster, described: DescribedTopic): Promise<void> {
   const records = await countRecords(cluster, described);
   const leaderless = described.topic?.partitions.filter((partition) => partition.leaderId < 0).length ?? 0;

@@ -1,7 +1,7 @@
 /**
- * `jackdaw topic describe`: partitions with leader, replicas and in-sync replicas; configs that are not defaults.
+ * `jackdaw topic describe`: shows each partition's leader, replicas and ISR, and the non-default configs.
  *
- * With `--watch` the same text is drawn again every second, in place on a terminal.
+ * With `--watch`, the output is refreshed every second, in place on a terminal.
  */
 import {
   describeConfigs,
@@ -32,7 +32,7 @@ interface DescribedTopic {
 }
 
 interface DescribedPartition extends PartitionMetadata {
-  /** Out of sync, though no move is only bringing them. */
+  /** The out-of-sync replicas, excluding those that a reassignment is still adding. */
   readonly missing: readonly number[];
 }
 
@@ -217,7 +217,7 @@ const partitionColumns: readonly Column<DescribedPartition>[] = [
   { header: 'OFFLINE', value: (one) => one.offlineReplicas.join(','), tone: () => 'bad', wide: true },
 ];
 
-/** The leader, with a star where it is the preferred one. */
+/** Formats the leader id, with a star if it is the preferred leader. */
 function leaderText(one: PartitionMetadata): string {
   if (one.leaderId < 0) return 'none';
   return one.leaderId === one.replicas[0] ? `${one.leaderId} ★` : String(one.leaderId);

@@ -1,5 +1,5 @@
 /**
- * `jackdaw topic list`: names, and in the table what one wants to know first.
+ * `jackdaw topic list`: lists topics with their partition count, replication factor and health.
  */
 import { describeConfigs, type Cluster, type TopicMetadata } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
@@ -24,7 +24,7 @@ export const command = defineCommand({
     const { ongoing, topics: all } = await readMovingTopics(cluster);
     const arriving = arrivalsOf(ongoing);
     let topics = all;
-    // Kafka's tool lists internal topics, so its output mode does.
+    // kafka-topics includes internal topics by default, so `-o kafka` does too.
     const withInternal = args.internal || (context.out.format === 'kafka' && !args['exclude-internal']);
     if (!withInternal) topics = topics.filter((topic) => !topic.isInternal);
     const searched = topics.length;
@@ -87,7 +87,7 @@ async function onlyUnderMinIsr(cluster: Cluster, topics: readonly TopicMetadata[
   return topics.filter((topic) => topic.partitions.some((partition) => partition.isr.length < (minima.get(topic.name) ?? 1)));
 }
 
-/** `min.insync.replicas` of each topic; 1 where it cannot be read. */
+/** Returns each topic's `min.insync.replicas`, or 1 if it cannot be read. */
 export async function minIsrByTopic(cluster: Cluster, names: readonly string[]): Promise<Map<string, number>> {
   if (names.length === 0) return new Map();
   const resources = names.map((name) => ({ type: 'topic' as const, name }));

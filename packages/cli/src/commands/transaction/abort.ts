@@ -1,6 +1,6 @@
 /**
- * `jackdaw transaction abort`: takes an id from its producer, which aborts what it has open; or writes the marker that a
- * partition has missed, when no coordinator knows of the transaction.
+ * `jackdaw transaction abort`: fences the producer of a transactional id, which aborts its open transaction. For a hanging
+ * transaction that no coordinator knows about, writes the missing abort marker to the partition instead.
  */
 import {
   abortHangingTransaction,
@@ -40,7 +40,7 @@ export const command = defineCommand({
 });
 
 async function abortOf(context: Context, cluster: Cluster, id: string): Promise<void> {
-  // An id that nobody uses would come into being.
+  // Check that the id exists first, because fencing an unknown id would create it.
   const { state, timeoutMs } = await describeTransaction(cluster, id);
   const warning = `the producer of "${id}" at ${placeOf(context, cluster)} will be fenced, and has to be started again`;
   await confirm(context, { warning, answer: id, withoutTerminal: 'goOn' });

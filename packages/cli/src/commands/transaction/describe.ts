@@ -1,5 +1,6 @@
 /**
- * `jackdaw transaction describe ID…`: who has a transactional id, for how long its transaction has been open, and where.
+ * `jackdaw transaction describe ID…`: shows each transactional id's producer, and the age and partitions of its open
+ * transaction.
  */
 import { describeTransaction } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

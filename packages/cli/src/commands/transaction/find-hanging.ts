@@ -1,11 +1,12 @@
 /**
- * `jackdaw transaction find-hanging`: open transactions in partitions of which no coordinator knows, so that nobody ends them.
+ * `jackdaw transaction find-hanging`: finds transactions that are open in a partition but unknown to any coordinator, and so
+ * will never end.
  */
 import { findHangingTransactions } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { duration, namesFrom } from '../../input/options.ts';
 
-/** `transaction.max.timeout.ms`, as brokers ship: an older transaction should have been aborted. */
+/** The default `transaction.max.timeout.ms`. Any older transaction should already have been aborted. */
 const defaultAgeMs = 900_000;
 
 export const command = defineCommand({

@@ -1,5 +1,5 @@
 /**
- * `jackdaw transaction list`: the transactional ids of all coordinators.
+ * `jackdaw transaction list`: lists the transactional ids of all coordinators.
  */
 import { listTransactions } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

@@ -1,5 +1,5 @@
 /**
- * `jackdaw user create`: somebody who can log in with a password, by whichever SCRAM mechanism the client takes.
+ * `jackdaw user create`: creates a SCRAM user, by default with credentials for every SCRAM mechanism.
  */
 import { listUsers, scramMechanismNames, setPassword } from '@jackdaw/client';
 import { rightsOfNewUser } from '../../access/first-steps.ts';

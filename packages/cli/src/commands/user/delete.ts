@@ -1,5 +1,5 @@
 /**
- * `jackdaw user delete`: users who cannot log in any more. What ACLs say of them stays, and is named.
+ * `jackdaw user delete`: deletes users' SCRAM credentials. Their ACLs are kept and reported.
  */
 import { deleteUser, listAcls, type Cluster } from '@jackdaw/client';
 import { allAcls } from '../../access/authorizer-settings.ts';
@@ -11,7 +11,7 @@ import { printOutcomes } from '../../outcomes.ts';
 export const command = defineCommand({
   build: (yargs) => yargs.positional('names', { type: 'string', array: true, describe: 'Names' }),
   run: async (args, context) => {
-    // Names of users may have commas in them, as those of certificates do.
+    // Do not split on commas: user names may contain them, as certificate subjects do.
     const names = args.names ?? [];
     if (names.length === 0) throw new MissingName('user');
     const cluster = await context.connect();
@@ -27,7 +27,7 @@ export const command = defineCommand({
   },
 });
 
-/** Whoever gets the name next would have the same rights. */
+/** Reports the user's remaining ACLs, which a future user with the same name would inherit. */
 async function noteAcls(context: Context, cluster: Cluster, name: string): Promise<void> {
   const left = await listAcls(cluster, { principal: `User:${name}` }, allAcls).catch(() => []);
   if (left.length > 0)

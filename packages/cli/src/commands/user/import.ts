@@ -1,6 +1,6 @@
 /**
- * `jackdaw user import`: the SCRAM users of a Kafka, from its metadata files. They log in here with the passwords that they have
- * there, which nobody needs to know. Salts and keys are never printed.
+ * `jackdaw user import`: imports SCRAM users from a Kafka cluster's metadata files. Users keep their passwords, which the
+ * operator need not know. Salts and keys are never printed.
  */
 import { importUsers, type ImportedUser } from '@jackdaw/client';
 import { isSelected } from '@jackdaw/mirror';

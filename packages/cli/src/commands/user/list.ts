@@ -1,5 +1,5 @@
 /**
- * `jackdaw user list`: who can log in with a password that the cluster keeps.
+ * `jackdaw user list`: lists the users that have SCRAM credentials.
  */
 import { listUsers } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';

@@ -1,5 +1,5 @@
 /**
- * `jackdaw user password`: another password, for all mechanisms that the user has.
+ * `jackdaw user password`: changes a user's password, by default for all of the user's mechanisms.
  */
 import { setPassword, type ScramMechanismName } from '@jackdaw/client';
 import { defaultIterations, expectUser, mechanismsOf, withMechanisms } from '../../access/user-options.ts';
@@ -16,7 +16,7 @@ export const command = defineCommand({
     const user = await expectUser(cluster, args.name);
     const known = Object.keys(user.mechanisms) as ScramMechanismName[];
     const password = await newPassword(context, args, user.name);
-    // What made guessing slow before must not become quick again.
+    // Never lower the iteration count by default, because that would make the password easier to brute-force.
     const iterations = args.iterations ?? Math.max(defaultIterations, ...Object.values(user.mechanisms));
     await setPassword(cluster, user.name, { password, mechanisms: given ?? known, iterations });
     const left = known.filter((mechanism) => given?.includes(mechanism) === false);
