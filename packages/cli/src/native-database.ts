@@ -1,20 +1,20 @@
 /**
- * Whether this system has a build of LevelDB, in which a broker keeps the metadata.
+ * Checks that this system has a compatible build of LevelDB, in which a broker stores its metadata.
  *
- * Builds for ARM processors need glibc. On Alpine, which has musl, one would be loaded all the same, and run without its locks.
+ * The ARM builds require glibc. On Alpine, which uses musl, such a build would still load but its locks would not work.
  */
 import { CommandError } from './failure.ts';
 
 export interface System {
   readonly platform: string;
   readonly arch: string;
-  /** Of glibc; undefined where there is another C library. */
+  /** The glibc version, or undefined with a different C library. */
   readonly glibc: string | undefined;
 }
 
 export function expectNativeDatabase(system: System = thisSystem()): void {
   const { platform, arch, glibc } = system;
-  // On x64 there is a build for either library; without one, loading fails and says so.
+  // On x64 there are builds for both C libraries. On unsupported systems, loading fails with its own error.
   if (platform !== 'linux' || !['arm', 'arm64'].includes(arch) || glibc !== undefined) return;
   throw new CommandError('UNSUPPORTED_SYSTEM', `brokers need glibc on ${arch} processors, and this system has musl`, {
     hint: 'use a system or an image with glibc, such as node:24-bookworm-slim; all commands for clients work here',
@@ -28,7 +28,7 @@ function thisSystem(): System {
 }
 
 function glibcVersion(): string | undefined {
-  // It would look up the names of all peers.
+  // Without this, the report would resolve the host name of every connected peer.
   if (process.report !== undefined) Object.assign(process.report, { excludeNetwork: true });
   const report: unknown = process.report?.getReport();
   const header: unknown = typeof report === 'object' && report !== null ? Reflect.get(report, 'header') : undefined;

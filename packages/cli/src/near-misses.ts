@@ -1,9 +1,10 @@
 /**
- * What somebody meant whose words are no command here: `topics`, `list topics`, `get topic orders`, `kafka-topics --list`.
+ * Suggests the intended command for an invalid one, such as `topics`, `list topics`, `get topic orders` or `kafka-topics
+ * --list`.
  *
- * A command is a thing and what to do with it. Both are looked for in either order, by their names, by the words that other tools
- * have for them, and with letters that went wrong; options that say what to do, as Kafka's tools have them, count as words. The
- * rest is repeated behind the command. Only what the parser takes is suggested, so that it can be typed as it is printed.
+ * A command consists of a noun and a verb. Both are matched in either order, by name, by other tools' synonyms, and allowing
+ * for typos. Action options in the style of Kafka's tools count as verbs. The remaining arguments are appended. Only command
+ * lines that parse are suggested, so a suggestion can be run as printed.
  */
 import { shellWord, withoutSecret } from './call.ts';
 import type { CommandGroup } from './command.ts';
@@ -13,7 +14,7 @@ import { groups, namesOf, singles } from './manifest.ts';
 import { parseCommandLine } from './parser.ts';
 import { optionNames } from './typed-command.ts';
 
-/** Other names of things, and of Kafka's tools without `kafka-` and `.sh`: a group of commands, or one of them. */
+/** Maps noun synonyms, and the names of Kafka's tools without `kafka-` and `.sh`, to a command group or a command. */
 const otherThings: ReadonlyMap<string, string> = new Map([
   ...['reassignment', 'reassign-partition'].map((word) => [word, 'partition'] as const),
   ...['consumer-group', 'consumergroup', 'offset', 'lag'].map((word) => [word, 'group'] as const),
@@ -33,7 +34,7 @@ const otherThings: ReadonlyMap<string, string> = new Map([
   ['ping', 'doctor'],
 ]);
 
-/** Words for one and the same deed; what stands first is tried first. */
+/** Groups of synonymous verbs, each in order of preference. */
 const deeds: readonly (readonly string[])[] = [
   ['list', 'ls', 'show', 'get', 'all', 'verify'],
   ['describe', 'info', 'show', 'get', 'list', 'inspect', 'view', 'details'],
@@ -44,12 +45,12 @@ const deeds: readonly (readonly string[])[] = [
   ['drain', 'evacuate', 'decommission'],
   ['down', 'stop', 'halt', 'shutdown'],
 ];
-/** These are about a thing that was named: `broker status`. */
+/** The verb groups that apply when the noun is given explicitly, as in `broker status`. */
 const deedsWithThing: readonly (readonly string[])[] = [...deeds, ['status', 'health', 'describe', 'info', 'list']];
 
-/** Options of Kafka's tools that are commands here. */
+/** Matches the options of Kafka's tools that correspond to subcommands in this CLI. */
 const deedOption = /^--(list|create|delete|describe|alter|add|remove|reset-offsets|execute|verify)$/;
-/** Options without a value; behind any other one stands its own. */
+/** Matches options that take no value. Any other option is assumed to be followed by its value. */
 const flagOption = /^(-[qvyhwe]|--(no|if|all|exclude|under|unavailable|at)-.*)$/;
 const flagOptions: ReadonlySet<string> = new Set(
   ['all', 'quiet', 'verbose', 'yes', 'help', 'watch', 'exit', 'force', 'from-beginning', 'execute', 'members', 'state'].map(
@@ -60,11 +61,11 @@ const flagOptions: ReadonlySet<string> = new Set(
 interface Meant {
   readonly path: string;
   readonly operands: readonly string[];
-  /** Of letters that went wrong, one is less sure than of another tool's word. */
+  /** A penalty used to rank suggestions; lower is better. A typo match costs more than a synonym. */
   readonly doubt: number;
 }
 
-/** Of kafka-configs, for topics and groups: `topic config set orders retention.ms=1`. */
+/** Translates a kafka-configs command line for a topic or group, for example into `topic config set orders retention.ms=1`. */
 function configCommand(argv: readonly string[]): string[] | undefined {
   if (!/^(kafka-)?configs?(\.sh|\.bat)?$/.test(argv[0] ?? '')) return undefined;
   const valueOf = (option: string): string | undefined => (argv.includes(option) ? argv[argv.indexOf(option) + 1] : undefined);
@@ -79,14 +80,14 @@ function configCommand(argv: readonly string[]): string[] | undefined {
   return [thing, 'config', 'get', name];
 }
 
-/** The words behind the program's name that were most likely meant; undefined when nothing is near. */
+/** Returns the most likely intended arguments, or undefined if no command is close. */
 export async function commandMeant(argv: readonly string[]): Promise<string | undefined> {
   const ofConfigs = configCommand(argv);
   if (ofConfigs !== undefined) return written(ofConfigs);
   const { words, options } = parted(argv);
   const candidates = candidatesFor(words).toSorted((a, b) => a.doubt - b.doubt);
   const likely = candidates.filter(({ doubt }) => doubt <= (candidates[0]?.doubt ?? 0) + 1);
-  // Everything that was typed, then without the options that the command does not have.
+  // Try first with all options, then without those that the command does not support.
   for (const optionsFor of [(): typeof options => options, knownOptions]) {
     for (const { path, operands } of likely) {
       const command = path.split(' ');
@@ -102,7 +103,7 @@ function written(words: readonly string[]): string {
   return words.map((word) => shellWord(withoutSecret(word))).join(' ');
 }
 
-/** An option, and its value if it has one. */
+/** An option followed by its value, if it has one. */
 type Option = readonly string[];
 
 async function knownOptions(command: readonly string[], options: readonly Option[]): Promise<readonly Option[]> {
@@ -117,7 +118,9 @@ function isTaken(argv: readonly string[]): Promise<boolean> {
   );
 }
 
-/** Words, of which the first says what or what to do, and options with their values. */
+/**
+ * Splits a command line into positional arguments and options. An action option such as `--list` becomes the second positional.
+ */
 function parted(argv: readonly string[]): { readonly words: readonly string[]; readonly options: readonly Option[] } {
   const words: string[] = [];
   const options: Option[] = [];
@@ -150,7 +153,7 @@ function candidatesFor(words: readonly string[]): Meant[] {
   const behind = second === undefined ? [] : [second, ...others];
   const inOrder = thingsCalled(first).flatMap((thing) => commandsFor(thing, behind));
   const swapped = second === undefined ? [] : thingsCalled(second).flatMap((thing) => commandsFor(thing, [first, ...others]));
-  // Without a thing it is about topics, unless only others can be treated like that.
+  // For a verb without a noun, prefer the topic command, and fall back to other groups that have the verb.
   const byDeed = groups.flatMap((group) => {
     const more = group.name === 'topic' ? 2 : 4;
     return deedsIn(group, first, deeds).map(({ name, doubt }) => {
@@ -165,7 +168,7 @@ interface Called {
   readonly doubt: number;
 }
 
-/** Groups and commands by one of their names. */
+/** Returns the groups and commands that match a noun by name, alias, synonym or typo. */
 function thingsCalled(typed: string): Called[] {
   const word = typed.toLowerCase().replace(/^kafka-|\.(sh|bat)$/g, '');
   const known = new Map([
@@ -179,7 +182,7 @@ function thingsCalled(typed: string): Called[] {
   return near === undefined ? [] : [{ name: known.get(near) as string, doubt: 3 }];
 }
 
-/** What can be done with a thing, when these words stand beside it. */
+/** Returns the candidate commands for a noun, given the arguments that accompany it. */
 function commandsFor({ name, doubt }: Called, words: readonly string[]): Meant[] {
   const group = groups.find((one) => one.name === name);
   if (group === undefined) return [{ path: name, operands: words, doubt }];
@@ -189,11 +192,11 @@ function commandsFor({ name, doubt }: Called, words: readonly string[]): Meant[]
   if (word === undefined) return [{ path: `${name} ${usual}`, operands: [], doubt }];
   const known = deedsIn(group, word, deedsWithThing);
   if (known.length > 0) return known.map((deed) => ({ path: `${name} ${deed.name}`, operands, doubt: doubt + deed.doubt }));
-  // `topic orders`: the name of one.
+  // In a command like `topic orders`, the second argument names a resource to describe.
   return list.includes('describe') ? [{ path: `${name} describe`, operands: words, doubt: doubt + 4 }] : [];
 }
 
-/** Commands of a group for which the word stands, in the words of `synonyms` too. */
+/** Returns the group's commands that match a verb by name, synonym or typo. */
 function deedsIn(group: CommandGroup, word: string, synonyms: readonly (readonly string[])[]): Called[] {
   const known = new Map(
     group.commands.flatMap((entry) => namesOf(entry).map((one) => [one, namesOf(entry)[0] as string] as const)),

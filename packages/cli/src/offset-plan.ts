@@ -1,5 +1,5 @@
 /**
- * Where a group's offsets would go: a target turned into an offset for each partition, within what its log holds.
+ * Plans a group's offset reset: resolves the target to an offset per partition, clamped to the log's range.
  */
 import {
   fetchGroupPositions,
@@ -25,7 +25,7 @@ export interface PlannedOffset extends TopicPartition {
 }
 
 export interface PlanRow extends TopicPartition {
-  /** Null when the group has committed nothing for it. */
+  /** Null if the group has no committed offset for this partition. */
   readonly currentOffset: number | null;
   readonly newOffset: number;
 }
@@ -34,7 +34,7 @@ interface Situation {
   readonly current: number | undefined;
   readonly earliest: number;
   readonly latest: number;
-  /** Offset that a time or another group points to. */
+  /** The offset that a timestamp, a plan file or another group resolves to. */
   readonly pointed: number | undefined;
 }
 
@@ -61,7 +61,7 @@ export async function planOffsets(
   });
 }
 
-/** The offset to go to, brought into the log's range; undefined when the target says nothing about the partition. */
+/** Returns the new offset, clamped to the log's range. Undefined if the target does not cover this partition. */
 export function newOffsetOf(target: ResetTarget, { current, earliest, latest, pointed }: Situation): number | undefined {
   const within = (offset: number): number => Math.min(Math.max(offset, earliest), latest);
   switch (target.kind) {
@@ -112,7 +112,7 @@ async function offsetsAt(cluster: Cluster, partitions: readonly TopicPartition[]
   return new Map(found.map((one) => [partitionKey(one.topic, one.partition), one.offset]));
 }
 
-/** Lines of topic,partition,offset, as `--export` and kafka-consumer-groups print them, or as a spreadsheet saves them. */
+/** Reads a CSV file of topic,partition,offset, as written by `--export`, kafka-consumer-groups or a spreadsheet. */
 export function readPlanFile(file: string): Map<string, PlannedOffset> {
   const plan = new Map<string, PlannedOffset>();
   const lines = readTextFile(file).split(/\r\n|\r|\n/);

@@ -1,18 +1,18 @@
 /**
- * Results of requests about several things: a line for each, and the exit code that sums them up.
+ * Prints the per-resource results of a batch operation and derives the exit code.
  *
- * All done is 0, all failed 1, some of both 4 (partial), so that scripts see a failure that hides between successes.
+ * The code is 0 if all succeeded, 1 if all failed and 4 for a mix, so that scripts can detect a partial failure.
  */
 import type { Outcome } from '@jackdaw/client';
 import { describeFailure, exitCodes, failureLines, type ExitCode } from './failure.ts';
 import type { Listing, Output } from './output/output.ts';
 
 export interface OutcomeTexts {
-  /** "created", "deleted" */
+  /** The status shown for a success, such as "created" or "deleted". */
   readonly done: string;
-  /** Line of `-o kafka` for a success; undefined for none. */
+  /** Formats the `-o kafka` line for a success. If omitted, nothing is printed. */
   readonly kafkaDone?: (name: string) => string;
-  /** Line of `-o kafka` for a failure. */
+  /** Formats the `-o kafka` line for a failure. */
   readonly kafkaFailed?: (name: string, message: string) => string;
 }
 
@@ -34,14 +34,17 @@ export async function printOutcomes(out: Output, outcomes: readonly Outcome[], t
   return sumUp(outcomes);
 }
 
-/** What was done in a table, and what failed below it; programs get both in one list. The rows are those of the outcomes. */
+/**
+ * Prints the successes as a table and the failures below it. Machine-readable formats list both. The listing must have one row
+ * per outcome, in the same order.
+ */
 export async function printDone<Row>(out: Output, outcomes: readonly Outcome[], listing: Listing<Row>): Promise<void> {
   const rows = out.isForPeople ? listing.rows.filter((_row, i) => outcomes[i]?.error === undefined) : listing.rows;
   if (rows.length > 0 || !out.isForPeople) await out.listing({ ...listing, rows });
   tellFailures(out, outcomes);
 }
 
-/** A line for each that failed, with its name, and each hint once. */
+/** Prints an error line for each failed resource, followed by the distinct hints. */
 export function tellFailures(out: Output, outcomes: readonly Outcome[]): void {
   const lines = outcomes.flatMap(({ name, error }) => {
     if (error === undefined) return [];

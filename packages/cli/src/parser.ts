@@ -1,9 +1,8 @@
 /**
- * The manifest turned into a yargs parser.
+ * Builds the yargs parser from the command manifest.
  *
- * Commands are declared from the manifest; the file of one is loaded by its (asynchronous) builder when yargs has found out
- * that it is meant. Handlers only note which command it was: it runs after parsing, so that its failures cannot be taken for
- * wrong usage.
+ * A command's module is loaded by its asynchronous builder once yargs has selected the command. Handlers only record the
+ * selection. The command runs after parsing, so that its failures are not mistaken for usage errors.
  */
 import yargs, { type Argv } from 'yargs';
 import type { Command, CommandEntry, GlobalArgs } from './command.ts';
@@ -19,7 +18,7 @@ export interface Selection {
   readonly endsInOrder: boolean;
 }
 
-/** What yargs complains about; the words are looked at again to suggest the right ones. */
+/** A usage error reported by yargs. The arguments are examined again later to suggest a correction. */
 export class ParseFailure extends UsageError {
   readonly unknownNames: readonly string[];
 
@@ -29,7 +28,7 @@ export class ParseFailure extends UsageError {
   }
 }
 
-/** The command that is meant, or undefined when help was printed instead. Throws UsageError. */
+/** Returns the selected command, or undefined if help was printed instead. Throws UsageError. */
 export async function parseCommandLine(argv: readonly string[]): Promise<Selection | undefined> {
   let selection: Selection | undefined;
   const select = (found: Selection): void => {
@@ -53,7 +52,7 @@ export async function parseCommandLine(argv: readonly string[]): Promise<Selecti
 
 interface PlacedCommand {
   readonly entry: CommandEntry;
-  /** The words that call it. */
+  /** The command's full name, such as `topic create`. */
   readonly path: string;
 }
 
@@ -73,10 +72,10 @@ function addCommand(parser: Argv<GlobalArgs>, { entry, path }: PlacedCommand, se
   );
 }
 
-/** Before each word that stands after `--`: yargs would drop such words, or take `-x` for an option. */
+/** A prefix added to each argument after `--`. Without it, yargs would drop those arguments or parse `-x` as an option. */
 const operandMark = '\u0000';
 
-/** The words after `--` as operands, whatever they begin with. */
+/** Marks the arguments after `--` as positional, even if they start with a dash. */
 function withOperands(argv: readonly string[]): string[] {
   const end = argv.indexOf('--');
   return end < 0 ? [...argv] : [...argv.slice(0, end), ...argv.slice(end + 1).map((word) => operandMark + word)];
@@ -90,12 +89,12 @@ function plainValues(args: GlobalArgs): GlobalArgs {
   return Object.fromEntries(Object.entries(args).map(([name, value]) => [name, plain(value)])) as unknown as GlobalArgs;
 }
 
-/** Global options and the manner of parsing; also used to list a command's options. */
+/** Creates a parser with the global options and parsing rules. Also used to list a command's options. */
 export function baseParser(argv: readonly string[]): Argv<GlobalArgs> {
   const global = 'Everywhere:';
   const parser = yargs([...argv])
     .scriptName('jackdaw')
-    // All texts are English, and yargs' own are read again to explain them.
+    // Force English: all other output is English, and yargs' messages are parsed to explain errors.
     .locale('en')
     .parserConfiguration({
       'dot-notation': false,
@@ -135,8 +134,8 @@ export function baseParser(argv: readonly string[]): Argv<GlobalArgs> {
 }
 
 /**
- * Before a command's handler runs, yargs renders its help, in case the handler fails and the help is wanted: 20 ms of CPU
- * for each command. Here failures show no help, and `--help` does not come by that.
+ * Stops yargs from rendering the help text before every handler in case it fails, which costs 20 ms of CPU. Failures show no
+ * help in this CLI, and `--help` does not use that cache.
  */
 function withoutCachedHelp<Parser>(parser: Parser): Parser {
   const { getInternalMethods } = parser as { getInternalMethods?: () => { getUsageInstance(): { cacheHelpMessage(): void } } };

@@ -1,5 +1,5 @@
 /**
- * Where `jackdaw produce` sends its records: to a plain producer, or into one transaction that counts as a whole or not at all.
+ * The destination of `jackdaw produce`: a plain producer, or a single transaction for all records.
  */
 import {
   Producer,
@@ -14,7 +14,10 @@ import { UsageError } from './failure.ts';
 export interface ProduceSink {
   readonly isTransactional: boolean;
   send(record: ProducerRecord): Promise<Delivery>;
-  /** `isWhole`: everything that was to be sent has been, and nothing has failed so far. */
+  /**
+   * Closes the producer. A transaction is committed if `isWhole`, meaning that all records were sent without error, and aborted
+   * otherwise.
+   */
   finish(isWhole: boolean): Promise<void>;
 }
 
@@ -38,7 +41,7 @@ export async function openSink(
       try {
         if (isWhole) await producer.commit();
       } finally {
-        // Aborts what is still open.
+        // Closing aborts the transaction if it is still open.
         await producer.close();
       }
     },

@@ -1,8 +1,8 @@
 /**
- * Parses a command line, runs the command, prints its failure, and closes what it opened.
+ * Parses a command line, runs the command, reports any failure and releases its resources.
  *
- * The first Ctrl-C aborts the context's signal, and commands that have something to bring to an end do so; the others, and a
- * second Ctrl-C, end the process at once.
+ * For commands with a graceful shutdown, the first Ctrl-C aborts the context's signal. For other commands, or on a second
+ * Ctrl-C, the process exits immediately.
  */
 import type { Cluster } from '@jackdaw/client';
 import { loadCodecs } from './broker-package.ts';
@@ -44,7 +44,7 @@ interface Failed {
 
 async function report(error: unknown, { argv, args, context }: Failed): Promise<ExitCode> {
   if (isBrokenPipe(error)) return exitCodes.done;
-  // A converter's error arrives as yargs' own kind, with our text.
+  // yargs rethrows an option converter's error as a YError with the same message.
   const wrong = error instanceof Error && error.name === 'YError' ? new ParseFailure(error.message, []) : error;
   const explained = wrong instanceof ParseFailure ? await explainParseFailure(wrong, argv) : wrong;
   const described = describeFailure(explained);
@@ -60,13 +60,13 @@ function causeText(error: Error): string {
   return error.cause instanceof Error ? `caused by ${error.cause.stack ?? error.cause.message}` : '';
 }
 
-/** A full disk, for example. */
+/** Throws if writing to stdout failed for a reason other than a closed pipe, such as a full disk. */
 function expectWritten(failure: Error | undefined): void {
   if (failure === undefined || isBrokenPipe(failure)) return;
   throw new CommandError('OUTPUT', `standard output cannot be written: ${failure.message}`, { cause: failure });
 }
 
-/** `jackdaw consume t | head` ends the pipe early; that is no failure. */
+/** Whether the error is a closed pipe, as in `jackdaw consume t | head`, which is not a failure. */
 function isBrokenPipe(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EPIPE';
 }
@@ -85,7 +85,7 @@ function openContext({ args, endsInOrder }: Selection): OpenContext {
     if (stop.signal.aborted || !endsInOrder) process.exit(exitCodes.interrupted);
     stop.abort();
   };
-  // When a terminal closes, the kernel and the shell both say so: that is one signal, not an impatient second.
+  // When a terminal closes, both the kernel and the shell send SIGHUP. The second one must not force an immediate exit.
   const onHangup = (): void => {
     if (!stop.signal.aborted) onSignal();
   };
@@ -101,7 +101,7 @@ function openContext({ args, endsInOrder }: Selection): OpenContext {
   };
   process.stdout.on('error', onOutputError);
   for (const stream of [process.stdout, process.stderr]) {
-    // What is still on its way when we are done may fail too, and ends nothing.
+    // Buffered output may still fail after the command has finished, which must not crash the process.
     if (!stream.listeners('error').includes(ignoreLateError)) stream.on('error', ignoreLateError);
   }
   let connecting: Promise<Cluster> | undefined;

@@ -1,13 +1,13 @@
 /**
- * Reads a segment file batch by batch, whatever its size, and its two indexes.
+ * Reads a segment file of any size batch by batch, as well as its offset and time indexes.
  *
- * Only one batch is in memory at a time. The file may belong to a running broker: what is not whole at its end is reported as
- * trailing bytes, not as damage.
+ * Only one batch is in memory at a time. The file may belong to a running broker, so an incomplete last batch is reported as
+ * trailing bytes rather than as corruption.
  */
 import { closeSync, openSync, readSync, fstatSync, readFileSync } from 'node:fs';
 import { endOfBatch, isValidCrc, readBatchHeader, type BatchHeader } from '@jackdaw/protocol';
 
-/** A batch is at most what a broker takes; a longer length is damage. */
+/** An upper bound on the size of any batch that a broker accepts. A larger length indicates corruption. */
 const maxBatchBytes = 512 * 1024 * 1024;
 const prefixBytes = 17;
 
@@ -24,7 +24,7 @@ export interface SegmentEnd {
   readonly trailingBytes: number;
 }
 
-/** Calls `onBatch` for every whole batch until it returns false. Throws CorruptRecordError where a batch cannot be one. */
+/** Calls `onBatch` for each complete batch until it returns false. Throws CorruptRecordError for an invalid batch header. */
 export function readSegment(file: string, maxBytes: number, onBatch: (batch: SegmentBatch) => boolean): SegmentEnd {
   const fd = openSync(file, 'r');
   try {
@@ -62,7 +62,10 @@ export interface OffsetIndexEntry {
   readonly position: number;
 }
 
-/** Entries of a .index file: relative offset and position, 4 bytes each; a zero entry ends it (preallocation). */
+/**
+ * Reads a .index file. Each entry is a 4-byte relative offset and a 4-byte position. A zero entry marks the start of
+ * preallocated space.
+ */
 export function readOffsetIndex(file: string, baseOffset: number): OffsetIndexEntry[] {
   const bytes = readFileSync(file);
   const entries: OffsetIndexEntry[] = [];
@@ -80,7 +83,7 @@ export interface TimeIndexEntry {
   readonly offset: number;
 }
 
-/** Entries of a .timeindex file: timestamp in 8 bytes, relative offset in 4. */
+/** Reads a .timeindex file. Each entry is an 8-byte timestamp and a 4-byte relative offset. */
 export function readTimeIndex(file: string, baseOffset: number): TimeIndexEntry[] {
   const bytes = readFileSync(file);
   const entries: TimeIndexEntry[] = [];

@@ -1,5 +1,5 @@
 /**
- * The options of `server` commands, and the configuration that they, the environment and a file make together.
+ * Defines the options of the `server` commands, and loads the broker config from them, the environment and a config file.
  */
 import type { Argv } from 'yargs';
 import type { LoadedConfig } from '@jackdaw/broker';
@@ -37,7 +37,7 @@ export function serverOptions(yargs: Argv<GlobalArgs>): Argv<ServerArgs> {
 
 type GoodConfig = Extract<LoadedConfig, { ok: true }>;
 
-/** The configuration and what to warn of; throws with all mistakes at once. */
+/** Loads the broker config and its warnings. If it is invalid, reports all errors and throws. */
 export async function loadServerConfig(args: ServerArgs, context: Context): Promise<GoodConfig> {
   const loadConfig = await fromBroker('loadConfig');
   const flags = new Map<string, string>();
@@ -53,7 +53,7 @@ export async function loadServerConfig(args: ServerArgs, context: Context): Prom
   const load = (): LoadedConfig => loadConfig({ file: args.config, env: context.env, sets, flags });
   let loaded = load();
   if (loaded.ok && args.instance !== undefined) {
-    // The last one counts.
+    // Append these settings so that they override earlier ones.
     for (const [key, value] of instanceSettings(loaded.config, args.instance)) sets.push(`${key}=${value}`);
     loaded = load();
   }

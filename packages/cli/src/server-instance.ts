@@ -1,22 +1,22 @@
 /**
- * Several brokers on one machine from one configuration: what the second and each further one has to have otherwise.
+ * Derives the settings that let several brokers run on one machine from a single config (`--instance`).
  *
- * A broker uses one core, so a machine with eight of them has room for several. Each finds the cluster through the first one.
+ * A broker uses one core, so a larger machine can host several. Each additional instance joins the cluster through the first.
  */
 import type { BrokerConfig } from '@jackdaw/broker';
 import { hostname } from 'node:os';
 
-/** Room for the listeners of one broker. */
+/** The port offset between instances, which leaves room for one broker's listeners. */
 const portStep = 10;
-/** Numbers of brokers of one configuration lie apart by this, so that other machines can count from 1 as well. */
+/** The node id offset between instances, large enough that different machines can use consecutive base ids. */
 const idStep = 1_000;
-/** A quorum of more voters on one machine is no safer. */
+/** The maximum number of voters on a single machine. More would add no safety. */
 const votersOfOneMachine = 3;
 
-/** Keys and values that go before those of the configuration. `instance` counts from 1. */
+/** Returns the config overrides for an instance. Instances are numbered from 1. */
 export function instanceSettings(config: BrokerConfig, instance: number): Map<string, string> {
   const settings = new Map<string, string>();
-  // Replicas of a partition are to be on different machines.
+  // Use the host name as the rack, so that a partition's replicas are placed on different machines.
   if (config.rack === null) settings.set('broker.rack', hostname());
   if (instance === 1) return settings;
   const { view, controllerListener, logDirs, metadataLogDir, admin } = config;

@@ -1,8 +1,9 @@
 /**
- * Where the cluster is and how to get in: from flags, environment, a profile, a properties file.
+ * Resolves the connection settings from flags, environment variables, a profile and a properties file.
  *
- * Order of say, highest first: -b, JACKDAW_BOOTSTRAP_SERVER (or …_SERVERS), bootstrap.servers of -X, --command-config or the
- * profile, then localhost:9092. A profile is a properties file in $XDG_CONFIG_HOME/jackdaw (or ~/.config/jackdaw).
+ * The bootstrap servers come from, in order of precedence: -b, JACKDAW_BOOTSTRAP_SERVER (or …_SERVERS), bootstrap.servers in
+ * -X, --command-config or the profile, and finally localhost:9092. A profile is a properties file in $XDG_CONFIG_HOME/jackdaw
+ * (or ~/.config/jackdaw).
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -19,11 +20,14 @@ import { securityOptions } from './input/security.ts';
 export interface ConnectionSettings {
   readonly bootstrap: string;
   readonly client: Pick<ClientOptions, 'bootstrapServers' | 'tls' | 'sasl'>;
-  /** Undefined: that of the cluster. */
+  /** The schema registry's URL. If undefined, the cluster's own registry is used. */
   readonly registryUrl: string | undefined;
-  /** What Confluent's clients are told of the login there; undefined: nothing. */
+  /**
+   * The registry credentials from Confluent's `basic.auth.*` properties. `isInherited` means that the SASL credentials are
+   * reused.
+   */
   readonly registryLogin: { readonly userInfo: string | undefined; readonly isInherited: boolean };
-  /** Of properties that have no effect. */
+  /** Warnings about properties that have no effect. */
   readonly warnings: readonly string[];
 }
 
@@ -55,7 +59,7 @@ function nonEmpty(value: string | undefined): string | undefined {
   return value === undefined || value.trim() === '' ? undefined : value.trim();
 }
 
-/** Of another cluster: from a file, or just its address. */
+/** Returns the client properties of a mirror's source cluster, given as a properties file or as bootstrap addresses. */
 export function sourceProperties(source: string, env: Env): Map<string, string> {
   if (!existsSync(source) && /^[\w.[\]:-]+:\d+(,[\w.[\]:-]+:\d+)*$/.test(source)) return new Map([['bootstrap.servers', source]]);
   const properties = effectiveProperties([readProperties(source, '--source')], { env, readFile: readTextFile });

@@ -1,12 +1,12 @@
 /**
- * Which command a command line is about, right or wrong, and which options that has: for completion, and to explain mistakes.
+ * Identifies the command and its options from a possibly invalid command line, for completion and error explanations.
  */
 import yargs from 'yargs';
 import type { CommandEntry, CommandGroup } from './command.ts';
 import { groups, namesOf, singles } from './manifest.ts';
 import { baseParser } from './parser.ts';
 
-/** Every long option of the command in `argv`, and the global ones. */
+/** Returns the long option names of the command in `argv`, including the global options. */
 export async function optionNames(argv: readonly string[]): Promise<string[]> {
   const entry = findEntry(argv);
   const parser = baseParser([]);
@@ -15,7 +15,7 @@ export async function optionNames(argv: readonly string[]): Promise<string[]> {
   return [...new Set([...help.matchAll(/--([a-z][a-z0-9-]*)/g)].map((match) => match[1] as string))];
 }
 
-/** The manifest's entry that the words name, if they do. */
+/** Returns the manifest entry that the arguments name, if any. */
 export function findEntry(argv: readonly string[]): CommandEntry | undefined {
   return commandIn(argv).entry;
 }
@@ -26,7 +26,7 @@ interface Typed {
   readonly entry: CommandEntry | undefined;
 }
 
-/** As far as the words lead: to a group, or to a command. */
+/** Resolves the positional arguments as far as possible: to a group, a command, or neither. */
 export function commandIn(argv: readonly string[]): Typed {
   const words = yargs([...argv])
     .help(false)

@@ -1,5 +1,5 @@
 /**
- * Turns what the option parser says into an error that names the nearest right word.
+ * Converts the option parser's failures into usage errors that suggest a correction.
  */
 import type { CommandEntry, CommandGroup } from './command.ts';
 import { examples } from './examples.ts';
@@ -29,7 +29,7 @@ export async function explainParseFailure(failure: ParseFailure, argv: readonly 
   return new UsageError(`unknown option ${asOption.replace(/=.*$/s, '')}`, hint);
 }
 
-/** The words do not lead to a command. */
+/** Explains a command line that names no valid command. */
 async function explainCommand(failure: ParseFailure, argv: readonly string[]): Promise<UsageError> {
   const { group, words } = commandIn(argv);
   const meant = words.length === 1 && group !== undefined && argv.length === 1 ? undefined : await commandMeant(argv);
@@ -44,14 +44,14 @@ function didYouMean(command: string): string {
   return `did you mean \`jackdaw ${command}\`?`;
 }
 
-/** What `id` and `name` are of, where it is not what the group is called. */
+/** What a missing `id` or `name` argument is called, for groups where the group's name would be wrong. */
 const ownersOfIds: ReadonlyMap<string, string> = new Map([
   ['dev', 'broker'],
   ['quorum', 'node'],
   ['security', 'name'],
 ]);
 
-/** Of the operands in the command's usage line, the first one that was not given. */
+/** Builds the error for the first required positional argument that is missing. */
 function missingOperand(
   { group, entry }: { readonly group: CommandGroup | undefined; readonly entry: CommandEntry },
   given: number,
@@ -61,7 +61,7 @@ function missingOperand(
   return new MissingName(isOfGroup ? (ownersOfIds.get(group.name) ?? group.name) : operand);
 }
 
-/** An example of the command that was called, for what has no better hint. */
+/** Returns an example of the invoked command, as a fallback hint. */
 export function exampleHint(argv: readonly string[]): string | undefined {
   const { group, entry } = commandIn(argv);
   if (entry === undefined) return undefined;

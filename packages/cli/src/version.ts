@@ -1,10 +1,10 @@
 /**
- * The version that this program was published under.
+ * Reads the CLI's version from its package.json.
  */
 import { readFileSync } from 'node:fs';
 
 export function readVersion(): string {
-  // The same distance from src/ (never run) and from dist/src/ would not hold; this file only runs from dist/src.
+  // The path is relative to dist/src, because this module only runs from the build output.
   const text = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
   const content: unknown = JSON.parse(text);
   const hasVersion = typeof content === 'object' && content !== null && 'version' in content;

@@ -1,5 +1,5 @@
 /**
- * `jackdaw acl`, `jackdaw user` and `jackdaw quota` as processes, against a broker with an authorizer.
+ * Tests the `jackdaw acl`, `jackdaw user` and `jackdaw quota` commands against a broker with an authorizer.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -27,7 +27,7 @@ function run(words: string, input?: string): Promise<Finished> {
   return jackdaw(args, input === undefined ? {} : { input });
 }
 
-/** One after the other: each says what the one before it has done. */
+/** Runs the commands in order and checks each one's exit code and output. Later steps depend on earlier ones. */
 async function expectOutputs(steps: readonly (readonly [words: string, code: number, output: RegExp])[]): Promise<void> {
   for (const [words, code, output] of steps) {
     const { stdout, stderr, code: given } = await run(words);

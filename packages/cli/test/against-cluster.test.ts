@@ -1,5 +1,5 @@
 /**
- * Commands against a real cluster: set JACKDAW_TEST_BOOTSTRAP to its bootstrap servers, Jackdaw's or Apache Kafka's.
+ * Tests commands against a running Jackdaw or Apache Kafka cluster, whose address is in JACKDAW_TEST_BOOTSTRAP.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,5 +1,5 @@
 /**
- * What `consume -g` leaves to its group: everything that it did not print, however it ends.
+ * Tests group consumption with `jackdaw consume`. However the command exits, unprinted records remain available to the group.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -13,7 +13,7 @@ import { jackdaw } from './jackdaw-process.ts';
 const bootstrap = process.env['JACKDAW_TEST_BOOTSTRAP'] ?? '';
 const skip = bootstrap === '' ? 'JACKDAW_TEST_BOOTSTRAP is not set: nothing here was tested' : false;
 const topic = `cli-groups-${randomUUID().slice(0, 8)}`;
-/** More than pipes and sockets hold, so that a command whose reader is gone finds out. */
+/** Enough records to overflow the pipe and socket buffers, so that the command notices a closed reader. */
 const count = 2_000;
 const padding = '.'.repeat(1_000);
 let cluster: Cluster;

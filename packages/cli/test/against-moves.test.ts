@@ -1,5 +1,5 @@
 /**
- * The commands that move partitions, against a cluster of three: set JACKDAW_TEST_BOOTSTRAP to its bootstrap servers.
+ * Tests the reassignment commands against a three-broker cluster, whose address is in JACKDAW_TEST_BOOTSTRAP.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -39,7 +39,7 @@ after(async () => {
 
 test('partitions move, with progress, a limit and a way back', { skip, timeout: 120_000 }, async () => {
   assert.equal((await run(['topic', 'create', topic, '--replica-assignment', '1:2,2:1'])).code, 0);
-  // Several batches in each partition: the first one passes any limit.
+  // Write several batches per partition, because the first batch is never throttled.
   const records = Array.from({ length: 200 }, () => 'x'.repeat(2_000)).join('\n');
   for (const partition of ['0', '1']) assert.equal((await run(['produce', topic, '--partition', partition], records)).code, 0);
 
@@ -57,7 +57,7 @@ test('partitions move, with progress, a limit and a way back', { skip, timeout: 
   assert.deepEqual([list[0]?.partition, list[0]?.from, list[0]?.to], [0, [1, 2], [3, 1]]);
   assert.ok((list[0]?.totalBytes ?? 0) > 100_000 && (list[0]?.percent ?? 100) < 100);
   assert.match((await run(['partition', 'list', topic, '-o', 'kafka'])).stdout, /: replicas: 3,1,2\. adding: 3\. removing: 2\./);
-  // What is only arriving is not missing.
+  // A replica that is still being added does not count as under-replicated.
   assert.match((await run(['topic', 'list', '--topic', topic])).stdout, new RegExp(`^${topic} +2 +2 +ok$`, 'm'));
   assert.match((await run(['topic', 'describe', topic, '--under-replicated-partitions'])).stderr, /no partition is like that/);
   assert.doesNotMatch((await run(['cluster', 'health'])).stdout, new RegExp(`Under-replicated: .*${topic}`));

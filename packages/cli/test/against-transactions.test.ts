@@ -1,5 +1,5 @@
 /**
- * `jackdaw transaction` and `produce --transactional-id`, on a cluster that runs.
+ * Tests `jackdaw transaction` and `produce --transactional-id` against a running cluster.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

@@ -1,5 +1,5 @@
 /**
- * Brokers that do not serve yet say why, on their admin port.
+ * Tests that `jackdaw doctor` reports why a broker is not ready, using its admin port.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

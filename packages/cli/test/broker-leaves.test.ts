@@ -1,5 +1,5 @@
 /**
- * A broker leaves for good while a producer goes on: `jackdaw broker drain`, a stop, `jackdaw broker remove`.
+ * Tests decommissioning a broker under produce load: `jackdaw broker drain`, a shutdown, then `jackdaw broker remove`.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * Commands in hints can be typed as they are printed: they are about the cluster that the call was about.
+ * Tests that the commands in hints can be run as printed and target the same cluster as the original command.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

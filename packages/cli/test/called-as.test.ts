@@ -1,5 +1,5 @@
 /**
- * Hints name this program as the shell knows it where they are read: each is typed again here, in the same directory.
+ * Tests that hints use a program name that works in the user's shell, by running it from the same directory.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const bin = join(root, 'packages/cli/bin/jackdaw.js');
 
-/** Without what npm has told to this test. */
+/** The environment without the variables that npm sets. */
 const env: NodeJS.ProcessEnv = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')));
 
 function temporary(context: TestContext): string {
@@ -27,7 +27,7 @@ interface Call {
   readonly env?: Record<string, string>;
 }
 
-/** The program's name in the hint that ends the help; a shell takes it for this program, too. */
+/** Returns the program name from the hint at the end of the help text, after checking that a shell can run it. */
 function nameIn({ program: [file, ...args], cwd, env: more }: Call): string {
   const { stdout } = spawnSync(file, [...args, '--help'], { cwd, encoding: 'utf8', env: { ...env, ...more } });
   const [, name = ''] = /Begin with: (.+) dev up/.exec(stdout) ?? [];

@@ -1,5 +1,5 @@
 /**
- * `jackdaw cluster balance` against a cluster in which one broker has everything.
+ * Tests `jackdaw cluster balance` against a cluster in which one broker holds all replicas.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * A broker that crashes right after each start is not started for ever (B18).
+ * Tests that a broker that crashes right after each start is not restarted forever (B18).
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ after(() => {
   for (const directory of directories) rmSync(directory, { recursive: true, force: true });
 });
 
-/** One life of a broker that ends in a crash after `livedMs`. */
+/** Simulates one broker run that crashes after `livedMs`. */
 function crashAfter(directory: string, livedMs: number): void {
   let nowMs = 1_000;
   const loop = new CrashLoop(directory, () => nowMs);

@@ -1,5 +1,5 @@
 /**
- * What is said about a failure, and the exit code: 0 done, 1 failed, 2 usage, 3 unreachable, 4 partial.
+ * Tests error messages and exit codes: 0 success, 1 failure, 2 usage, 3 unreachable, 4 partial failure.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

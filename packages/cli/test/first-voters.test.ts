@@ -1,5 +1,5 @@
 /**
- * `jackdaw server format` for nodes whose configuration names no voters, as `kafka-storage format` does it.
+ * Tests that `jackdaw server format` sets the initial voters like `kafka-storage format` when the config has no static voters.
  */
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
@@ -24,7 +24,7 @@ interface Node {
   readonly file: string;
 }
 
-/** Nodes that know only where the quorum will be. */
+/** Writes configs for nodes that have quorum bootstrap servers but no static voters. */
 async function configured(context: TestContext, count: number, roles = 'broker,controller'): Promise<Node[]> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-voters-'));
   context.after(() => rmSync(directory, { recursive: true, force: true }));
@@ -68,7 +68,7 @@ async function start(context: TestContext, nodes: readonly Node[]): Promise<Clus
   return cluster;
 }
 
-/** Once a broker listens; the test's own limit ends the wait. */
+/** Retries until a broker accepts the connection. Only the test's timeout limits the wait. */
 async function connected(bootstrapServers: string): Promise<Cluster> {
   for (;;) {
     const cluster = await Cluster.connect({ bootstrapServers }).catch(() => null);

@@ -1,4 +1,4 @@
-/** The container's health check beside a broker process, as it runs in the image (deploy/Dockerfile). */
+/** Tests the container image's health check (deploy/Dockerfile) against a broker process. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,5 +1,5 @@
 /**
- * Runs the jackdaw command as a process, as a user does.
+ * Runs the jackdaw command as a child process.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,4 @@
-/** A broker is refused where its database would run without locks, and nowhere else. */
+/** Tests that a broker refuses to start only on systems where its database would run without locks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandError } from '../src/failure.ts';

@@ -1,12 +1,12 @@
 /**
- * Commands that are nearly right are answered with the one that was meant, as it can be typed.
+ * Tests that a nearly correct command line gets a runnable suggestion.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { commandMeant } from '../src/near-misses.ts';
 import { parseCommandLine } from '../src/parser.ts';
 
-/** What is typed, and what is meant. */
+/** Asserts that each input gets the expected suggestion, and that the suggestion parses. */
 async function expectMeant(cases: readonly (readonly [typed: string, meant: string])[]): Promise<void> {
   for (const [typed, meant] of cases) {
     assert.equal(await commandMeant(typed.split(' ')), meant, typed);
@@ -60,7 +60,7 @@ test("Kafka's tools, with their options where the command has them", () =>
     ['kafka-configs --alter --entity-type topics --entity-name t --add-config a=1,b=2', 'topic config set t a=1 b=2'],
     ['kafka-configs.sh --describe --topic t', 'topic config get t'],
     ['kafka-configs --alter --entity-type groups --entity-name g --delete-config a,b', 'group config unset g a b'],
-    // Nothing of it can be repeated: an example of the command.
+    // None of the arguments can be reused, so the command's example is suggested.
     ['kafka-acls --add --allow-principal User:alice --operation Read', 'acl allow alice produce --topic orders'],
   ]));
 

@@ -1,5 +1,5 @@
 /**
- * The one file that `bin/jackdaw.js` starts says and does what the single modules do (docs/decisions/0010-one-file-to-start.md).
+ * Tests that the single-file bundle behaves like the individual modules (docs/decisions/0010-one-file-to-start.md).
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -11,7 +11,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 
 const binaries = new URL('../../bin/', import.meta.url);
 
-/** What it prints on standard output, run as a user of the default locale. */
+/** Runs the program in the default locale and returns its standard output. */
 function outputOf(program: string, args: readonly string[]): string {
   const env = { PATH: process.env['PATH'], NO_COLOR: '1' };
   return execFileSync(process.execPath, [fileURLToPath(new URL(program, binaries)), ...args], { env, encoding: 'utf8' });
@@ -23,7 +23,7 @@ test('npm run build has made the one file, and it is as new as the modules', () 
   assert.ok(made >= compiled, 'run npm run build');
 });
 
-/** Starts the one file of a copy of the directory, as another installation would have it; says whether its cache was taken. */
+/** Loads the bundle from the given directory in a new process, and returns whether its bytecode cache was used. */
 function isCachedIn(directory: string, flags: readonly string[] = []): boolean {
   const code = `import { loadBundle } from ${JSON.stringify(pathToFileURL(join(directory, 'bin/bundle.js')).href)};
 const { exports, isCached } = loadBundle();
@@ -41,7 +41,7 @@ test('V8 takes the bytecode that the build made, and does without where it does 
   const copy = mkdtempSync(join(tmpdir(), 'jackdaw-one-file-'));
   context.after(() => rmSync(copy, { recursive: true }));
   for (const name of ['bin/bundle.js', 'dist/jackdaw.cjs']) cpSync(join(cli, name), join(copy, name));
-  // Beside it there are no packages, so what it imports is looked for where it was.
+  // The copy has no node_modules, so link to the original one.
   symlinkSync(fileURLToPath(new URL('../../../node_modules', binaries)), join(copy, 'node_modules'));
   assert.equal(isCachedIn(copy), false, 'there is none');
   const cache = readFileSync(join(cli, 'dist/jackdaw.cache'));

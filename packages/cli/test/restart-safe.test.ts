@@ -1,5 +1,5 @@
 /**
- * What a rolling restart waits for: `jackdaw cluster restart-safe` and /health/settled, while a broker is down and comes back.
+ * Tests the rolling-restart checks, `jackdaw cluster restart-safe` and /health/settled, while a broker goes down and recovers.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

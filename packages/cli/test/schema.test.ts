@@ -1,5 +1,5 @@
 /**
- * `jackdaw schema` as a process: it finds the registry of the cluster, and speaks to one that is named.
+ * Tests the `jackdaw schema` commands, with the cluster's own registry and with an explicit registry URL.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

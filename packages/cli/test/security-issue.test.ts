@@ -1,4 +1,4 @@
-/** Certificates of `jackdaw security issue`: for whom they are, and how one takes the place of another. */
+/** Tests issuing and renewing certificates with `jackdaw security issue`. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';

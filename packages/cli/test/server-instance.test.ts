@@ -1,4 +1,4 @@
-/** Several brokers of one configuration on one machine: each gets what the others do not have. */
+/** Tests that brokers started from one config with `--instance` get distinct ports, directories and ids. */
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * `jackdaw server …` as processes: what it says about this machine, and what it writes to its disks.
+ * Tests the `jackdaw server` commands: formatting data directories and reporting startup errors.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ function temporaryDirectory(context: TestContext): string {
   return directory;
 }
 
-/** A port that somebody else listens on. */
+/** Returns a port that is in use until the test ends. */
 async function takenPort(context: TestContext): Promise<number> {
   const server = createServer();
   context.after(() => server.close());

@@ -1,6 +1,6 @@
 /**
- * A cluster that `jackdaw security init` has made, looked at by a stranger, a new user and the administrator, on each of its
- * ports: for clients, between brokers, and for metrics and the console. What each of them sees is one transcript.
+ * Tests a cluster created by `jackdaw security init` as an unauthenticated client, a new user and the administrator. Each one
+ * tries the client, inter-broker and admin ports, and the results are compared with an expected transcript.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -22,7 +22,7 @@ interface Place {
   readonly admin: number;
 }
 
-/** One broker with the configuration as it was written, but for its ports. */
+/** Starts one broker with the generated config, overriding only its ports and data directory. */
 async function startCluster(context: TestContext): Promise<Place> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-visitors-'));
   const [clients = 0, brokers = 0, admin = 0] = await freePorts(3);
@@ -59,14 +59,14 @@ async function startCluster(context: TestContext): Promise<Place> {
 
 interface Visitor {
   readonly name: string;
-  /** A file with the login; a stranger has none that counts. */
+  /** The client properties file. The unauthenticated client's file has invalid credentials. */
   readonly config: string;
   readonly password: string;
-  /** A certificate that the cluster's authority has signed, if there is one. */
+  /** A certificate signed by the cluster's CA, if the client has one. */
   readonly certificate: string | null;
 }
 
-/** What a command says to the visitor, in one word or an error's name. */
+/** Runs a command as the visitor and returns a short summary of its output, or its error code. */
 async function atClientPort(
   { clients }: Place,
   { config }: Visitor,
@@ -85,7 +85,7 @@ async function atClientPort(
   );
 }
 
-/** As a broker would call the controller: what the port says to this certificate, or to none. */
+/** Calls the controller like a broker would, with the visitor's certificate if any, and returns the response message. */
 function atBrokerPort({ directory, brokers }: Place, { certificate }: Visitor): Promise<string> {
   const ca = readFileSync(join(directory, 'security', 'ca.pem'), 'utf8');
   const own = certificate === null ? {} : { key: certificate, cert: certificate };
@@ -95,7 +95,7 @@ function atBrokerPort({ directory, brokers }: Place, { certificate }: Visitor): 
       session.destroy();
       resolve(text);
     };
-    // Depending on what comes first, the refusal of TLS ends the session or the stream.
+    // Depending on timing, the TLS rejection surfaces on either the session or the stream.
     const onRefused = (): void => finish('TLS refuses whoever shows no certificate');
     session.on('error', onRefused);
     const stream = session.request({
@@ -108,14 +108,17 @@ function atBrokerPort({ directory, brokers }: Place, { certificate }: Visitor): 
       if (headers['grpc-status'] !== undefined) finish(decodeURIComponent(String(headers['grpc-message'])));
     };
     stream.on('error', onRefused).on('response', onHeaders).on('trailers', onHeaders).resume();
-    // A message without a word in it: whoever may speak is answered.
+    // Send an empty gRPC message, which gets a response if the peer is accepted.
     stream.write(Buffer.alloc(5));
   });
 }
 
 const pages = ['overview', 'brokers', 'topics', 'groups', 'users', 'acls', 'timeline', 'topics/orders/messages'] as const;
 
-/** Metrics, the login at the console, and each page: its status, and whether the topic is in it. */
+/**
+ * Logs in to the console and fetches the metrics and each page. Returns each status and whether the response mentions the
+ * topic.
+ */
 async function atConsole({ admin }: Place, { name, password }: Visitor): Promise<string[]> {
   const api = `http://127.0.0.1:${admin}/api/v1`;
   const headers = { 'content-type': 'application/json', 'x-jackdaw-console': '1' };

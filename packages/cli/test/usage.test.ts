@@ -1,5 +1,5 @@
 /**
- * The command line itself: help, version, and what is said to a wrong one.
+ * Tests help, version, completion and usage errors.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** `consume` that finds nothing new says on a terminal what it waits for, and how to see what is there. */
+/** Tests the message that `consume` prints on a terminal while it waits for new records. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Context } from '../src/command.ts';
@@ -6,7 +6,7 @@ import { waitingText } from '../src/commands/consume.ts';
 import { printRecords } from '../src/consume/print-records.ts';
 import { Output } from '../src/output/output.ts';
 
-/** Waits until something is said, or for two polls after it should have been. */
+/** Returns the first message printed, or an empty string if there is none within two polls after it is due. */
 async function saidOn({ isTTY }: { readonly isTTY: boolean }): Promise<string> {
   const stop = new AbortController();
   let said = '';

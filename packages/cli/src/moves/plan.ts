@@ -1,17 +1,17 @@
 /**
- * Which replicas partitions are to have: what the user wants, held against what the cluster is. No I/O.
+ * Plans partition reassignments and validates them against the cluster's state, without I/O.
  *
- * Kafka takes any list of registered brokers and begins. What would then wait for ever, or stop writes at the end, is refused
- * here before anything happens, with the value, the limit and what to do.
+ * Kafka starts a reassignment to any list of registered brokers. This module rejects one that would never complete or would
+ * leave the partition unwritable, with an error that gives the value, the limit and a remedy.
  */
 import type { DescribedBroker, OngoingReassignment, TopicMetadata, TopicPartition } from '@jackdaw/client';
 import { shellWord } from '../call.ts';
 import { CommandError, UsageError } from '../failure.ts';
 
 export interface Move extends TopicPartition {
-  /** The replicas before it, without those that an earlier move was only bringing. */
+  /** The replicas before the reassignment, excluding any that an earlier reassignment was still adding. */
   readonly from: readonly number[];
-  /** The replicas after it, the preferred leader first. */
+  /** The target replicas, with the preferred leader first. */
   readonly to: readonly number[];
 }
 
@@ -23,10 +23,10 @@ export interface Situation {
   readonly minIsr: ReadonlyMap<string, number>;
 }
 
-/** "orders", "orders:0", "orders:0,2". */
+/** A parsed partition argument, such as "orders", "orders:0" or "orders:0,2". */
 export interface Selection {
   readonly topic: string;
-  /** Null: all. */
+  /** Null selects all partitions. */
   readonly partitions: readonly number[] | null;
 }
 
@@ -36,7 +36,7 @@ export function parseSelection(word: string): Selection {
   return { topic: match[1] as string, partitions: match[2]?.split(',').map(Number) ?? null };
 }
 
-/** "4,5,6" */
+/** Parses a list of distinct broker ids, such as "4,5,6". */
 export function parseBrokers(text: string, option: string): number[] {
   const ids = text.split(',').map((id) => id.trim());
   if (!ids.every((id) => /^\d+$/.test(id)))
@@ -47,7 +47,7 @@ export function parseBrokers(text: string, option: string): number[] {
   return numbers;
 }
 
-/** The chosen partitions with the replicas that they have. */
+/** Resolves the selections to partitions and their current replicas. */
 export function select(selections: readonly Selection[], situation: Situation): Omit<Move, 'to'>[] {
   return selections.flatMap(({ topic: name, partitions: numbers }) => {
     const topic = situation.topics.get(name);
@@ -68,8 +68,8 @@ export function select(selections: readonly Selection[], situation: Situation): 
 }
 
 /**
- * Every partition goes to all of these brokers. Of a single partition the first is its preferred leader; of several, each begins
- * with the next one, so that one broker does not lead them all.
+ * Assigns every partition to all of the given brokers. For a single partition, the first broker is the preferred leader. For
+ * several, the list is rotated per partition to spread the leaders.
  */
 export function moveTo(partitions: readonly Omit<Move, 'to'>[], brokers: readonly number[]): Move[] {
   return partitions.map((partition) => {
@@ -78,7 +78,10 @@ export function moveTo(partitions: readonly Omit<Move, 'to'>[], brokers: readonl
   });
 }
 
-/** Replicas on some brokers go to others, in their places; partitions that have none there stay. */
+/**
+ * Replaces replicas on the `from` brokers with `to` brokers, keeping their positions in the replica list. Other partitions are
+ * omitted.
+ */
 export function replaceBrokers(
   partitions: readonly Omit<Move, 'to'>[],
   { from, to }: { readonly from: readonly number[]; readonly to: readonly number[] },
@@ -90,7 +93,7 @@ export function replaceBrokers(
       const replicas = [...partition.from];
       for (const [at, id] of replicas.entries()) {
         if (!from.includes(id)) continue;
-        // Whoever has been given the fewest so far.
+        // Pick the eligible broker that has received the fewest replicas so far.
         const free = [...given].filter(([candidate]) => !replicas.includes(candidate)).sort((a, b) => a[1] - b[1])[0];
         if (free === undefined) throw everywhereAlready(partition, to);
         given.set(free[0], free[1] + 1);
@@ -106,11 +109,11 @@ function everywhereAlready({ topic, partition, from }: Omit<Move, 'to'>, to: rea
 }
 
 export interface CheckOptions {
-  /** Moves that are under way may get another target. */
+  /** Whether an ongoing reassignment may be given a new target. */
   readonly mayReplace: boolean;
 }
 
-/** What is left to do of the moves; throws for what would not end well. */
+/** Validates the moves and returns those that change something. Throws for a move that could not complete safely. */
 export function checkMoves(moves: readonly Move[], situation: Situation, { mayReplace }: CheckOptions): Move[] {
   const { ongoing } = situation;
   const isOngoing = ({ topic, partition }: Move): boolean =>
@@ -145,7 +148,7 @@ function expectLiveBrokers(moves: readonly Move[], { brokers }: Situation): void
 }
 
 function expectEnoughReplicas({ topic, partition, from, to }: Move, minIsr: number): void {
-  // One that has too few already is none the worse for another broker.
+  // A partition that is already below min.insync.replicas may move as long as it loses no replicas.
   if (to.length >= Math.min(minIsr, from.length)) return;
   const message = `${topic}-${partition} would have ${to.length} replica(s), and min.insync.replicas is ${minIsr}`;
   const lower = `\`jackdaw topic config set ${shellWord(topic)} min.insync.replicas=${to.length}\``;

@@ -1,7 +1,7 @@
 /**
- * How far moves are: what the new replicas have on their disks, beside what the leader has.
+ * Measures reassignment progress by comparing the new replicas' sizes with the largest existing replica's.
  *
- * Brokers tell sizes, not rates. The rate is that of the last looks, so the first one knows none.
+ * Brokers report sizes, not rates. The rate is computed from recent samples, so the first sample has none.
  */
 import {
   storageFanOut,
@@ -13,16 +13,16 @@ import {
 } from '@jackdaw/client';
 
 export interface MoveProgress extends OngoingReassignment {
-  /** Of the new replicas' brokers, those that are down or do not answer. */
+  /** The target brokers that are down or unresponsive. */
   readonly waitsFor: readonly number[];
-  /** Of all new replicas together; null when no broker tells. */
+  /** The total number of bytes to copy to all new replicas. Null if no source broker reports a size. */
   readonly totalBytes: number | null;
   readonly movedBytes: number;
-  /** Null before the second look. */
+  /** Null until there are two samples. */
   readonly bytesPerSecond: number | null;
 }
 
-/** Looks that the rate is made of. */
+/** The number of samples over which the rate is computed. */
 const maxLooks = 10;
 
 interface Look {
@@ -30,10 +30,10 @@ interface Look {
   readonly moved: ReadonlyMap<string, number>;
 }
 
-/** What brokers have told about their disks. */
+/** The brokers' reports about their log directories. */
 export interface Told {
   readonly storage: ReadonlyMap<number, BrokerStorage>;
-  /** Those that are down or do not answer. */
+  /** The brokers that are down or unresponsive. */
   readonly silent: ReadonlySet<number>;
 }
 
@@ -46,7 +46,7 @@ export class ProgressMeter {
     this.#questions = storageFanOut(cluster);
   }
 
-  /** What the last look was made of. */
+  /** The reports from the latest sample. */
   get told(): Told {
     return this.#told;
   }
@@ -57,7 +57,7 @@ export class ProgressMeter {
     return this.measure(ongoing, { storage, silent });
   }
 
-  /** The same with what is known already. */
+  /** Takes a sample from reports that the caller has already fetched. */
   measure(ongoing: readonly OngoingReassignment[], told: Told): MoveProgress[] {
     this.#told = told;
     const sizes = new Map([...told.storage].map(([id, storage]) => [id, sizesIn(storage)]));
@@ -89,7 +89,7 @@ function sizesIn({ directories }: BrokerStorage): ReadonlyMap<string, number> {
   return new Map(partitions.map(({ topic, partition, sizeBytes }) => [partitionKey(topic, partition), sizeBytes]));
 }
 
-/** Bytes a second that brokers give to moving replicas, where producers have noticed more. */
+/** Returns the reassignment rate in bytes per second of each broker that is limiting it to protect producers. */
 export function heldRates(storage: ReadonlyMap<number, BrokerStorage>): ReadonlyMap<number, number> {
   return new Map(
     [...storage].flatMap(([id, { heldBytesPerSecond }]) =>
@@ -98,13 +98,13 @@ export function heldRates(storage: ReadonlyMap<number, BrokerStorage>): Readonly
   );
 }
 
-/** 0 to 1; null when it is not known. What is empty is there as soon as it is in sync. */
+/** Returns the completed fraction from 0 to 1, or null if unknown. An empty partition counts as complete. */
 export function shareOf({ movedBytes, totalBytes }: Pick<MoveProgress, 'movedBytes' | 'totalBytes'>): number | null {
   if (totalBytes === null) return null;
   return totalBytes === 0 ? 1 : Math.min(1, movedBytes / totalBytes);
 }
 
-/** Null when it is not known, or stands still. */
+/** Estimates the remaining time. Null if the size or rate is unknown, or the rate is zero. */
 export function secondsLeft({ movedBytes, totalBytes, bytesPerSecond }: MoveProgress): number | null {
   if (totalBytes === null || bytesPerSecond === null || bytesPerSecond === 0) return null;
   return Math.max(0, totalBytes - movedBytes) / bytesPerSecond;

@@ -1,5 +1,5 @@
 /**
- * Moves as they go on: how far each is, and what holds it up.
+ * Polls ongoing reassignments for their progress and obstacles.
  */
 import { listReassignments, type Cluster, type OngoingReassignment } from '@jackdaw/client';
 import { readMovingTopics } from './moving-topics.ts';
@@ -26,7 +26,8 @@ export class MovesWatch {
     const { topics, ongoing: all } = await readMovingTopics(this.#cluster);
     const ongoing = all.filter(this.#isMeant);
     if (ongoing.length === 0) {
-      // That is the end for whoever watches: a partition that got other brokers just now has not arrived.
+      // An empty result ends the watch, so check again first: a reassignment whose target just changed is missing from this
+      // sample.
       const isOver = !(await listReassignments(this.#cluster)).some(this.#isMeant);
       return isOver ? { moves: [], obstacles: [] } : this.look();
     }

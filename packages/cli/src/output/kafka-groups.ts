@@ -1,5 +1,5 @@
 /**
- * The texts of `kafka-consumer-groups --describe`, column for column, for scripts that read them.
+ * Reproduces the output of `kafka-consumer-groups` column for column, for scripts that parse it.
  */
 import type { ListedGroup, TopicPartition } from '@jackdaw/client';
 import type { GroupView } from '../group-view.ts';
@@ -7,7 +7,8 @@ import type { GroupView } from '../group-view.ts';
 const missing = '-';
 
 /**
- * `--list`: the names alone, unless somebody asks for states or types. Of share groups another tool tells, which knows no types.
+ * Formats `--list`: only the group ids, unless states or types are requested. Share groups follow kafka-share-groups, which has
+ * no type column.
  */
 export function kafkaGroupList(
   groups: readonly Pick<ListedGroup, 'groupId' | 'type' | 'state'>[],
@@ -29,7 +30,7 @@ export function kafkaGroupList(
   return [cellsOf('GROUP', 'TYPE', 'STATE'), ...rows].map((cells) => joinCells(cells, [longest + 10, 20, 20]));
 }
 
-/** As Kafka spells them. */
+/** The group type names as Kafka's tool prints them. */
 const typeNames: ReadonlyMap<string, string> = new Map([
   ['classic', 'Classic'],
   ['consumer', 'Consumer'],
@@ -37,9 +38,9 @@ const typeNames: ReadonlyMap<string, string> = new Map([
   ['streams', 'Streams'],
 ]);
 
-/** Offsets: a blank line, the header, the rows; columns at least as wide as Kafka's. */
+/** Formats the offsets table: a blank line, the header and the rows, with Kafka's minimum column widths. */
 export function kafkaGroupOffsets({ group, rows: all }: GroupView, options: { readonly isVerbose: boolean }): string[] {
-  // Kafka's tool knows no other partitions, and no lag without a commit.
+  // Kafka's tool lists only committed or assigned partitions, and shows no lag without a committed offset.
   const rows = all.filter(({ currentOffset, consumerId }) => currentOffset !== null || consumerId !== null);
   const text = (value: string | number | null): string => (value === null ? missing : String(value));
   const note = stateNote(group.groupId, group.state);
@@ -134,7 +135,7 @@ function fieldsOf(members: GroupView['group']['members']): string[][] {
   return [members.map(({ memberId }) => memberId), members.map(({ host }) => host), members.map(({ clientId }) => clientId)];
 }
 
-/** `orders:0,1;payments:2` */
+/** Formats an assignment like `orders:0,1;payments:2`. */
 export function assignmentText(partitions: readonly TopicPartition[]): string {
   const byTopic = new Map<string, number[]>();
   for (const { topic, partition } of partitions) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
@@ -172,7 +173,7 @@ function stateNote(groupId: string, state: string): string[] {
   return [];
 }
 
-/** The last cell is not padded, as with Kafka's formats. */
+/** Pads and joins cells. As in Kafka's output, a final cell without a width is not padded. */
 export function joinCells(cells: readonly string[], widths: readonly number[]): string {
   return cells.map((cell, i) => (i < widths.length ? cell.padEnd(widths[i] as number) : cell)).join(' ');
 }

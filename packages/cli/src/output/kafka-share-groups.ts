@@ -1,5 +1,5 @@
 /**
- * The texts of `kafka-share-groups --describe`, column for column, for scripts that read them.
+ * Reproduces the output of `kafka-share-groups --describe` column for column, for scripts that parse it.
  */
 import type { GroupView } from '../group-view.ts';
 import { assignmentText, joinCells } from './kafka-groups.ts';
@@ -50,7 +50,7 @@ export function kafkaShareState({ group, coordinator }: GroupView, { isVerbose }
   return table(group, [header, cells], [15, 25, 15, ...(isVerbose ? [12, 17] : [])]);
 }
 
-/** The header and what is below it; the columns of names, which come first, grow with them. */
+/** Formats the header and rows. Only the leading name columns widen to fit their contents. */
 function table(
   { groupId, state }: GroupView['group'],
   rows: readonly (readonly string[])[],

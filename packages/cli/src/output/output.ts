@@ -1,8 +1,8 @@
 /**
- * Everything that a command prints goes through an Output: results to stdout in the chosen format, notes to stderr.
+ * All command output goes through an Output: results to stdout in the selected format, and messages to stderr.
  *
- * A command describes its result once, as a Listing (rows, columns, plain data), and the format decides the text. `kafka`
- * is the text that scripts written for Kafka's own tools look for; where those have none, it is the table.
+ * A command describes its result once, as a Listing (rows, columns and plain data), and the format determines the text. The
+ * `kafka` format matches Kafka's own tools, and falls back to the table where they have no equivalent.
  */
 import { aboutCluster, completeCommand, typeable, type Call } from '../call.ts';
 import { renderTable, type Column } from './table.ts';
@@ -11,13 +11,13 @@ import { paintAnsi, paintNothing, type Paint } from './style.ts';
 export const outputFormats = ['table', 'wide', 'json', 'ndjson', 'yaml', 'kafka', 'name'] as const;
 export type OutputFormat = (typeof outputFormats)[number];
 
-/** The part of a stream that is used; tests give their own. */
+/** The subset of a writable stream that Output uses, so that tests can substitute their own. */
 export interface TextSink {
   write(text: string | Uint8Array, callback?: () => void): unknown;
   readonly isTTY?: boolean;
   readonly columns?: number;
   readonly rows?: number;
-  /** What was written and has not been taken over yet. */
+  /** The number of buffered bytes not yet flushed. */
   readonly writableLength?: number;
   readonly errored?: Error | null;
 }
@@ -30,27 +30,27 @@ export interface OutputOptions {
   readonly stderr: TextSink;
   readonly colorStdout: boolean;
   readonly colorStderr: boolean;
-  /** Commands in remarks and hints are completed by it. */
+  /** Used to expand the commands quoted in messages and hints. */
   readonly call: Call;
 }
 
-/** A result of rows. */
+/** A tabular command result. */
 export interface Listing<Row> {
   readonly rows: readonly Row[];
   readonly columns: readonly Column<Row>[];
-  /** For `-o name`. */
+  /** Returns a row's text for `-o name`. */
   readonly name: (row: Row) => string;
-  /** For json, ndjson and yaml: default the row itself. */
+  /** Returns a row's value for json, ndjson and yaml. Defaults to the row itself. */
   readonly data?: (row: Row) => unknown;
-  /** What json and yaml print when it is not just the list of rows. */
+  /** If set, json and yaml print this instead of the list of rows. */
   readonly document?: unknown;
-  /** For `-o kafka`: the whole text as lines. */
+  /** Returns the complete output for `-o kafka`. */
   readonly kafka?: () => readonly string[];
   /** Shown instead of an empty table. */
   readonly whenEmpty?: string;
 }
 
-/** A result that is one thing, not a list. */
+/** A command result that describes a single object. */
 export interface Sheet {
   readonly data: unknown;
   readonly name: string;
@@ -82,12 +82,12 @@ export class Output {
     return this.#options.colorStderr ? paintAnsi : paintNothing;
   }
 
-  /** True for the formats that people read. */
+  /** True for the human-readable formats. */
   get isForPeople(): boolean {
     return this.format === 'table' || this.format === 'wide';
   }
 
-  /** Lines of the terminal. */
+  /** The terminal's height in lines, or Infinity if stdout is not a terminal. */
   get screenLines(): number {
     return this.#options.stdout.rows ?? Infinity;
   }
@@ -104,12 +104,12 @@ export class Output {
     this.#options.stdout.write(text);
   }
 
-  /** True while standard output takes its time, as a pipe with a slow reader does. */
+  /** True while stdout has unflushed data, as with a pipe to a slow reader. */
   get isPending(): boolean {
     return (this.#options.stdout.writableLength ?? 0) > 0;
   }
 
-  /** Why standard output cannot be written any more. Node's own stream forgets it in the next turn of the event loop. */
+  /** The error that made stdout unwritable. It is cached because Node's stream clears it on the next event-loop turn. */
   get failure(): Error | undefined {
     return (this.#failure ??= this.#options.stdout.errored ?? undefined);
   }
@@ -118,7 +118,7 @@ export class Output {
     this.#failure ??= error;
   }
 
-  /** Settles when everything that was printed has been taken over, or cannot be, or when `signal` is aborted. */
+  /** Resolves when all printed output has been flushed, the write has failed, or `signal` is aborted. */
   async taken(signal?: AbortSignal): Promise<void> {
     if (!this.isPending || signal?.aborted === true) return;
     await new Promise<void>((resolve) => {
@@ -127,27 +127,27 @@ export class Output {
     });
   }
 
-  /** The text with its commands as they can be typed here. */
+  /** Expands the `jackdaw` commands quoted in the text so that they can be run as printed. */
   typeable(text: string): string {
     return typeable(text, this.#call);
   }
 
-  /** One command line of this program, of the words behind its name. */
+  /** Builds a runnable command line from the arguments that follow the program name. */
   command(words: string): string {
     return completeCommand(words, this.#call);
   }
 
-  /** How this program is called; for whoever hands it on. */
+  /** How this program was invoked. */
   get call(): Call {
     return this.#call;
   }
 
-  /** From now on, `dev` commands in remarks and hints name this directory. */
+  /** Makes `dev` commands in later messages and hints include this data directory. */
   nameCluster(dataDir: string): void {
     this.#call = aboutCluster(this.#call, dataDir);
   }
 
-  /** A remark for people, on stderr; silent with `-q`. */
+  /** Prints an informational message to stderr, unless `-q` is set. */
   note(text: string): void {
     if (!this.#options.isQuiet) this.#options.stderr.write(`${this.typeable(text)}\n`);
   }
@@ -156,7 +156,7 @@ export class Output {
     this.#options.stderr.write(`${this.paintErr('warn', 'warning:')} ${this.typeable(text)}\n`);
   }
 
-  /** `error:` and `hint:` lines, never silenced. */
+  /** Prints `error:` and `hint:` lines to stderr, even with `-q`. */
   errorLines(lines: readonly string[]): void {
     for (const line of lines) {
       const text = line.startsWith('hint:') ? this.typeable(line) : line;
@@ -175,7 +175,7 @@ export class Output {
   }
 }
 
-/** The lines of a listing; separate from {@link Output} so that `--watch` can redraw them. */
+/** Formats a listing as lines. Separate from {@link Output} so that `--watch` can redraw them. */
 export async function listingLines<Row>(listing: Listing<Row>, format: OutputFormat, paint: Paint): Promise<string[]> {
   const data = listing.data ?? ((row: Row): unknown => row);
   switch (format) {
@@ -217,7 +217,7 @@ function tableLines<Row>(listing: Listing<Row>, wide: boolean, paint: Paint): st
   return renderTable(listing.rows, listing.columns, { wide, paint });
 }
 
-/** JSON in which Maps are objects and bytes are text, base64 when they are not UTF-8. */
+/** Serializes to JSON, converting Maps to objects, Sets to arrays and bigints to strings. */
 export function jsonText(value: unknown, indent?: number): string {
   return JSON.stringify(value, (_key, item: unknown) => plainJson(item), indent);
 }

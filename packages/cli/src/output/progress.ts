@@ -1,7 +1,8 @@
 /**
- * A sign of life on standard error while something takes long.
+ * Shows a progress indicator on stderr during a long operation.
  *
- * On a terminal a spinner appears after half a second and is wiped away at the end; elsewhere one line says what is going on.
+ * On a terminal, a spinner appears after half a second and is erased at the end. Otherwise a single line describes the
+ * operation.
  */
 import type { Output } from './output.ts';
 

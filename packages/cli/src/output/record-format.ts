@@ -1,8 +1,7 @@
 /**
- * A consumed record as bytes: by a format like `%t[%p]@%o %k=%v`, as JSON, or as Kafka's console consumer prints it.
+ * Formats consumed records: with a template such as `%t[%p]@%o %k=%v`, as JSON, or like Kafka's console consumer.
  *
- * They go to a pipe or a terminal as the user asked for it: keys and values byte for byte, whatever their encoding, and control
- * characters in them are not escaped here.
+ * Outside JSON, keys and values are written byte for byte, whatever their encoding, and control characters are not escaped.
  */
 import { recordData, type ConsumedRecord } from '@jackdaw/client';
 import { unescapeText } from '../input/record-reader.ts';
@@ -10,10 +9,13 @@ import { UsageError } from '../failure.ts';
 
 export type RecordWriter = (record: ConsumedRecord) => Uint8Array;
 
-/** What one piece of a format stands for. */
+/** Renders one placeholder or literal of a format. */
 type Part = (record: ConsumedRecord) => string | Uint8Array;
 
-/** %t topic, %p partition, %o offset, %k key, %v (%s) value, %T timestamp, %h headers, %K %V sizes, %e leader epoch, %%. */
+/**
+ * Compiles a format: %t topic, %p partition, %o offset, %k key, %v or %s value, %T timestamp, %h headers, %K and %V key and
+ * value sizes, %e leader epoch, %% a percent sign.
+ */
 export function formatWriter(format: string): RecordWriter {
   const pieces = unescapeText(format).split(/(%.)/s);
   const parts = pieces.map((piece): Part => (piece.startsWith('%') ? placeholder(piece) : () => piece));
@@ -42,13 +44,13 @@ const placeholders: ReadonlyMap<string, Part> = new Map<string, Part>([
   ['%%', () => '%'],
 ]);
 
-/** Names that {@link kafkaWriter} reads. */
+/** The property names that {@link kafkaWriter} reads. */
 export const formatterProperties = [
   ...['timestamp', 'partition', 'offset', 'delivery', 'epoch', 'headers', 'key', 'value'].map((name) => `print.${name}`),
   ...['key.separator', 'line.separator', 'headers.separator', 'null.literal'],
 ];
 
-/** What console-consumer's --formatter-property says. */
+/** Returns a writer configured by kafka-console-consumer's --formatter-property settings. */
 export function kafkaWriter(properties: ReadonlyMap<string, string>): RecordWriter {
   const isOn = (name: string, fallback = false): boolean =>
     (properties.get(name) ?? String(fallback)).trim().toLowerCase() === 'true';
@@ -73,7 +75,10 @@ export function kafkaWriter(properties: ReadonlyMap<string, string>): RecordWrit
     joined([...parts.flatMap((part, i) => (i === 0 ? [part(record)] : [separator, part(record)])), lineSeparator]);
 }
 
-/** One JSON object on one line. Bytes that are not UTF-8 are given as {"base64": …}, and those that are JSON as what they say. */
+/**
+ * Returns a writer that prints one JSON object per line. Non-UTF-8 bytes become {"base64": …}, and data that `isJson` accepts
+ * is embedded as JSON.
+ */
 export function jsonWriter(isJson: (data: Uint8Array | null) => boolean = () => false): RecordWriter {
   return (record) => {
     const fields = Object.entries(recordData(record)).map(([name, value]) => {

@@ -1,7 +1,7 @@
 /**
- * Colours for a terminal, and the decision whether there are any.
+ * Terminal colours, and the rules for enabling them.
  *
- * Order of say: `--no-color`, then NO_COLOR (https://no-color.org), then FORCE_COLOR, then whether the stream is a terminal.
+ * In order of precedence: `--no-color`, NO_COLOR (https://no-color.org), FORCE_COLOR, and whether the stream is a terminal.
  */
 import { styleText } from 'node:util';
 
@@ -31,7 +31,7 @@ export function wantsColor(choice: ColorChoice): boolean {
   return choice.isTTY && choice.env['TERM'] !== 'dumb';
 }
 
-/** A function that colours text, or leaves it alone. */
+/** Colours text, or returns it unchanged if colours are disabled. */
 export type Paint = (tone: Tone, text: string) => string;
 
 export const paintNothing: Paint = (_tone, text) => text;

@@ -1,8 +1,8 @@
 /**
- * Columns of text for people: header in capitals, cells padded to the widest, numbers to the right.
+ * Renders human-readable tables with upper-case headers, padded cells and right-aligned numbers.
  *
- * Widths are counted in terminal cells, not in UTF-16 units, so that wide characters line up; control characters in what a
- * client named (topics, keys, client ids) are escaped, because they could otherwise move the cursor or forge lines.
+ * Widths are measured in terminal cells rather than UTF-16 units, so that wide characters line up. Control characters in
+ * client-supplied text (topics, keys, client ids) are escaped, because they could move the cursor or forge lines.
  */
 import { paintNothing, type Paint, type Tone } from './style.ts';
 
@@ -22,7 +22,7 @@ export interface TableOptions {
 
 const gap = '  ';
 
-/** The lines of the table; with no rows, the header alone. */
+/** Renders the table as lines. Without rows, returns only the header. */
 export function renderTable<Row>(rows: readonly Row[], columns: readonly Column<Row>[], options: TableOptions = {}): string[] {
   const paint = options.paint ?? paintNothing;
   const shown = columns.filter((column) => column.wide !== true || options.wide === true);
@@ -39,7 +39,7 @@ export function renderTable<Row>(rows: readonly Row[], columns: readonly Column<
   return [header, ...body].map((line) => line.join(gap).trimEnd());
 }
 
-/** "Name:  value" lines with the values in one column. */
+/** Renders "Name: value" lines with the values aligned. */
 export function renderFacts(
   facts: readonly (readonly [name: string, value: string, tone?: Tone])[],
   paint: Paint = paintNothing,
@@ -60,15 +60,15 @@ function pad(text: string, width: number, align: 'left' | 'right' = 'left'): str
   return align === 'right' ? missing + text : text + missing;
 }
 
-/** Control characters as \xNN, so that bytes from the cluster cannot drive the terminal. */
+/** Escapes control characters as \xNN, so that data from the cluster cannot control the terminal. */
 export function escapeControls(text: string): string {
-  // oxfmt keeps the escapes; the class is C0 but tab is included too, then DEL and C1.
+  // The pattern matches the C0 controls, including tab, as well as DEL and the C1 controls.
   return text.replace(controlCharacters, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`);
 }
 
 const controlCharacters = new RegExp('[\\u0000-\\u001f\\u007f-\\u009f]', 'g');
 
-/** Terminal cells that the text takes: 0 for combining marks, 2 for East Asian wide characters and emoji. */
+/** Returns the text's width in terminal cells. Combining marks count as 0, and East Asian wide characters and emoji as 2. */
 export function displayWidth(text: string): number {
   let width = 0;
   for (const character of text) width += characterWidth(character);

@@ -1,16 +1,16 @@
 /**
- * `--watch`: draws a text again and again until Ctrl-C.
+ * Implements `--watch`: redraws a command's output until Ctrl-C.
  *
- * On a terminal it is drawn in place on the alternate screen, so that the scrollback is as before afterwards; elsewhere a
- * new copy is written whenever the text has changed. A failed round shows its error and the watch goes on: seeing a cluster
- * go away and come back is what watching is for. What has an end says so by drawing nothing more.
+ * On a terminal it draws on the alternate screen, which preserves the scrollback. Otherwise it prints the output again whenever
+ * it changes. A failed refresh shows its error and the watch continues, so that the user can see a cluster go down and recover.
+ * The draw callback ends the watch by returning null.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Context } from '../command.ts';
 import { describeFailure } from '../failure.ts';
 import type { Paint } from './style.ts';
 
-/** No cursor, and no wrapping: a long line is cut, not two lines. */
+/** Switches to the alternate screen, hides the cursor and disables line wrapping. */
 const enterAlternateScreen = '\u001b[?1049h\u001b[?25l\u001b[?7l';
 const leaveAlternateScreen = '\u001b[?7h\u001b[?25h\u001b[?1049l';
 const homeAndClear = '\u001b[H\u001b[2J';
@@ -28,7 +28,7 @@ export async function watch(
   if (isInPlace) out.raw(enterAlternateScreen);
   try {
     while (!signal.aborted) {
-      // A broker that hangs must not hold up Ctrl-C: a second one would leave the terminal as it is.
+      // A hung broker must not delay Ctrl-C, because a second Ctrl-C would exit without restoring the terminal.
       const lines = await Promise.race([drawOrExplain(context, draw), ended]);
       if (lines === undefined || lines === null) break;
       const text = lines.join('\n');
@@ -44,7 +44,7 @@ export async function watch(
   }
 }
 
-/** The first lines, and how many there are beyond the screen. */
+/** Truncates the lines to the screen height, ending with a count of the omitted lines. */
 export function fitting(lines: readonly string[], rows: number): readonly string[] {
   if (lines.length <= rows) return lines;
   const shown = Math.max(0, rows - 1);

@@ -1,12 +1,12 @@
 /**
- * Voters by the ids of their nodes: what the quorum wants to know of them beside that, it tells itself.
+ * Adds and removes quorum voters by node id. Their directory ids and listeners are looked up from the quorum.
  */
 import { addVoter, describeQuorum, quorumRisk, removeVoter, type Cluster } from '@jackdaw/client';
 import type { Context } from '../command.ts';
 import { CommandError } from '../failure.ts';
 import { confirm } from '../input/confirm.ts';
 
-/** Resolves with the voters' ids once the node is one of them. */
+/** Promotes an observer to a voter and returns the new voter ids. */
 export async function makeVoter(cluster: Cluster, nodeId: number): Promise<number[]> {
   const { voters, observers, nodes } = await describeQuorum(cluster);
   const found = observers.find(({ replicaId }) => replicaId === nodeId);
@@ -24,7 +24,7 @@ export async function makeVoter(cluster: Cluster, nodeId: number): Promise<numbe
   return [...voters.map(({ replicaId }) => replicaId), nodeId].sort((a, b) => a - b);
 }
 
-/** Asks first, if the voters that are left could not do without any one of them. */
+/** Asks for confirmation if the remaining quorum could not tolerate the loss of any voter. */
 export async function confirmRemoval(context: Context, cluster: Cluster, nodeId: number): Promise<void> {
   const { voters, observers } = await describeQuorum(cluster);
   const left = voters.map(({ replicaId }) => replicaId).filter((id) => id !== nodeId);
@@ -34,7 +34,7 @@ export async function confirmRemoval(context: Context, cluster: Cluster, nodeId:
   await confirm(context, { warning, answer: 'yes', withoutTerminal: 'goOn' });
 }
 
-/** Resolves with the ids of the others once the quorum does without the node. */
+/** Removes a voter and returns the remaining voter ids. */
 export async function dropVoter(cluster: Cluster, nodeId: number): Promise<number[]> {
   const { voters } = await describeQuorum(cluster);
   const found = voters.find(({ replicaId }) => replicaId === nodeId);

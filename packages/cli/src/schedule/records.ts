@@ -1,5 +1,5 @@
 /**
- * Records of a schedule topic as they are named on the command line: PARTITION:OFFSET, as `schedule list` prints them.
+ * Parses scheduled record arguments in the PARTITION:OFFSET form that `schedule list` prints.
  */
 import type { Argv } from 'yargs';
 import type { GlobalArgs } from '../command.ts';
@@ -21,7 +21,7 @@ export function withRecords(yargs: Argv<GlobalArgs>): Argv<RecordArgs> {
     .positional('records', { type: 'string', array: true, demandOption: true, describe: 'PARTITION:OFFSET of each' });
 }
 
-/** Each once. */
+/** Parses PARTITION:OFFSET arguments, dropping duplicates. */
 export function waitingRecords(words: readonly string[]): NamedRecord[] {
   return [...new Set(words.flatMap((word) => word.split(',')))].map((word) => {
     const [, partition, offset] = /^(\d{1,9}):(\d{1,15})$/.exec(word) ?? [];

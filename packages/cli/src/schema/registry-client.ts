@@ -1,7 +1,7 @@
 /**
- * The client of the schema registry. By default this is the registry of the cluster: its address comes from the brokers'
- * configuration, and the command uses the same login and certificates as for the brokers. Another registry gets the login of the
- * cluster only if Confluent's client properties say so.
+ * The schema registry client. By default it uses the cluster's own registry, with the address from the brokers' configs and the
+ * same credentials and certificates as for the brokers. An external registry receives the cluster's credentials only if
+ * Confluent's client properties request that.
  */
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -17,13 +17,13 @@ export interface RegistryRequest {
 }
 
 export interface RegistryClient {
-  /** Without the password. */
+  /** The registry's URL, without credentials. */
   readonly url: string;
-  /** The answer's JSON. Throws a CommandError with the registry's reason. */
+  /** Sends a request and returns the parsed JSON response. Throws a CommandError with the registry's message on failure. */
   ask<Answer>(path: string, request?: RegistryRequest): Promise<Answer>;
 }
 
-/** An error of the registry. `registryCode` is its own code, such as 40401. */
+/** An error response from the registry. `registryCode` is the registry's error code, such as 40401. */
 export class RegistryRefusal extends CommandError {
   readonly registryCode: number;
 
@@ -38,13 +38,13 @@ export const registryOption = text(
   'URL of the schema registry, also JACKDAW_SCHEMA_REGISTRY; default: the one of the cluster',
 );
 
-/** `given` is the value of {@link registryOption}. */
+/** Creates the registry client. `given` is the value of {@link registryOption}. */
 export async function registryOf(context: Context, given: string | undefined): Promise<RegistryClient> {
   const { client, registryUrl, registryLogin } = connectionSettings(context.globals, context.env);
   const named = given ?? registryUrl;
   const url = named === undefined ? await urlOfCluster(context) : parsedUrl(named);
   const isOwn = named === undefined || registryLogin.isInherited || hostsOf(client.bootstrapServers).includes(url.hostname);
-  // A password that Kafka gets over TLS is not sent to another machine without TLS.
+  // If the Kafka connection uses TLS, never send its password to another host in cleartext.
   const isSafe = url.protocol === 'https:' || client.tls === undefined || loopback.test(url.hostname);
   const login = await authorizationFor(url, {
     userInfo: registryLogin.userInfo,
@@ -69,7 +69,7 @@ function parsedUrl(given: string): URL {
   throw new UsageError(`--schema-registry: "${given}" is not a URL`, 'write it as http://localhost:8081');
 }
 
-/** On the first broker that has one. */
+/** Returns the registry URL of the first broker that serves one. */
 async function urlOfCluster(context: Context): Promise<URL> {
   const cluster = await context.connect();
   const { brokers } = await describeCluster(cluster);
@@ -97,7 +97,7 @@ function hostsOf(bootstrapServers: ClientOptions['bootstrapServers']): readonly 
 }
 
 interface Logins {
-  /** `user:password` */
+  /** Basic auth credentials in the form `user:password`. */
   readonly userInfo: string | undefined;
   readonly sasl: ClientOptions['sasl'];
 }
@@ -153,7 +153,7 @@ function exchange(
   });
 }
 
-/** Null: the answer is not JSON, so it does not come from a registry. */
+/** Parses a response body. Returns null if it is not JSON, in which case the server is not a registry. */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text);

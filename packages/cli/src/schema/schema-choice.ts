@@ -1,5 +1,5 @@
 /**
- * What `--value-schema` and `--key-schema` mean: the latest of the topic's subject, an id, a file, or the text of a schema.
+ * Resolves `--value-schema` and `--key-schema`, which accept `latest`, a schema id, a file name or the schema text.
  */
 import { existsSync } from 'node:fs';
 import type { DataCodec, SchemaType, StoredSchema } from '@jackdaw/schemas';
@@ -8,10 +8,10 @@ import { readTextFile } from '../input/encoding.ts';
 import type { NewSchema, StoredSchemas } from './stored-schemas.ts';
 
 export interface SchemaChoice {
-  /** The option with which it was given. */
+  /** The option that supplied the schema, for error messages. */
   readonly option: string;
   readonly text: string;
-  /** `--schema-type`; undefined: it is guessed from the text. */
+  /** The value of `--schema-type`. If undefined, the type is inferred from the schema. */
   readonly type: string | undefined;
 }
 
@@ -25,7 +25,7 @@ const types: ReadonlyMap<string, SchemaType> = new Map([
 const avroPrimitives = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'];
 const avroTypes: readonly unknown[] = [...avroPrimitives, 'record', 'enum', 'array', 'map', 'fixed', 'error'];
 
-/** Registers a text that is new. */
+/** Returns the codec for the chosen schema, registering the schema first if it is new. */
 export async function codecFor(schemas: StoredSchemas, subject: string, choice: SchemaChoice): Promise<DataCodec> {
   const { dataCodecOf } = await import('@jackdaw/schemas');
   const schema = await schemaFor(schemas, subject, choice);
@@ -50,7 +50,7 @@ async function schemaFor(schemas: StoredSchemas, subject: string, choice: Schema
   throw new CommandError('NO_SCHEMA', `the registry has no schema with the id ${id}`);
 }
 
-/** Exported for its tests. */
+/** Reads a schema from inline text or a file and determines its type. Exported for tests. */
 export function newSchema({ option, text, type }: SchemaChoice): NewSchema {
   if (avroPrimitives.includes(text)) return { type: 'AVRO', text: JSON.stringify(text) };
   const isText = /^\s*[[{"]/.test(text) || /[\n;]/.test(text);
@@ -63,7 +63,10 @@ export function newSchema({ option, text, type }: SchemaChoice): NewSchema {
   throw new UsageError(`--schema-type: "${type}" is unknown`, 'one of avro, json, protobuf');
 }
 
-/** Types such as string are in both Avro and JSON Schema. Such a text is Avro, unless it has other keywords of JSON Schema. */
+/**
+ * Infers the schema type. A type such as "string" is valid in both Avro and JSON Schema, and counts as Avro unless JSON Schema
+ * keywords are present.
+ */
 function typeOf(schema: string, file: string): SchemaType {
   if (file.endsWith('.proto')) return 'PROTOBUF';
   if (file.endsWith('.avsc')) return 'AVRO';

@@ -1,6 +1,6 @@
 /**
- * Shows records with a schema as JSON. Such a record begins with a zero byte and the schema's id. The registry is looked up when
- * the first one arrives.
+ * Decodes schema-encoded records, which start with a zero byte and a schema id, to JSON for display. The registry is located
+ * when the first such record arrives.
  */
 import type { ConsumedRecord } from '@jackdaw/client';
 import type { DataCodec } from '@jackdaw/schemas';
@@ -9,30 +9,30 @@ import type { RecordSource } from '../consume/record-source.ts';
 import { registryOf } from './registry-client.ts';
 import { StoredSchemas } from './stored-schemas.ts';
 
-/** Also counts unknown ids: records without a schema can begin with a zero byte, too. */
+/** The codec cache size. Unknown ids are cached too, because records without a schema can also start with a zero byte. */
 const maxCodecs = 10_000;
-/** As Confluent's serializers write them. */
+/** The size of Confluent's wire format header: a magic byte and a schema id. */
 const headerBytes = 5;
 
 export class SchemaDecoder {
   readonly #context: Context;
   readonly #given: string | undefined;
   #schemas: Promise<StoredSchemas> | undefined;
-  /** By id; null: there is no such schema, and records are shown as they are. */
+  /** Codecs by schema id. Null means that the schema is unavailable and its records are shown undecoded. */
   readonly #codecs = new Map<number, DataCodec | null>();
-  /** The JSON of records, by their bytes. */
+  /** Maps a key's or value's original bytes to its decoded JSON. */
   readonly #decoded = new WeakMap<Uint8Array, Uint8Array>();
   readonly #texts = new WeakSet<Uint8Array>();
   #hasWarned = false;
   #text: (value: unknown) => string = String;
 
-  /** `given`: the value of `--schema-registry`. */
+  /** `given` is the value of `--schema-registry`. */
   constructor(context: Context, given: string | undefined) {
     this.#context = context;
     this.#given = given;
   }
 
-  /** The same records. `shown` can decode those that were polled. */
+  /** Wraps a source so that polled records are decoded in advance for `shown`. */
   source(source: RecordSource): RecordSource {
     const poll = async (timeoutMs: number): Promise<ConsumedRecord[]> => {
       const records = await source.poll(timeoutMs);
@@ -45,13 +45,13 @@ export class SchemaDecoder {
     return { ...source, poll };
   }
 
-  /** With key and value as JSON, where they have a schema. */
+  /** Returns the record with its schema-encoded key and value replaced by JSON. */
   shown = (record: ConsumedRecord): ConsumedRecord => {
     const [key, value] = [record.key, record.value].map((data) => (data === null ? null : (this.#decoded.get(data) ?? data)));
     return key === record.key && value === record.value ? record : { ...record, key: key ?? null, value: value ?? null };
   };
 
-  /** Whether these bytes, from `shown`, are the JSON of a record with a schema. */
+  /** Whether these bytes are decoded JSON produced by `shown`. */
   isJson = (data: Uint8Array | null): boolean => data !== null && this.#texts.has(data);
 
   async #look(data: Uint8Array | null): Promise<void> {
@@ -85,7 +85,7 @@ export class SchemaDecoder {
       return dataCodecOf(schema);
     } catch (error) {
       if (!(error instanceof Error)) throw error;
-      // With --schema-registry it has to work. Otherwise the record may have no schema at all.
+      // Fail only if --schema-registry was given. Otherwise the record may not be schema-encoded at all.
       if (this.#given !== undefined) throw error;
       if ('code' in error && error.code === 'NO_SCHEMA_REGISTRY') return null;
       this.#warn(`records are shown without their schema: ${error.message}`);

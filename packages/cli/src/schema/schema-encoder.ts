@@ -1,5 +1,5 @@
 /**
- * Converts the JSON that `produce` reads to records with a schema.
+ * Encodes the JSON input of `produce` with a registry schema.
  */
 import type { DataCodec } from '@jackdaw/schemas';
 import type { Context } from '../command.ts';
@@ -15,7 +15,7 @@ export interface SchemaArguments {
   readonly 'value-schema': string | undefined;
 }
 
-/** Options that are missing are taken from `--property`, as with kafka-avro-console-producer. */
+/** Fills in missing schema options from `--property`, like kafka-avro-console-producer. */
 export function schemaArguments(args: SchemaArguments, properties: ReadonlyMap<string, string>): SchemaArguments {
   const ofPart = (part: 'key' | 'value'): string | undefined =>
     args[`${part}-schema`] ??
@@ -28,7 +28,7 @@ export function schemaArguments(args: SchemaArguments, properties: ReadonlyMap<s
   };
 }
 
-/** The names that {@link schemaArguments} reads. */
+/** The property names that {@link schemaArguments} reads. */
 export const schemaProperties = [
   'schema.registry.url',
   ...['key', 'value'].flatMap((part) => ['schema', 'schema.file', 'schema.id'].map((name) => `${part}.${name}`)),
@@ -36,10 +36,10 @@ export const schemaProperties = [
 
 type Data = string | Uint8Array | null | undefined;
 
-/** Throws a UsageError that names the field. */
+/** Encodes a record's key and value. Throws a UsageError that names the field that does not match the schema. */
 export type Encode = <T extends { readonly key: Data; readonly value: Data }>(record: T) => T;
 
-/** Null: records are bytes as they come. */
+/** Returns the record encoder, or null if no schema was specified. */
 export async function schemaEncoder(context: Context, topic: string, args: SchemaArguments): Promise<Encode | null> {
   const choices = (['key', 'value'] as const).map((part): SchemaChoice | null => {
     const text = args[`${part}-schema`];

@@ -1,5 +1,5 @@
 /**
- * A schema from a file or standard input, with the options that say what it is.
+ * Reads a schema from a file or standard input, together with its type and references.
  */
 import { extname } from 'node:path';
 import type { Argv } from 'yargs';
@@ -9,7 +9,7 @@ import { readTextFile, withoutMark } from '../input/encoding.ts';
 import { flag, repeated, text } from '../input/options.ts';
 import { registryOption } from './registry-client.ts';
 
-/** Of the commands that send a schema for a subject. */
+/** Adds the arguments shared by the commands that submit a schema for a subject. */
 export function withSchema<T>(yargs: Argv<T>): Argv<T & SubjectSchemaArguments> {
   return yargs
     .positional('subject', { type: 'string', demandOption: true, describe: 'Such as orders-value, for values of orders' })
@@ -32,7 +32,7 @@ export interface SubjectSchemaArguments extends SchemaArguments {
   readonly 'schema-registry': string | undefined;
 }
 
-/** As the registry takes it. */
+/** A schema in the registry's request format. */
 export interface SentSchema {
   readonly schema: string;
   readonly schemaType: string;
@@ -51,7 +51,7 @@ const typesByExtension: ReadonlyMap<string, string> = new Map([
 ]);
 
 export async function readSchema({ file, type, reference = [] }: SchemaArguments, context: Context): Promise<SentSchema> {
-  // What comes of a dash that stands alone is an empty word.
+  // yargs parses a lone dash as an empty string.
   const isFile = file !== undefined && file !== '' && file !== '-';
   if (!isFile && context.stdin.isTTY) {
     throw new UsageError('which schema? no file was given, and nothing is piped in', 'name a file, such as order.avsc');

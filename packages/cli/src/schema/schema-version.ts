@@ -1,5 +1,5 @@
 /**
- * A version of a subject as the registry describes it, and how it is listed.
+ * The registry's description of a subject version, and its table format.
  */
 import type { Listing } from '../output/output.ts';
 
@@ -7,7 +7,7 @@ export interface DescribedSchema {
   readonly subject: string;
   readonly version: number;
   readonly id: number;
-  /** Older registries leave it out for Avro. */
+  /** Older registries omit this for Avro. */
   readonly schemaType?: string;
   readonly schema: string;
   readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
@@ -38,7 +38,7 @@ export function versionListing(rows: readonly DescribedSchema[], whenEmpty: stri
   };
 }
 
-/** Part of a path: a subject may have slashes and colons in it. */
+/** Returns a subject's URL path. The name is encoded because it may contain slashes and colons. */
 export function pathOf(subject: string): string {
   return `/subjects/${encodeURIComponent(subject)}`;
 }

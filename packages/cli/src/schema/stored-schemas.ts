@@ -1,5 +1,5 @@
 /**
- * Gets schemas from the registry, with everything that they refer to.
+ * Fetches schemas from the registry, including their transitive references.
  */
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { CommandError } from '../failure.ts';
@@ -10,7 +10,7 @@ export interface NewSchema {
   readonly text: string;
 }
 
-/** As the registry describes one. */
+/** A schema in the registry's response format. */
 interface Described {
   readonly id?: number;
   readonly schema: string;
@@ -27,17 +27,17 @@ export class StoredSchemas {
     this.#registry = registry;
   }
 
-  /** Null: the registry has none with this id. */
+  /** Returns the schema with this id, or null if there is none. */
   withId(id: number): Promise<StoredSchema | null> {
     return this.#schemaAt(`/schemas/ids/${id}`, id);
   }
 
-  /** Null: there is no such subject. */
+  /** Returns the subject's latest schema, or null if the subject does not exist. */
   latestOf(subject: string): Promise<StoredSchema | null> {
     return this.#schemaAt(`/subjects/${encodeURIComponent(subject)}/versions/latest`);
   }
 
-  /** Its id; a schema that is known is not registered again. */
+  /** Registers the schema and returns its id. An already registered schema keeps its id. */
   async register(subject: string, { type, text }: NewSchema): Promise<number> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`;
     const request = { method: 'POST', body: { schema: text, schemaType: type } } as const;
@@ -58,11 +58,11 @@ export class StoredSchemas {
     return { id: found.id ?? knownId, type: typeOf(found), text: found.schema, references };
   }
 
-  /** What a schema refers to comes before it. */
+  /** Collects the referenced schemas recursively, dependencies first. */
   async #addReferences({ references = [] }: Described, texts: Map<string, string>): Promise<void> {
     for (const { name, subject, version } of references) {
       if (texts.has(name)) continue;
-      // Deleted schemas are still needed by those that refer to them.
+      // Include soft-deleted versions, which other schemas may still reference.
       const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`;
       const found = await this.#registry.ask<Described>(path);
       await this.#addReferences(found, texts);
@@ -71,7 +71,7 @@ export class StoredSchemas {
   }
 }
 
-/** Registries leave out the type for Avro. */
+/** Returns the schema's type, which registries omit for Avro. */
 function typeOf({ schemaType = 'AVRO' }: Described): SchemaType {
   if (schemaType === 'AVRO' || schemaType === 'JSON' || schemaType === 'PROTOBUF') return schemaType;
   throw new CommandError('SCHEMA', `the registry has a schema of the type ${schemaType}, which this command does not know`);

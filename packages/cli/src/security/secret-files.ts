@@ -1,21 +1,21 @@
 /**
- * Files with keys and passwords: only their owner can read them, from the moment on that they exist, and none is overwritten by
- * mistake.
+ * Writes files that contain keys and passwords. They are created readable only by their owner, and are never overwritten by
+ * accident.
  */
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CommandError } from '../failure.ts';
 
 interface WriteOptions {
-  /** What is there already is replaced, each file in one step: a broker may be reading it. */
+  /** Replaces existing files. Each is replaced atomically, because a broker may be reading it. */
   readonly replaces?: boolean;
-  /** What to do about a file that is there. */
+  /** The hint for the error when a file already exists. */
   readonly hint?: string;
 }
 
 const elsewhere = 'it may be in use: choose another directory, or move it away';
 
-/** Creates the directory if need be, and all files or none. */
+/** Writes the files, creating the directory if needed. Unless replacing, writes nothing if any of them already exists. */
 export function writeSecretFiles(
   directory: string,
   files: ReadonlyMap<string, string>,
@@ -27,14 +27,14 @@ export function writeSecretFiles(
   for (const [name, content] of files) {
     const path = join(directory, name);
     const written = replaces ? `${path}.new` : path;
-    // Of a renewal that was killed.
+    // Remove any temporary file left by an interrupted renewal.
     if (replaces) rmSync(written, { force: true });
     writeFileSync(written, content, { mode: 0o600, flag: 'wx' });
     if (replaces) renameSync(written, path);
   }
 }
 
-/** As Java reads them: PEM stays on one line, with its line ends written out. */
+/** Formats a Java properties file. Newlines are escaped, so that PEM values stay on one line. */
 export function propertiesText(comment: readonly string[], entries: readonly (readonly [string, string])[]): string {
   const escaped = (value: string): string => value.replaceAll('\\', '\\\\').replaceAll(/\r?\n/g, '\\n');
   const lines = [...comment.map((line) => `# ${line}`), ...entries.map(([name, value]) => `${name}=${escaped(value)}`)];

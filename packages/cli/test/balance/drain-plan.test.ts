@@ -1,4 +1,4 @@
-/** What a drain moves, and what is refused before anything changes. */
+/** Tests drain planning: which replicas move, and which drains are rejected up front. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { partitionKey } from '@jackdaw/client';

@@ -1,4 +1,4 @@
-/** What `jackdaw cluster balance` says of a cluster. */
+/** Tests the overview that `jackdaw cluster balance` prints. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { partitionKey } from '@jackdaw/client';

@@ -1,4 +1,4 @@
-/** Clusters as the balancer's commands read them, made of a few words. */
+/** Builders for the cluster states used in the balancer command tests. */
 import type { TopicMetadata } from '@jackdaw/client';
 import type { BalanceBroker, BalanceSituation } from '../../src/balance/situation.ts';
 

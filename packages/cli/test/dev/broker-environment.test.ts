@@ -1,5 +1,5 @@
 /**
- * Which variables of the shell reach the brokers of `dev up`.
+ * Tests which environment variables are passed to the brokers of `dev up`.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,6 +1,6 @@
 /**
- * `jackdaw dev up --secure` makes a cluster that is closed for everybody but its administrator. The `dev` commands work whatever
- * becomes of his password, and `dev down --clean` leaves no secret behind.
+ * Tests `jackdaw dev up --secure`: only the administrator has access, the `dev` commands survive a change of the
+ * administrator's password, and `dev down --clean` deletes all secrets.
  */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,7 +17,7 @@ interface Dev {
   readonly run: (words: string, input?: string) => Promise<string>;
 }
 
-/** Of one broker, which ends with the test. */
+/** Starts a secure single-broker cluster that is removed when the test ends. */
 async function start(context: TestContext): Promise<Dev> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-closed-'));
   const clients = join(directory, 'security', 'client.properties');

@@ -1,4 +1,4 @@
-/** The console's address as `dev up` prints it: a browser can open it as it stands. */
+/** Tests that the console URL printed by `dev up` can be opened in a browser. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -25,7 +25,7 @@ test('it follows the settings of the brokers', () => {
   assert.equal(addressWith('admin.port=-1'), null);
 });
 
-/** As browsers ask. */
+/** The Accept header that a browser sends. */
 const headers = { accept: 'text/html' };
 
 for (const isEncrypted of [false, true]) {

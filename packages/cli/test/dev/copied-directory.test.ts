@@ -1,5 +1,5 @@
 /**
- * A development cluster's directory that was copied or moved: commands on it work on what is in it, never on the original.
+ * Tests that commands on a copied or moved development cluster directory never affect the original.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -19,7 +19,7 @@ function temporary(context: TestContext): string {
   return directory;
 }
 
-/** The file as version 0.1.0 writes it: absolute paths, and nothing about where it is. */
+/** Writes a state file in the 0.1.0 format, which has absolute paths and no home directory. */
 function writeOldState(directory: string, process: ProcessIdentity | null): void {
   const places = { dataDir: join(directory, 'broker-1'), logFile: join(directory, 'broker-1.log') };
   const brokers = [{ id: 1, port: 9092, grpcPort: 9192, adminPort: 9644, ...places, process }];
@@ -68,7 +68,7 @@ test('a copy of a running cluster starts once the original has stopped, on its o
   const dev = async (word: string, directory: string, ...more: string[]): ReturnType<typeof jackdaw> =>
     jackdaw(['dev', word, '--data-dir', directory, ...more]);
   context.after(async () => {
-    // First the brokers, then what they write to.
+    // Stop the brokers before deleting their directories.
     for (const directory of [original, copy]) if (existsSync(join(directory, 'dev.json'))) await dev('down', directory);
     rmSync(root, { recursive: true, force: true });
   });

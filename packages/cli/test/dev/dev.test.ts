@@ -1,5 +1,5 @@
 /**
- * The development cluster's parts that need no broker: state, identities of processes, ports, settings.
+ * Tests the parts of the development cluster that need no broker: state, process identity, ports and settings.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,5 +1,5 @@
 /**
- * `dev` commands that name no directory find the cluster of `npm start`, which lies in ./data.
+ * Tests that `dev` commands without --data-dir find the cluster that `npm start` keeps in ./data.
  */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -25,7 +25,7 @@ function placesIn(context: TestContext): Places {
   };
 }
 
-/** A cluster of one broker that is stopped. */
+/** Creates the state of a stopped single-broker cluster. */
 function makeCluster(directory: string, clusterId: string): void {
   const broker = { id: 1, port: 1, grpcPort: 2, adminPort: 3, ...placesOf(directory, 1), process: null };
   mkdirSync(broker.dataDir, { recursive: true });

@@ -1,5 +1,5 @@
 /**
- * A development cluster that grows and shrinks until none of its first brokers is left.
+ * Tests growing and shrinking a development cluster until none of its original brokers remains.
  */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';

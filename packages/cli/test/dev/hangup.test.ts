@@ -1,5 +1,5 @@
 /**
- * `dev up` in a terminal that is closed, and on a machine that is busy.
+ * Tests `dev up` when its terminal is closed, and its startup timeout on a busy machine.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -27,7 +27,7 @@ test('the brokers of a closed terminal stop in order', async (context) => {
   });
   let said = '';
   while (!said.includes('Ctrl-C stops the cluster')) said += String((await once(child.stdout, 'data')) as [Buffer]);
-  // The kernel and the shell both send one.
+  // A closing terminal causes two SIGHUPs, from the kernel and from the shell.
   child.kill('SIGHUP');
   child.kill('SIGHUP');
   assert.deepEqual(await once(child, 'exit'), [0, null]);

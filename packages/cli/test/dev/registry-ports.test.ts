@@ -1,4 +1,4 @@
-/** Which ports the brokers of a development cluster get for the schema registry. */
+/** Tests the allocation of schema registry ports in a development cluster. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';

@@ -1,4 +1,4 @@
-/** `dev start` while other brokers are stopped says what is missing, and does not wait for it. */
+/** Tests that `dev start` reports missing voters instead of waiting for them. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ test(
       await run('dev down --clean --yes');
       rmSync(directory, { recursive: true, force: true });
     });
-    // The next two ports of each may be somebody else's.
+    // Retry, because the two ports after each free one may be in use.
     for (let tries = 0; tries < 5 && !existsSync(join(directory, 'dev.json')); tries++) {
       const [port, grpcPort, adminPort] = await freePorts(3);
       await run(`dev up --detach -n 3 --port ${port} --grpc-port ${grpcPort} --admin-port ${adminPort}`);

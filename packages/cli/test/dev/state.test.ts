@@ -1,4 +1,4 @@
-/** The file that remembers a development cluster, with anything in it. */
+/** Tests parsing of valid and malformed development cluster state files. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseState } from '../../src/dev/state.ts';

@@ -1,5 +1,5 @@
 /**
- * What traffic leaves behind is freed by collections of the young generation, in whatever Node this runs.
+ * Tests that dead buffers are freed by minor collections on the current Node version.
  */
 import assert from 'node:assert/strict';
 import { constants, PerformanceObserver } from 'node:perf_hooks';
@@ -9,7 +9,7 @@ import { BufferCollector } from '../../src/heap/buffer-collector.ts';
 
 const mebibyte = 1 << 20;
 
-/** Buffers of 64 KiB, of which the last 4 MiB are in use, as in a broker. */
+/** Allocates 64 KiB buffers and keeps the last 4 MiB alive, like a broker under load. */
 async function pass(totalBytes: number, look: () => void): Promise<void> {
   const inUse: Buffer[] = [];
   for (let passed = 0; passed < totalBytes; passed += mebibyte) {
@@ -20,11 +20,11 @@ async function pass(totalBytes: number, look: () => void): Promise<void> {
   }
 }
 
-/** Collections while `work` runs, by their kind (`constants.NODE_PERFORMANCE_GC_…`). */
+/** Counts garbage collections during `work`, by kind (`constants.NODE_PERFORMANCE_GC_…`). */
 async function collectionsDuring(work: () => Promise<void>): Promise<Map<number, number>> {
   const counts = new Map<number, number>();
   const observer = new PerformanceObserver((list) => {
-    // Node's types do not know of the detail.
+    // Node's type definitions lack the `detail` property.
     for (const { detail } of list.getEntries() as unknown as { detail: { kind: number } }[]) {
       counts.set(detail.kind, (counts.get(detail.kind) ?? 0) + 1);
     }
@@ -40,7 +40,7 @@ test('buffers that nobody uses any more are freed without a walk through the who
   const collector = new BufferCollector();
   const counts = await collectionsDuring(() => pass(800 * mebibyte, () => collector.look()));
   const young = counts.get(constants.NODE_PERFORMANCE_GC_MINOR) ?? 0;
-  // One for each 16 MiB and some: V8 by itself began 28 (Node 20), 1 (24) or 11 (26).
+  // Expect roughly one per 16 MiB. V8 alone ran 28 on Node 20, 1 on Node 24 and 11 on Node 26.
   assert.ok(young >= 36, `${young} collections of the young generation`);
   const full = counts.get(constants.NODE_PERFORMANCE_GC_MAJOR) ?? 0;
   assert.ok(full <= 1, `${full} full collections`);

@@ -1,5 +1,5 @@
 /**
- * A broker that makes many objects at once does not keep a large space for new ones.
+ * Tests that a burst of allocations does not leave the broker with a large young generation.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ function spaceForNewObjects(): number {
   return getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0;
 }
 
-/** As many objects as some thousand partitions have, all of which stay in use. */
+/** Allocates and retains about as many objects as a few thousand partitions need. */
 async function makeObjects(look: () => void): Promise<unknown[]> {
   const objects: unknown[] = [];
   for (let turn = 0; turn < 400; turn++) {

@@ -1,5 +1,5 @@
 /**
- * Names in client properties: a slip never leads to another cluster, and the files of applications are taken as they are.
+ * Tests client property validation: typos never redirect a command to another cluster, and application files work unchanged.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

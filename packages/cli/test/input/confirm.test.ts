@@ -1,5 +1,5 @@
 /**
- * What is asked before data is removed, and what counts as an answer.
+ * Tests the confirmation prompt for destructive operations.
  */
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
@@ -14,7 +14,7 @@ interface Surroundings {
   readonly signal?: AbortSignal;
 }
 
-/** What `confirm` uses of a context; `typed` is what the person types. */
+/** Builds a minimal context for `confirm`. `typed` supplies the user's input. */
 function surroundings(typed: PassThrough, given: Surroundings): { context: Context; notes: string[] } {
   const { isTerminal, yes = false, signal } = given;
   const notes: string[] = [];

@@ -1,5 +1,5 @@
 /**
- * Text as people and systems save it, cut into lines; and bytes that stay what they are.
+ * Tests splitting input in various encodings into lines, and that binary data is preserved.
  */
 import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';
@@ -10,7 +10,7 @@ import { formatWriter, jsonWriter, kafkaWriter } from '../../src/output/record-f
 
 const never = new AbortController().signal;
 
-/** Lines as Latin-1, a character for each byte, however the input is cut into chunks. */
+/** Returns the lines as Latin-1 strings, and asserts that they are the same for different chunk sizes. */
 async function linesOf(bytes: Buffer): Promise<string[]> {
   const results: string[][] = [];
   for (const size of [1, 3, Math.max(1, bytes.length)]) {

@@ -1,5 +1,5 @@
 /**
- * `--range` of consume: what is read, and what is refused with a word about it.
+ * Tests parsing and validation of the `--range` option of `consume`.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

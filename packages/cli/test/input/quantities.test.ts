@@ -1,5 +1,5 @@
 /**
- * Durations, times, numbers and pairs as people type them.
+ * Tests parsing and formatting of durations, timestamps, numbers, sizes and key=value pairs.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** What an expression given with --filter sees of each record, and how it ends when it does not end by itself. */
+/** Tests --filter expressions: their variables, error handling and timeout. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConsumedRecord } from '@jackdaw/client';
@@ -14,7 +14,7 @@ function recordWith(offset: number, value: string | null = JSON.stringify({ n: o
 
 const records = Array.from({ length: 20 }, (_, offset) => recordWith(offset));
 
-/** Offsets of those that are accepted. */
+/** Returns the offsets of the records that the filter accepts. */
 async function acceptedBy(filter: RecordFilter | undefined, given = records): Promise<number[]> {
   const accepted: number[] = [];
   for (let from = 0; from < given.length;) {

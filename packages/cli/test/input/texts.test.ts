@@ -1,5 +1,5 @@
 /**
- * Properties files, lines into records, records into text, suggestions, offsets.
+ * Tests properties parsing, record parsing and formatting, offset options and name suggestions.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Trust stores in client properties: each certificate in them is an anchor, as for Java's clients. */
+/** Tests that every certificate in a client trust store is a trust anchor, as in Java clients. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** What a cluster keeps of the client properties of a mirror's source: its brokers cannot read files of this machine. */
+/** Tests which client properties of a mirror's source are stored in the cluster, whose brokers cannot read local files. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

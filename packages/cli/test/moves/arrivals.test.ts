@@ -1,4 +1,4 @@
-/** A replica that a move is only bringing is not missing. */
+/** Tests that a replica being added by a reassignment is not reported as missing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { partitionKey } from '@jackdaw/client';

@@ -1,4 +1,4 @@
-/** Topics and moves are told in two answers; together they must be of one moment. */
+/** Tests matching reassignments to topic metadata that was read in a separate request. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { movesAsOf } from '../../src/moves/moving-topics.ts';

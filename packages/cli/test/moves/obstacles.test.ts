@@ -1,4 +1,4 @@
-/** Whoever waits for partitions to arrive is told for what, and what to do. */
+/** Tests the explanations and remedies shown for blocked reassignments and drains. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BrokerStorage } from '@jackdaw/client';
@@ -15,7 +15,7 @@ function linesOf(situation: Partial<BalanceSituation>): string[] {
   return obstacleLines(obstaclesIn(situationWith({ brokers: live, ...situation })), paintNothing);
 }
 
-/** `silent` brokers are down or hang. */
+/** Builds storage reports in which the `silent` brokers are down or unresponsive. */
 function told(silent: readonly number[], held: readonly (readonly [number, number])[] = []): BalanceSituation['told'] {
   const storage = held.map(
     ([id, heldBytesPerSecond]) => [id, { directories: [], heldBytesPerSecond }] as [number, BrokerStorage],

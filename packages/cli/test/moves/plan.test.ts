@@ -1,4 +1,4 @@
-/** Where partitions go, and what is refused before anything moves. */
+/** Tests reassignment planning and validation. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TopicMetadata } from '@jackdaw/client';
@@ -20,7 +20,7 @@ function topic(name: string, replicas: readonly (readonly number[])[]): TopicMet
   return { name, topicId: name, isInternal: false, errorCode: 0, partitions };
 }
 
-/** Six brokers, the last of which is down; payments-0 is on its way from 1 to 4. */
+/** Six brokers, of which the last is down. payments-0 is being moved from broker 1 to broker 4. */
 const situation: Situation = {
   topics: new Map([
     [

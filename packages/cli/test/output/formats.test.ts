@@ -1,5 +1,5 @@
 /**
- * One result in every output format, and when there are colours.
+ * Tests the output formats and the rules for enabling colours.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * The texts that scripts written for kafka-consumer-groups look for.
+ * Tests that `-o kafka` matches the output of kafka-consumer-groups.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

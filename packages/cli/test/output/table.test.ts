@@ -1,5 +1,5 @@
 /**
- * Tables for people: alignment, wide characters, hostile text.
+ * Tests table rendering: alignment, wide characters and control characters.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Who gets the login of the cluster: its own registry, and another one only if it was told so. */
+/** Tests which schema registries receive the cluster's credentials. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -16,7 +16,7 @@ const basic = (login: string) => `Basic ${Buffer.from(login).toString('base64')}
 before(() => new Promise<void>((resolve) => registry.listen(0, '127.0.0.1', resolve)));
 after(() => registry.close());
 
-/** No command here speaks to a broker: the registry is named. */
+/** Returns the Authorization header that the registry receives. No broker is contacted, because the registry URL is given. */
 async function loginSent(bootstrap: string, ...properties: readonly string[]): Promise<string | undefined> {
   const { port } = registry.address() as AddressInfo;
   const given = [...kafka, ...properties].flatMap((property) => ['--command-property', property]);

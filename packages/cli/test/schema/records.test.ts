@@ -1,4 +1,4 @@
-/** `produce` with a schema, and `consume`, which finds it by itself: as with kafka-avro-console-producer and -consumer. */
+/** Tests `produce` with a schema and automatic decoding in `consume`, as in Confluent's Avro console tools. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
@@ -18,7 +18,7 @@ const line = '{"id":9007199254740993,"note":{"string":"é"}}';
 let cluster: TestCluster;
 
 before(async () => {
-  // The command asks the brokers for the port: it cannot be one that they find themselves.
+  // The command reads the port from the broker config, so the broker cannot use an ephemeral one.
   const port = await freePort();
   cluster = await startCluster({ brokers: 1, config: { 'schema.registry.port': port } });
 });

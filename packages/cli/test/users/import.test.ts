@@ -1,4 +1,4 @@
-/** `jackdaw user import` as a process, against brokers at which clients log in and need rights. */
+/** Tests `jackdaw user import` against a cluster with authentication and an authorizer. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Which users the metadata files of a Kafka have, and what is said of files that are damaged or something else. */
+/** Tests reading SCRAM users from Kafka metadata files, including corrupt and unrelated files. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -97,7 +97,7 @@ test('a snapshot that is cut off anywhere is refused, and a damaged byte never g
     const damaged = Buffer.from(whole);
     damaged.writeUInt8(whole.readUInt8(position) ^ 0x41, position);
     writeFileSync(file, damaged);
-    // The checksum of a batch leaves out its offset and its leader's epoch.
+    // A batch's checksum does not cover its base offset or leader epoch, so some corruption is harmless.
     if (refusalOf(file).startsWith('read:')) assert.deepEqual(readKafkaUsers([file]).users, users, `damage at ${position}`);
   }
 });

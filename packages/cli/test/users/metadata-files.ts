@@ -1,4 +1,6 @@
-/** Writes snapshots and segments as the controllers of a Kafka do. test/peer/mirror reads those of a real one. */
+/**
+ * Writes snapshots and segments in the format of Kafka's controllers. test/peer/mirror covers files from a real Kafka cluster.
+ */
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +23,7 @@ export function directoryFor(context: TestContext): string {
   return directory;
 }
 
-/** RFC 5802, section 3. */
+/** Derives a SCRAM credential from a password (RFC 5802, section 3). */
 export function credentialOf(password: string, mechanism = 2) {
   const [hash, length] = mechanism === 1 ? (['sha256', 32] as const) : (['sha512', 64] as const);
   const salt = Buffer.from(`salt-of-${password}`);
@@ -62,7 +64,7 @@ export function writeSnapshot(directory: string, endOffset: number, values: read
   return file;
 }
 
-/** A batch for each record, behind one that names the leader. */
+/** Writes a segment with a LeaderChange batch followed by one batch per record. */
 export function writeSegment(directory: string, baseOffset: number, values: readonly Uint8Array[]): string {
   const file = join(directory, `${String(baseOffset).padStart(20, '0')}.log`);
   writeFileSync(file, Buffer.concat([control(baseOffset, 2), ...values.map((value, i) => batch(baseOffset + 1 + i, [value]))]));
