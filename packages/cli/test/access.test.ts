@@ -36,7 +36,7 @@ async function expectOutputs(steps: readonly (readonly [words: string, code: num
   }
 }
 
-test('entries are made, listed, tried and removed', async () => {
+test('ACLs can be created, listed, tested and removed', async () => {
   await expectOutputs([
     ['acl list', 0, /^no ACLs: only super\.users may do anything/],
     ['acl allow alice produce --topic orders-*', 0, /User:alice write topic orders-\* +allowed\n/],
@@ -65,7 +65,7 @@ test('entries are made, listed, tried and removed', async () => {
   ]);
 });
 
-test('what cannot be meant is refused before anything is asked, with a remedy', async () => {
+test('invalid ACL, user and quota arguments are rejected with a hint', async () => {
   await expectOutputs([
     ['acl allow alice read', 2, /which resource\? none was given\nhint: one of --topic/],
     ['acl allow alice raed --topic t', 2, /a topic has no operation "raed"\nhint: did you mean read\?/],
@@ -84,7 +84,7 @@ test('what cannot be meant is refused before anything is asked, with a remedy', 
   ]);
 });
 
-test('passwords come from a file, standard input or, with a warning, the command line', async () => {
+test('passwords are read from a file, standard input or, with a warning, the command line', async () => {
   const file = join(directory, 'password');
   writeFileSync(file, 'first\n');
   await expectOutputs([
@@ -105,7 +105,7 @@ test('passwords come from a file, standard input or, with a warning, the command
   ]);
 });
 
-test('quotas are set, shown as people and as Kafka’s tool write them, and removed', async () => {
+test('quotas can be set, listed in table and Kafka formats, and removed', async () => {
   await expectOutputs([
     ['quota set produce=10MB consume=20MiB/s --user alice', 0, /user alice +9\.5 MiB\/s +20 MiB\/s/],
     ['quota set request=50% --user alice --client-id app', 0, /user alice, client app .*50%/],

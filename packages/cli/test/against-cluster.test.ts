@@ -82,14 +82,14 @@ test('create, list, describe, alter and delete a topic', { skip }, async () => {
   assert.equal((await run(['topic', 'delete', topic])).code, 0, 'an empty topic needs no confirmation');
 });
 
-test('a topic whose name is a number stays text', { skip }, async () => {
+test('a numeric topic name is treated as a string', { skip }, async () => {
   const name = String(Math.floor(Math.random() * 1e9));
   made.push(name);
   assert.equal((await run(['topic', 'create', name, '-p', '1', '-r', '1'])).code, 0);
   assert.equal(parsed<TopicJson[]>(await run(['topic', 'describe', name, '-o', 'json']))[0]?.name, name);
 });
 
-test('what is produced is consumed, and a topic with records is not deleted without a yes', { skip }, async () => {
+test('produced records can be consumed, and deleting a non-empty topic requires --yes', { skip }, async () => {
   const topic = await makeTopic('data', 1);
   assert.equal((await run(['produce', topic, '-K', ':'], 'a:1\nb:2\nc:3\n')).code, 0);
   assert.equal((await run(['produce', topic, '-k', 'd', '--value', '4', '-H', 'h:x', '-z', 'gzip'])).code, 0);
@@ -103,7 +103,7 @@ test('what is produced is consumed, and a topic with records is not deleted with
   assert.match(refused.stderr, /about 4 record\(s\).*\nhint: add --yes/);
 });
 
-test('what is not there is said, not waited for', { skip }, async () => {
+test('missing topics, partitions and offsets are reported without waiting', { skip }, async () => {
   const topic = await makeTopic('there', 2);
   const missing = `${topic}-nope`;
   const [partition, config, change, group] = await Promise.all([
@@ -126,7 +126,7 @@ test('what is not there is said, not waited for', { skip }, async () => {
   assert.match(beyond.stderr, /-1 ends at offset 2, before 5: only new records will come/);
 });
 
-test('an interrupted produce says so by its exit code, and what it has read is written', { skip }, async () => {
+test('an interrupted produce exits with code 130 and writes the records already read', { skip }, async () => {
   const topic = await makeTopic('interrupted', 1);
   const bin = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
   const child = spawn(process.execPath, [bin, 'produce', topic, '-b', bootstrap, '-o', 'ndjson']);
@@ -137,14 +137,14 @@ test('an interrupted produce says so by its exit code, and what it has read is w
   assert.equal((await run(['consume', topic, '--from-beginning', '-e'])).stdout, '1\n');
 });
 
-test('lists that are empty for a filter do not say that there is nothing', { skip }, async () => {
+test('an empty filtered listing says that nothing matched the filter', { skip }, async () => {
   const topic = await makeTopic('filtered', 1);
   const args = ['topic', 'list', '--regex', topic, '--unavailable-partitions'];
   assert.match((await run(args)).stderr, /^none of \d+ topic\(s\) is like that\n$/);
   assert.match((await run(['topic', 'describe', topic, '--unavailable-partitions'])).stderr, /^no partition is like that\n$/);
 });
 
-test('a group reads, shows its lag, is moved and deleted', { skip }, async () => {
+test('a group can consume, show its lag, have its offsets reset and be deleted', { skip }, async () => {
   const topic = await makeTopic('group', 1);
   const group = `${prefix}-g`;
   await run(['produce', topic], '1\n2\n3\n');
@@ -162,7 +162,7 @@ test('a group reads, shows its lag, is moved and deleted', { skip }, async () =>
   assert.equal((await run(['group', 'delete', group, `${group}-nope`])).code, 4);
 });
 
-test('cluster, brokers, quorum and doctor answer', { skip }, async () => {
+test('the cluster, broker, quorum and doctor commands succeed', { skip }, async () => {
   const health = parsed<HealthJson>(await run(['cluster', 'health', '-o', 'json']));
   assert.ok(health.brokers.length > 0);
   const brokers = parsed<BrokerJson[]>(await run(['broker', 'list', '-o', 'json']));

@@ -43,22 +43,18 @@ function consume(group: string, ...more: string[]): ReturnType<typeof jackdaw> {
   return jackdaw(args);
 }
 
-test(
-  'a count and a filter commit up to the last record that was looked at, and the next run goes on there',
-  { skip },
-  async () => {
-    const group = randomUUID();
-    assert.match((await consume(group, '-n', '2')).stdout, /^0 \.+\n1 \.+\n$/);
-    assert.equal(await committed(group), 2);
-    assert.match((await consume(group, '-n', '2', '--filter', 'parseInt(value) % 10 === 0')).stdout, /^10 \.+\n20 \.+\n$/);
-    assert.equal(await committed(group), 21);
-    const failed = await consume(group, '--filter', 'value.startsWith("25 ") ? nothing : true');
-    assert.match(failed.stderr, /--filter failed at .* offset 25/);
-    assert.equal(await committed(group), 25, 'the record at which the command failed comes again');
-  },
-);
+test('with -n and --filter, consume commits up to the last processed record and resumes there', { skip }, async () => {
+  const group = randomUUID();
+  assert.match((await consume(group, '-n', '2')).stdout, /^0 \.+\n1 \.+\n$/);
+  assert.equal(await committed(group), 2);
+  assert.match((await consume(group, '-n', '2', '--filter', 'parseInt(value) % 10 === 0')).stdout, /^10 \.+\n20 \.+\n$/);
+  assert.equal(await committed(group), 21);
+  const failed = await consume(group, '--filter', 'value.startsWith("25 ") ? nothing : true');
+  assert.match(failed.stderr, /--filter failed at .* offset 25/);
+  assert.equal(await committed(group), 25, 'the record at which the command failed comes again');
+});
 
-test('a group that reads and commits nothing is behind by all there is, and its partitions are named', { skip }, async () => {
+test('a group without commits lags by all records, and its partitions are listed', { skip }, async () => {
   const group = randomUUID();
   const consumer = new GroupConsumer(cluster, {
     groupId: group,
@@ -81,7 +77,7 @@ test('a group that reads and commits nothing is behind by all there is, and its 
 });
 
 for (const end of ['a closed pipe', 'Ctrl-C while the reader is slow'] as const) {
-  test(`${end}: records that the reader did not get come again`, { skip }, async () => {
+  test(`${end}: records that the reader did not receive are not committed`, { skip }, async () => {
     const group = randomUUID();
     const bin = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
     const args = [bin, 'consume', topic, '-b', bootstrap, '-g', group, '--from-beginning'];
@@ -102,7 +98,7 @@ for (const end of ['a closed pipe', 'Ctrl-C while the reader is slow'] as const)
   });
 }
 
-test('a consumer that is moved commits the place that it was moved to', { skip }, async () => {
+test('a consumer commits the offset of its last seek', { skip }, async () => {
   const groupId = randomUUID();
   const commits: number[] = [];
   const onCommitted = (offsets: readonly { readonly offset: number }[]): void =>
@@ -114,7 +110,7 @@ test('a consumer that is moved commits the place that it was moved to', { skip }
   assert.deepEqual([await committed(groupId), commits.at(-1)], [7, 7]);
 });
 
-test('each record of a share group is printed once, unless it is given back', { skip }, async () => {
+test('each record of a share group is printed once unless it is released', { skip }, async () => {
   const group = randomUUID();
   const share = async (...more: string[]): Promise<string[]> => {
     const { stdout, stderr, code } = await jackdaw([
@@ -140,7 +136,7 @@ test('each record of a share group is printed once, unless it is given back', { 
   assert.match(deleted.stdout, /Deletion of requested share groups \('.*'\) was successful/);
 });
 
-test('what would take records from the workers of a queue is refused', { skip }, async () => {
+test('--share rejects filter, start offset and isolation level options', { skip }, async () => {
   for (const [option, reason] of [
     ['--filter=true', /would be lost for the group/],
     ['--from-beginning', /share.auto.offset.reset=earliest/],
@@ -152,7 +148,7 @@ test('what would take records from the workers of a queue is refused', { skip },
   }
 });
 
-test('a share group is described with its members and where it starts', { skip }, async () => {
+test('describing a share group shows its members and state', { skip }, async () => {
   const groupId = randomUUID();
   const beat = async (memberEpoch: number): Promise<number> => {
     const coordinator = await cluster.coordinatorOf('group', groupId);

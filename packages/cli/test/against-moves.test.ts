@@ -37,7 +37,7 @@ after(async () => {
   if (bootstrap !== '') await run(['topic', 'delete', topic, '--yes', '--if-exists']);
 });
 
-test('partitions move, with progress, a limit and a way back', { skip, timeout: 120_000 }, async () => {
+test('reassignments support progress, throttling, cancellation and rollback plans', { skip, timeout: 120_000 }, async () => {
   assert.equal((await run(['topic', 'create', topic, '--replica-assignment', '1:2,2:1'])).code, 0);
   // Write several batches per partition, because the first batch is never throttled.
   const records = Array.from({ length: 200 }, () => 'x'.repeat(2_000)).join('\n');
@@ -90,7 +90,7 @@ test('partitions move, with progress, a limit and a way back', { skip, timeout: 
   assert.match((await run(['partition', 'move', topic, '--from', '3', '--to', '1'])).stderr, /nothing to move/);
 });
 
-test('what makes no sense is said at once', { skip }, async () => {
+test('invalid reassignment arguments are rejected immediately', { skip }, async () => {
   for (const [words, expected] of [
     [['move', topic], /move to which brokers\?/],
     [['move', '--to', '1'], /move which partitions\?/],

@@ -33,7 +33,7 @@ async function committed(): Promise<string> {
   return stdout;
 }
 
-test('records of one command count together, or not at all', { skip }, async () => {
+test('produce --transactional-id commits all records or none', { skip }, async () => {
   const id = randomUUID();
   const whole = await run(`produce ${topic} -K : --transactional-id ${id}`, 'a:1\nb:2\n');
   assert.equal(whole.code, 0, whole.stderr);
@@ -43,7 +43,7 @@ test('records of one command count together, or not at all', { skip }, async () 
   assert.equal(await committed(), '1\n2\n');
 });
 
-test('an open transaction is listed, described and aborted', { skip }, async () => {
+test('an open transaction can be listed, described and aborted', { skip }, async () => {
   const transactionalId = randomUUID();
   const producer = await TransactionalProducer.open(cluster, { transactionalId });
   producer.begin();
@@ -60,7 +60,7 @@ test('an open transaction is listed, described and aborted', { skip }, async () 
   assert.equal(await committed(), '1\n2\n');
 });
 
-test('what is not there is said, with what to do', { skip }, async () => {
+test('aborting an unknown or non-hanging transaction fails', { skip }, async () => {
   const unknown = await run('transaction abort nobody');
   assert.match(unknown.stderr, /error: TRANSACTIONAL_ID_NOT_FOUND/);
   const nothing = await run(`transaction abort --topic ${topic} --partition 0 --start-offset 0`);

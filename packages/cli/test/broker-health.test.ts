@@ -8,7 +8,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { jackdaw } from './jackdaw-process.ts';
 
-test('doctor names the voter that a broker waits for, where a closed connection looks like TLS', async (context) => {
+test('doctor reports the unreachable voter when a waiting broker closes client connections', async (context) => {
   const reasons = ['the broker is joining the cluster', 'voter 2 of controller.quorum.voters is not reached at wrong-host:9093'];
   const admin = createHttpServer((_request, response) => {
     response.writeHead(503, { 'content-type': 'application/json' }).end(JSON.stringify({ status: 'unavailable', reasons }));

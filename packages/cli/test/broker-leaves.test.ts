@@ -30,7 +30,7 @@ async function replicasOn(id: number): Promise<number> {
   return partitions.filter(({ replicas }) => replicas.includes(id)).length;
 }
 
-test('a broker is drained and removed under load: nothing fails, is lost or comes twice', { timeout: 120_000 }, async () => {
+test('draining and removing a broker under load causes no errors, losses or duplicates', { timeout: 120_000 }, async () => {
   const client = await cluster.client();
   const producer = new Producer(client, { deliveryTimeoutMs: 30_000 });
   const sent: string[] = [];
@@ -86,7 +86,7 @@ test('a broker is drained and removed under load: nothing fails, is lost or come
   assert.deepEqual(read, sent.map(Number));
 });
 
-test('what cannot end well is refused', async () => {
+test('unsafe or invalid drain and remove commands are rejected', async () => {
   await expectRefusal('broker drain 9', /BROKER_ID_NOT_REGISTERED: there is no broker 9; there are 1, 2/);
   await expectRefusal('broker remove 9', /BROKER_ID_NOT_REGISTERED: there is no broker 9; there are 1, 2/);
   await expectRefusal('broker drain 2', /NOT_ENOUGH_BROKERS: \S+ has 2 replica\(s\), one on broker 2, and only 1 other\(s\)/);
@@ -98,7 +98,7 @@ test('what cannot end well is refused', async () => {
   );
 });
 
-test('a drain is called off, and the broker gets its share again', async () => {
+test('after a drain is cancelled, the broker receives its share of replicas again', async () => {
   await cluster.createTopic('single', { partitions: 6, replicationFactor: 1 });
   assert.equal((await run('broker drain 2 --watch')).code, 0);
   assert.equal(await replicasOn(2), 0);

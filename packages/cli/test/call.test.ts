@@ -24,7 +24,7 @@ const args: GlobalArgs = {
   yes: false,
 };
 
-test('a command in a text repeats the options that say which cluster is meant, but no secrets', () => {
+test('a suggested command repeats the connection options and masks secrets', () => {
   const call = callOf(args, {});
   const options = "-b prod:9092 --command-config 'my file' -X 'sasl.password=…' -X acks=all";
   assert.equal(typeable('see `jackdaw topic list`, or wait', call), `see \`jackdaw topic list ${options}\`, or wait`);
@@ -35,7 +35,7 @@ test('a command in a text repeats the options that say which cluster is meant, b
   assert.equal(completeCommand('dev down', dev), String.raw`npx jackdaw dev down --data-dir 'it'\''s here'`);
 });
 
-test('a word is quoted for the shell of the system', () => {
+test('arguments are quoted for the shell of each platform', () => {
   assert.deepEqual(
     ['a-b/c.d', 'a b', '$x'].map((word) => shellWord(word, 'linux')),
     ['a-b/c.d', "'a b'", "'$x'"],
@@ -43,7 +43,7 @@ test('a word is quoted for the shell of the system', () => {
   assert.equal(shellWord('C:\\my data', 'win32'), '"C:\\my data"');
 });
 
-test('a hint that removes a cluster names its directory, and works when it is pasted into a shell', async (context) => {
+test('a hint to delete a cluster includes its directory and works when pasted into a shell', async (context) => {
   const root = mkdtempSync(join(tmpdir(), 'jackdaw-hint-'));
   context.after(() => rmSync(root, { recursive: true, force: true }));
   const clusters = ['default/jackdaw/dev', "a cluster's $HOME"].map((name) => join(root, name)) as [string, string];

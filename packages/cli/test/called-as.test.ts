@@ -36,7 +36,7 @@ function nameIn({ program: [file, ...args], cwd, env: more }: Call): string {
   return name;
 }
 
-test('from a clone, hints repeat the way in which the command was called', (context) => {
+test('in a repository clone, hints use the path by which the command was invoked', (context) => {
   assert.equal(nameIn({ program: ['bin/jackdaw'], cwd: root }), 'bin/jackdaw');
   assert.equal(nameIn({ program: ['node', 'packages/cli/bin/jackdaw.js'], cwd: root }), 'node packages/cli/bin/jackdaw.js');
   const elsewhere = temporary(context);
@@ -45,7 +45,7 @@ test('from a clone, hints repeat the way in which the command was called', (cont
   assert.equal(nameIn({ program: ['./jackdaw'], cwd: join(root, 'bin') }), './jackdaw');
 });
 
-test('in a project that has the command, hints begin with npx; elsewhere npx would ask a registry', (context) => {
+test('hints use npx only inside a project that has the command installed', (context) => {
   const project = temporary(context);
   const link = join(project, 'node_modules/.bin/jackdaw');
   mkdirSync(join(project, 'node_modules/.bin'), { recursive: true });

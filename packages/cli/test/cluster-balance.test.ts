@@ -23,7 +23,7 @@ function run(words: string): Promise<Finished> {
   return jackdaw([...words.split(' '), '-b', cluster.bootstrapServers]);
 }
 
-test('a cluster is evened out on demand; a pause outlives the controller', async () => {
+test('--now balances the cluster, and a pause survives controller failover', async () => {
   assert.match((await run('cluster balance')).stdout, /Even: +no: 4 partition\(s\) would move, 0 B to copy/);
   assert.match((await run('cluster balance --dry-run')).stdout, /^orders-\d +1 +[23] +would move$/m);
   assert.match((await run('cluster balance --pause')).stderr, /^paused: no more moves begin/);
@@ -42,7 +42,7 @@ test('a cluster is evened out on demand; a pause outlives the controller', async
   assert.match((await run('cluster balance --dry-run')).stderr, /nothing would move: the cluster is even/);
 });
 
-test('a move that waits for a broker says for which, and called off it leaves the order from before', async () => {
+test('a blocked reassignment names the broker that is down, and cancelling restores the replica order', async () => {
   await createTopics(await cluster.client(), [{ name: 'slow', assignments: [[2, 1]] }]);
   await cluster.produce(
     'slow',
@@ -57,7 +57,7 @@ test('a move that waits for a broker says for which, and called off it leaves th
   await cluster.broker(3).start();
 });
 
-test('what makes no sense is said at once', async () => {
+test('conflicting options are rejected as usage errors', async () => {
   for (const [words, expected] of [
     ['--pause --resume', /USAGE: --pause and --resume exclude each other/],
     ['--dry-run --pause', /USAGE: --dry-run changes nothing/],

@@ -28,7 +28,7 @@ function crashAfter(directory: string, livedMs: number): void {
   loop.onCrash(new Error('log directory failed', { cause: new Error('EIO: i/o error, fdatasync') }));
 }
 
-test('B18: after ten fast crashes in a row a start is refused, with the last error', () => {
+test('B18: after ten consecutive fast crashes, startup fails and reports the last error', () => {
   const directory = newDirectory();
   for (let i = 0; i < maxFastCrashes; i++) crashAfter(directory, 100);
   assert.throws(() => crashAfter(directory, 100), /last 10 starts ended in a crash.*log directory failed: EIO: i\/o error/);
@@ -36,14 +36,14 @@ test('B18: after ten fast crashes in a row a start is refused, with the last err
   crashAfter(directory, 100);
 });
 
-test('B18: a broker that lived for a while, or was stopped in order, starts the count again', () => {
+test('B18: a long run or a clean shutdown resets the crash count', () => {
   const directory = newDirectory();
   for (let i = 0; i < 3 * maxFastCrashes; i++) crashAfter(directory, i % maxFastCrashes === 7 ? fastCrashMs : 100);
   new CrashLoop(directory, () => 0).onStopped();
   for (let i = 0; i < maxFastCrashes; i++) crashAfter(directory, 0);
 });
 
-test('B18: a file that is damaged, or a disk that takes none, stops no start', () => {
+test('B18: a corrupt or unwritable crash file does not prevent startup', () => {
   const directory = newDirectory();
   for (const content of ['', '{"count":', '[]', '{"count":"many","lastError":1}']) {
     writeFileSync(join(directory, 'crashes.json'), content);
@@ -55,7 +55,7 @@ test('B18: a file that is damaged, or a disk that takes none, stops no start', (
   loop.expectEnded();
 });
 
-test('B18: the command says what to do, and serves nobody', async () => {
+test('B18: server start exits with CRASH_LOOP and a hint at the crash limit', async () => {
   const directory = newDirectory();
   writeFileSync(
     join(directory, 'crashes.json'),

@@ -8,7 +8,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { CommandError, describeFailure, failureLines, UsageError } from '../src/failure.ts';
 import { sumUp } from '../src/outcomes.ts';
 
-test('every kind of failure has its exit code and its two lines', () => {
+test('each kind of error maps to its exit code, error line and hint', () => {
   const exists = describeFailure(new KafkaError(ErrorCode.TOPIC_ALREADY_EXISTS, 'topic "orders" already exists'));
   assert.deepEqual(failureLines(exists), [
     'error: TOPIC_ALREADY_EXISTS: topic "orders" already exists',
@@ -25,7 +25,7 @@ test('every kind of failure has its exit code and its two lines', () => {
   assert.equal(describeFailure('odd').code, 'INTERNAL');
 });
 
-test('some failures among successes are partial', () => {
+test('a mix of successes and failures gives the partial exit code', () => {
   const good = { name: 'a', error: undefined };
   const bad = { name: 'b', error: new KafkaError(ErrorCode.INVALID_CONFIG) };
   assert.deepEqual([sumUp([good]), sumUp([good, bad]), sumUp([bad]), sumUp([])], [0, 4, 1, 0]);

@@ -78,7 +78,7 @@ async function connected(bootstrapServers: string): Promise<Cluster> {
 }
 
 test(
-  '--initial-controllers: nodes that were told the same list form a cluster, with their directories',
+  '--initial-controllers: nodes formatted with the same list form a cluster with the given directory ids',
   { timeout: 120_000 },
   async (context) => {
     const nodes = await configured(context, 3);
@@ -101,7 +101,7 @@ test(
 );
 
 test(
-  '--standalone begins a cluster, and a node with --no-initial-controllers finds it',
+  '--standalone creates a cluster that a node with --no-initial-controllers joins as an observer',
   { timeout: 120_000 },
   async (context) => {
     const [first, second] = (await configured(context, 2)) as [Node, Node];
@@ -120,7 +120,7 @@ test(
   },
 );
 
-test('what contradicts itself is refused, and nothing is written', async (context) => {
+test('conflicting or malformed voter options are rejected and nothing is formatted', async (context) => {
   const [node] = (await configured(context, 1)) as [Node];
   const [broker] = (await configured(context, 1, 'broker')) as [Node];
   const id = directoryIds[0];

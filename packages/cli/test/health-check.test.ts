@@ -30,7 +30,7 @@ function check(pid: number): Promise<{ code: number | null; text: string }> {
 
 const needsProc = existsSync('/proc/self/cmdline') ? {} : { skip: 'this system has no /proc, and no container runs on it' };
 
-test('the health check asks at the port that the broker’s file says', needsProc, async (context) => {
+test('the health check uses the admin port from the broker config file', needsProc, async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-health-'));
   const port = await freePort();
   const lines = ['listeners=PLAINTEXT://127.0.0.1:0', `admin.port=${port}`, `log.dirs=${directory.replaceAll('\\', '/')}/data`];

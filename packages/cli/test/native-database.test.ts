@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { CommandError } from '../src/failure.ts';
 import { expectNativeDatabase } from '../src/native-database.ts';
 
-test('brokers are refused on Alpine with an ARM processor, with what to use instead', () => {
+test('ARM systems without glibc are rejected with a hint', () => {
   for (const arch of ['arm64', 'arm']) {
     assert.throws(
       () => expectNativeDatabase({ platform: 'linux', arch, glibc: undefined }),

@@ -14,7 +14,7 @@ async function expectMeant(cases: readonly (readonly [typed: string, meant: stri
   }
 }
 
-test('plurals, swapped words, and the words of kubectl, docker and git', () =>
+test('suggestions handle plurals, swapped arguments and the verbs of kubectl, docker and git', () =>
   expectMeant([
     ['topics', 'topic list'],
     ['list topics', 'topic list'],
@@ -37,7 +37,7 @@ test('plurals, swapped words, and the words of kubectl, docker and git', () =>
     ['tail orders -n 5', 'consume orders -n 5'],
   ]));
 
-test('letters that went wrong', () =>
+test('suggestions correct typos', () =>
   expectMeant([
     ['topc list', 'topic list'],
     ['topic crate orders', 'topic create orders'],
@@ -45,7 +45,7 @@ test('letters that went wrong', () =>
     ['verison', 'version'],
   ]));
 
-test("Kafka's tools, with their options where the command has them", () =>
+test('Kafka tool invocations are translated, keeping the supported options', () =>
   expectMeant([
     ['kafka-topics.sh --list --bootstrap-server h:1', 'topic list --bootstrap-server h:1'],
     ['topics --create --topic orders --partitions 3 --zookeeper h:1', 'topic create --topic orders --partitions 3'],
@@ -64,7 +64,7 @@ test("Kafka's tools, with their options where the command has them", () =>
     ['kafka-acls --add --allow-principal User:alice --operation Read', 'acl allow alice produce --topic orders'],
   ]));
 
-test('what is near nothing gets no guess, and secrets are not repeated', async () => {
+test('unrelated input gets no suggestion, and secrets are masked in suggestions', async () => {
   assert.equal(await commandMeant(['frobnicate']), undefined);
   assert.equal(await commandMeant([]), undefined);
   const secret = ['topics', '-X', 'sasl.jaas.config=Login required password="x";', '-X', 'ssl.key.password=x'];

@@ -17,7 +17,7 @@ function outputOf(program: string, args: readonly string[]): string {
   return execFileSync(process.execPath, [fileURLToPath(new URL(program, binaries)), ...args], { env, encoding: 'utf8' });
 }
 
-test('npm run build has made the one file, and it is as new as the modules', () => {
+test('the bundle exists and is at least as new as the compiled modules', () => {
   const made = statSync(new URL('../dist/jackdaw.cjs', binaries)).mtimeMs;
   const compiled = statSync(new URL('../dist/src.tsbuildinfo', binaries)).mtimeMs;
   assert.ok(made >= compiled, 'run npm run build');
@@ -34,7 +34,7 @@ process.stdout.write(typeof exports.main + isCached);`;
   return said === 'functiontrue';
 }
 
-test('V8 takes the bytecode that the build made, and does without where it does not fit', (context) => {
+test('the bytecode cache is used when it matches, and ignored otherwise', (context) => {
   const cli = fileURLToPath(new URL('..', binaries));
   assert.equal(isCachedIn(cli), true, 'run npm run build');
   assert.equal(isCachedIn(cli, ['--no-opt']), false, 'a process with other flags of V8');
@@ -59,7 +59,7 @@ test('V8 takes the bytecode that the build made, and does without where it does 
 });
 
 for (const args of [['version'], ['--help'], ['server', 'start', '--help'], ['server', 'print-config', '-o', 'json']]) {
-  test(`jackdaw ${args.join(' ')} says the same from the one file as from the modules`, () => {
+  test(`jackdaw ${args.join(' ')} prints the same output from the bundle and from the modules`, () => {
     const said = outputOf('jackdaw.js', args);
     assert.ok(said.length > 0);
     assert.equal(said, outputOf('modules.js', args).replaceAll('modules.js', 'jackdaw.js'));

@@ -27,7 +27,7 @@ async function settled(id: number): Promise<{ status: number; reasons: readonly 
   return { status: response.status, reasons, warnings };
 }
 
-test('while a broker is down no other one can be stopped, and once it is back all can', { timeout: 120_000 }, async () => {
+test('no other broker is safe to stop while one is down, and all are once it recovers', { timeout: 120_000 }, async () => {
   await cluster.waitFor('everything to be in sync', async () => (await settled(1)).status === 200);
   const safe = await run('cluster restart-safe 2');
   assert.deepEqual([safe.code, safe.stdout], [0, 'Broker 2 can be stopped now.\n'], safe.stderr);
@@ -54,7 +54,7 @@ test('while a broker is down no other one can be stopped, and once it is back al
   await cluster.waitFor('broker 3 to have settled', async () => (await settled(3)).status === 200);
 });
 
-test('partitions that every restart interrupts are named and not waited for', async () => {
+test('partitions that any restart interrupts are listed but do not fail the check', async () => {
   await cluster.createTopic('scratch', { partitions: 1, replicationFactor: 1 });
   const { code, stdout } = await run('cluster restart-safe');
   assert.equal(code, 0);
@@ -65,13 +65,13 @@ test('partitions that every restart interrupts are named and not waited for', as
   assert.match(warnings.join('\n'), /1 partition\(s\) interrupted by each restart of a broker that has them: scratch-0/);
 });
 
-test('a broker that does not exist is an error, with those that do', async () => {
+test('an unknown broker id is an error that lists the known brokers', async () => {
   const { code, stderr } = await run('cluster restart-safe 9');
   assert.notEqual(code, 0);
   assert.match(stderr, /there is no broker 9; the cluster has 1, 2, 3/);
 });
 
-test('a voter that has not asked its leader for seconds is down, also one that is only a controller', () => {
+test('a voter that has not fetched for several seconds counts as down', () => {
   const voter = (replicaId: number, lastFetchTimestamp: number) => {
     return { replicaId, lastFetchTimestamp, directoryId: '', logEndOffset: 9, lastCaughtUpTimestamp: lastFetchTimestamp };
   };

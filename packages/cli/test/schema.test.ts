@@ -59,7 +59,7 @@ async function expectOutputs(steps: readonly (readonly [words: string, code: num
   }
 }
 
-test('schemas are registered, listed, checked and deleted', async () => {
+test('schemas can be registered, listed, checked and deleted', async () => {
   await expectOutputs([
     ['schema list', 0, /^no schemas: .*schema register SUBJECT FILE/],
     ['schema register orders-value DIR/order.avsc', 0, /^SUBJECT +VERSION +ID +TYPE\norders-value +1 +1 +avro\n/],
@@ -89,7 +89,7 @@ test('schemas are registered, listed, checked and deleted', async () => {
   ]);
 });
 
-test('programs get JSON, and a schema can come through a pipe', async () => {
+test('schema commands support JSON output and reading a schema from standard input', async () => {
   const { stdout } = await run('schema register notes-value - --type json -o json', '{"type":"string"}');
   const [registered] = JSON.parse(stdout) as { readonly subject: string; readonly schemaType: string }[];
   assert.deepEqual([registered?.subject, registered?.schemaType], ['notes-value', 'JSON']);
@@ -99,7 +99,7 @@ test('programs get JSON, and a schema can come through a pipe', async () => {
   );
 });
 
-test('another registry can be named, and one that is not there is told', async () => {
+test('--schema-registry selects the registry, and an unreachable one gives exit code 3', async () => {
   const named = await jackdaw(['schema', 'list', '-o', 'name', '--schema-registry', `127.0.0.1:${port}`, '-b', '127.0.0.1:1']);
   assert.match(named.stdout, /notes-value/);
   const { stderr, code } = await run(`schema list --schema-registry http://127.0.0.1:${await freePort()}`);

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { parsePropertiesFile } from '@jackdaw/client/security';
 import { jackdaw } from './jackdaw-process.ts';
 
-test('a certificate is issued as a file and as text, and renewed in its place with the same hosts', async (context) => {
+test('a certificate is issued as PEM and properties files, and renewed in place with the same hosts', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-issue-'));
   context.after(() => rmSync(directory, { recursive: true }));
   const inDirectory = ['--dir', directory];

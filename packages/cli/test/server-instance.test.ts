@@ -15,12 +15,12 @@ function settingsOf(instance: number, ...sets: string[]) {
   return { settings: Object.fromEntries(settings), config: together.config };
 }
 
-test('the first broker is as configured, with the machine as its rack', () => {
+test('the first instance keeps its config and defaults its rack to the host name', () => {
   assert.deepEqual(settingsOf(1, 'log.dirs=/data').settings, { 'broker.rack': hostname() });
   assert.deepEqual(settingsOf(1, 'log.dirs=/data', 'broker.rack=a').settings, {});
 });
 
-test('a further broker has its own ports and directories, and joins the first', () => {
+test('an additional instance gets its own ports and directories and joins the first', () => {
   const sets = ['log.dirs=/disk1/data,/disk2/data', 'listeners=PLAINTEXT://:9092,CONTROLLER://:9192', 'broker.rack=a'];
   const { settings, config } = settingsOf(3, ...sets);
   assert.deepEqual(settings, {
@@ -35,7 +35,7 @@ test('a further broker has its own ports and directories, and joins the first', 
   assert.equal(settingsOf(4, ...sets).settings['controller.quorum.auto.join.enable'], undefined, 'three voters are enough');
 });
 
-test('in a cluster of several machines it keeps their ids apart, and does not vote', () => {
+test('in a multi-machine cluster, an additional instance gets an offset node id and is not a voter', () => {
   const { settings, config } = settingsOf(
     2,
     ...['node.id=2', 'log.dirs=/data', 'broker.rack=b', 'listeners=PLAINTEXT://:9092,CONTROLLER://:9192'],

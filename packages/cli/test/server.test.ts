@@ -25,7 +25,7 @@ async function takenPort(context: TestContext): Promise<number> {
   return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
-test('format gives all nodes of one list of voters the same cluster id, and knows its own directories again', async (context) => {
+test('format derives one cluster id from a voter list, and detects formatted directories', async (context) => {
   const directory = temporaryDirectory(context);
   const voters = 'controller.quorum.voters=1@127.0.0.1:9191,2@127.0.0.1:9192,3@127.0.0.1:9193';
   const format = (node: number, ...more: string[]) =>
@@ -52,7 +52,7 @@ test('format gives all nodes of one list of voters the same cluster id, and know
   assert.match(other.stderr, /OTHER_CLUSTER: the configuration says cluster\.id=b, and --cluster-id a/);
 });
 
-test('nodes that were formatted with an id of random-uuid, as operators of Kafka do it, form that cluster', async (context) => {
+test('nodes formatted with an id from random-uuid form a cluster with that id', async (context) => {
   const directory = temporaryDirectory(context);
   const clusterId = (await jackdaw(['server', 'random-uuid'])).stdout.trim();
   assert.match(clusterId, /^[\w][\w-]{21}$/);
@@ -67,7 +67,7 @@ test('nodes that were formatted with an id of random-uuid, as operators of Kafka
   for (const id of [1, 2, 3]) assert.equal(cluster.broker(id).broker?.clusterId, clusterId);
 });
 
-test('users of --add-scram are there from the first start on, and are made only once', async (context) => {
+test('--add-scram users exist from the first start and are not recreated on restart', async (context) => {
   const directory = temporaryDirectory(context);
   const passwordFile = join(directory, 'password');
   writeFileSync(passwordFile, 'secret\n');
@@ -90,7 +90,7 @@ test('users of --add-scram are there from the first start on, and are made only 
   assert.match((await format(...user('late', 'password=x'))).stderr, /part of one already\nhint: use `.*user create/);
 });
 
-test('a port that is taken is told with the key that says it, which may stand in no file', async (context) => {
+test('a port in use is reported with the config key that sets it', async (context) => {
   const port = await takenPort(context);
   const directory = temporaryDirectory(context);
   const cases: [settings: string[], expected: RegExp][] = [

@@ -151,7 +151,7 @@ async function lookAround(place: Place, visitor: Visitor): Promise<string[]> {
   ];
 }
 
-test('a stranger gets nowhere, a new user sees nothing, and the administrator may do everything', async (context) => {
+test('unauthenticated clients are rejected, a new user has no access, and the admin has full access', async (context) => {
   const place = await startCluster(context);
   const security = join(place.directory, 'security');
   const client = join(security, 'client.properties');

@@ -10,7 +10,7 @@ import { groups, namesOf, singles } from '../src/manifest.ts';
 import { parseCommandLine } from '../src/parser.ts';
 import { jackdaw } from './jackdaw-process.ts';
 
-test('help names every command, and version is one line', async () => {
+test('help lists every command, and version prints one line', async () => {
   const help = await jackdaw(['--help']);
   assert.equal(help.code, 0);
   for (const entry of [...groups.map((group) => group.name), ...singles.map((single) => single.usage.split(' ')[0] as string)]) {
@@ -20,7 +20,7 @@ test('help names every command, and version is one line', async () => {
   assert.match((await jackdaw(['topic', 'create', '--help'])).stdout, /--replication-factor/);
 });
 
-test('help of a command can be asked for in front, and has examples that are right', async () => {
+test('help COMMAND equals COMMAND --help, and every example parses', async () => {
   const [before, behind] = await Promise.all([jackdaw(['help', 'topic', 'create']), jackdaw(['topic', 'create', '--help'])]);
   assert.equal(before.stdout, behind.stdout);
   assert.match(behind.stdout, /Examples:\n +# six partitions.*\n +jackdaw topic create orders -p 6 -r 3\n/);
@@ -36,7 +36,7 @@ test('help of a command can be asked for in front, and has examples that are rig
   }
 });
 
-test('a Node that is too old is told so, not with a stack', () => {
+test('an unsupported Node version gives an error message instead of a stack trace', () => {
   const bin = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
   const code = `Object.defineProperty(process, 'versions', { value: { node: '18.20.4' } }); require(${JSON.stringify(bin)});`;
   const { status, stderr } = spawnSync(process.execPath, ['--eval', code], { encoding: 'utf8' });
@@ -44,13 +44,13 @@ test('a Node that is too old is told so, not with a stack', () => {
   assert.match(stderr, /^error: OLD_NODE: jackdaw needs Node.js 20.19 or newer, and this is 18.20.4\nhint: .*\n$/);
 });
 
-test('every command of the manifest loads and shows its help', async () => {
+test('every command in the manifest can be loaded', async () => {
   for (const entry of [...groups.flatMap((group) => group.commands), ...singles]) {
     assert.equal(typeof (await entry.load()).command.run, 'function', entry.usage);
   }
 });
 
-test('wrong usage is exit code 2 with the nearest right word', async () => {
+test('usage errors exit with code 2 and suggest a correction', async () => {
   const cases: readonly (readonly [string[], RegExp])[] = [
     [['topic', 'create', 'x', '--partitons', '3'], /error: USAGE: unknown option --partitons\nhint: did you mean --partitions\?/],
     [['topc', 'list'], /unknown command "topc"\nhint: did you mean `.* topic list`\?/],
@@ -70,7 +70,7 @@ test('wrong usage is exit code 2 with the nearest right word', async () => {
   });
 });
 
-test('words after -- are names, whatever they begin with', async () => {
+test('arguments after -- are positional even if they start with a dash', async () => {
   const selection = await parseCommandLine(['topic', 'delete', 'a', '--yes', '--', 'b', '--if-exists', '-x']);
   const args: unknown = selection?.args;
   assert.deepEqual(Reflect.get(args as object, 'topics'), ['a', 'b', '--if-exists', '-x']);
@@ -87,7 +87,7 @@ test('messages and suggestions are English in every locale', async () => {
   }
 });
 
-test('nobody listening is exit code 3 with a hint', async () => {
+test('a refused connection exits with code 3 and a hint', async () => {
   const result = await jackdaw(['topic', 'list', '-b', '127.0.0.1:1', '--timeout', '2s']);
   assert.equal(result.code, 3);
   assert.match(result.stderr, /error: CANNOT_CONNECT: cannot connect to 127\.0\.0\.1:1: connection refused\nhint: .*doctor/);

@@ -36,7 +36,7 @@ async function saidOn({ isTTY }: { readonly isTTY: boolean }): Promise<string> {
   return said;
 }
 
-test('on a terminal it says that it waits; a script reads nothing of that', async () => {
+test('the waiting message is printed only on a terminal', async () => {
   const [onTerminal, inScript] = await Promise.all([saidOn({ isTTY: true }), saidOn({ isTTY: false })]);
   assert.equal(onTerminal, 'waiting for new records; --from-beginning shows the old ones, too\n');
   assert.equal(inScript, '');

@@ -19,7 +19,7 @@ function refusal(situation: BalanceSituation, ids: readonly number[], minIsr = 1
   return 'nothing is refused';
 }
 
-test('either every replica leaves the brokers that are drained, or the drain is refused', () => {
+test('a drain either moves every replica off the drained brokers or is rejected', () => {
   const ids = [1, 2, 3, 4, 5];
   const someReplicas = fc.shuffledSubarray(ids, { minLength: 1, maxLength: 4 });
   fc.assert(
@@ -43,7 +43,7 @@ test('either every replica leaves the brokers that are drained, or the drain is 
   );
 });
 
-test('a drain that could not end is refused with the partition, the limit and the remedy', () => {
+test('a drain that could not finish is rejected with the partition, the constraint and a remedy', () => {
   const brokers = [
     brokerWith(1),
     brokerWith(2),
@@ -71,7 +71,7 @@ test('a drain that could not end is refused with the partition, the limit and th
   assert.match(refusal({ ...cluster, drain: new Set([1]) }, [2]), /only 1 other\(s\) take any: 3/);
 });
 
-test('a broker can be drained while partitions are moving to it, and old and new replicas do not count together', () => {
+test('a broker can be drained during a reassignment to it, without counting both old and new replicas', () => {
   const brokers = [1, 2, 3, 4].map((id) => brokerWith(id));
   const topics = [topicWith('orders', [[1, 2, 4, 3]])];
   const move = { topic: 'orders', partition: 0, replicas: [1, 2, 4, 3], adding: [4], removing: [3] };
@@ -81,7 +81,7 @@ test('a broker can be drained while partitions are moving to it, and old and new
   ]);
 });
 
-test('a full disk, and a partition without a leader, are named', () => {
+test('a drain is rejected if the target disk is full or a partition has no leader', () => {
   const disk = { totalBytes: 1000, freeBytes: 200 };
   const brokers = [brokerWith(1), brokerWith(2, { disk })];
   const full = situationWith({
@@ -99,7 +99,7 @@ test('a full disk, and a partition without a leader, are named', () => {
   );
 });
 
-test('the last broker of a rack may go, and the rack is named', () => {
+test('the last broker of a rack can be drained, and the lost rack is reported', () => {
   const brokers = [brokerWith(1, { rack: 'a' }), brokerWith(2, { rack: 'a' }), brokerWith(3, { rack: 'b' })];
   const cluster = situationWith({ brokers, topics: [topicWith('orders', [[1, 3]])] });
   assert.deepEqual(planDrain(cluster, [3], { minIsr: new Map() }), {

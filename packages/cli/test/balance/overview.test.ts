@@ -15,7 +15,7 @@ const brokers = [
   brokerWith(6),
 ];
 
-test('each broker has a state, its replicas and leaderships', () => {
+test('the overview shows the state, replica count and leader count of each broker', () => {
   const topics = [topicWith('orders', [[1, 2], [2, 3], [4]])];
   const { brokers: shares } = overviewOf(situationWith({ brokers, topics, drain: new Set([5]), fill: new Set([6]) }));
   assert.deepEqual(
@@ -31,7 +31,7 @@ test('each broker has a state, its replicas and leaderships', () => {
   );
 });
 
-test('what would make it even is counted, and nothing would when it is', () => {
+test('the overview counts the moves needed for balance, and none for a balanced cluster', () => {
   const pair = [brokerWith(1), brokerWith(2)];
   const sizes = new Map([0, 1].map((partition) => [partitionKey('orders', partition), 1024]));
   const uneven = overviewOf(situationWith({ brokers: pair, topics: [topicWith('orders', [[1], [1]])], sizes }));

@@ -11,7 +11,7 @@ import { placesOf, type DevState } from '../../src/dev/state.ts';
 const broker = { id: 2, port: 9093, grpcPort: 9193, adminPort: 9645, ...placesOf('/data', 2), process: null };
 const state: DevState = { version: 1, clusterId: 'c', sets: [], brokers: [{ ...broker, id: 1 }, broker] };
 
-test('variables configure the brokers, but for those that say who and where another broker is', async () => {
+test('environment variables configure dev brokers, except those for identity, addresses and directories', async () => {
   const compose = {
     CLUSTER_ID: 'other',
     KAFKA_BROKER_ID: '7',

@@ -36,7 +36,7 @@ async function start(context: TestContext): Promise<Dev> {
   return { directory, clients, run };
 }
 
-test('a new user may do nothing until the command that is printed allows it', async (context) => {
+test('a new user is denied until the suggested acl command is run', async (context) => {
   const { directory, clients, run } = await start(context);
   const created = await run('user create alice --password-file -', 'hers');
   assert.match(created, /^0 .*alice +created\nalice may do nothing yet\. To let alice write to a topic: `[^`]+`\n$/s);
@@ -54,7 +54,7 @@ test('a new user may do nothing until the command that is printed allows it', as
   assert.match(await run('user create admin --password x'), /DUPLICATE_RESOURCE/);
 });
 
-test('after admin has another password the cluster starts, grows and shrinks, and says what is old', async (context) => {
+test('after the admin password changes, dev up, add and remove work and the stale login is reported', async (context) => {
   const { directory, clients, run } = await start(context);
   assert.match(await run('user password admin --password-file -', 'another'), /^0 /);
   assert.match(await run('dev down'), /^0 /);
@@ -68,7 +68,7 @@ test('after admin has another password the cluster starts, grows and shrinks, an
   assert.ok(refusals.length <= 2, 'those of `dev up` and `user list`, and none of brokers');
 });
 
-test('dev down --clean removes keys and passwords, and names what somebody else has put there', async (context) => {
+test('dev down --clean removes keys and passwords, and reports files that it did not create', async (context) => {
   const { directory, run } = await start(context);
   const own = join(directory, 'security', 'own.txt');
   writeFileSync(own, 'mine');
@@ -80,7 +80,7 @@ test('dev down --clean removes keys and passwords, and names what somebody else 
   assert.equal(existsSync(join(directory, 'security')), false);
 });
 
-test('what somebody sets for all brokers leaves the dev commands their place', () => {
+test('user overrides of super.users and SASL mechanisms keep access for the dev commands', () => {
   assert.equal(withOwnLogin('super.users=User:root'), 'super.users=User:root;User:jackdaw-dev');
   assert.equal(withOwnLogin('super.users=User:jackdaw-dev; User:root'), 'super.users=User:jackdaw-dev; User:root');
   const mechanisms = 'listener.name.sasl_ssl.sasl.enabled.mechanisms';

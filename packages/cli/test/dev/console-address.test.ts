@@ -12,7 +12,7 @@ import { freePorts } from '@jackdaw/testing';
 import { adminAddress } from '../../src/dev/console-address.ts';
 import { parseProperties } from '../../src/input/properties.ts';
 
-test('it follows the settings of the brokers', () => {
+test('the console URL follows the admin and console settings', () => {
   const addressWith = (...sets: string[]) => {
     const broker = { id: 1, port: 1, grpcPort: 2, adminPort: 9644, dataDir: '', logFile: '', process: null };
     return adminAddress({ version: 1, clusterId: 'c', sets, brokers: [broker] });

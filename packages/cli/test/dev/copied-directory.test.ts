@@ -35,7 +35,7 @@ async function runningProcess(context: TestContext): Promise<ProcessIdentity> {
 }
 
 for (const format of ['0.1.0', 'this version']) {
-  test(`a state file of ${format} goes along with a move; in a copy its processes are the original's`, async (context) => {
+  test(`a state file of ${format} keeps its processes when moved, but not when copied`, async (context) => {
     const root = temporary(context);
     const [original, copy, moved] = [join(root, 'original'), join(root, 'copy'), join(root, 'moved')];
     const identity = await runningProcess(context);
@@ -62,7 +62,7 @@ for (const format of ['0.1.0', 'this version']) {
   });
 }
 
-test('a copy of a running cluster starts once the original has stopped, on its own data; then both can run', async (context) => {
+test('a copy of a running cluster starts on its own data once the original stops, then both can run', async (context) => {
   const root = mkdtempSync(join(tmpdir(), 'jackdaw-copied-'));
   const [original, copy] = [join(root, 'original'), join(root, "it's a copy")];
   const dev = async (word: string, directory: string, ...more: string[]): ReturnType<typeof jackdaw> =>

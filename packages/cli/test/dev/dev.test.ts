@@ -27,7 +27,7 @@ function stateOfTwo(directory: string): DevState {
   return { version: 1, clusterId: 'dev-x', sets: ['broker.rack=rack-{id}'], brokers };
 }
 
-test('the state survives writing and reading, and a change of one broker leaves the others', () => {
+test('the state survives writing and reading, and updating one broker leaves the others unchanged', () => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-dev-'));
   assert.equal(readState(directory), undefined);
   writeState(directory, stateOfTwo(directory));
@@ -41,7 +41,7 @@ test('the state survives writing and reading, and a change of one broker leaves 
   rmSync(directory, { recursive: true });
 });
 
-test('a process is known by pid and start together; pausing and killing show', async () => {
+test('a process is identified by pid and start time, and its paused and stopped states are detected', async () => {
   const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' });
   const identity = identityOf(child.pid as number);
   assert.ok(identity !== undefined);
@@ -58,12 +58,12 @@ test('a process is known by pid and start together; pausing and killing show', a
   assert.equal(stateOf(identity), 'stopped');
 });
 
-test('a process name with blanks and parentheses does not shift the fields', () => {
+test('/proc stat parsing handles a process name with spaces and parentheses', () => {
   const fields = ['S', ...Array.from({ length: 18 }, (_unused, i) => String(i)), '4711', '0'];
   assert.deepEqual(parseProcStat(`12 (a) b (c) ${fields.join(' ')}`), { letter: 'S', startedAt: '4711' });
 });
 
-test('a taken Kafka port is an error with a remedy; taken gRPC and admin ports give way unless they were named', async () => {
+test('a Kafka port in use is an error; a gRPC port in use is replaced unless it was specified', async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const address = server.address();
@@ -79,7 +79,7 @@ test('a taken Kafka port is an error with a remedy; taken gRPC and admin ports g
   await new Promise((resolve) => server.close(resolve));
 });
 
-test('a port that is taken at one address of this machine only is not free', async (context) => {
+test('a port in use only on ::1 is not considered free', async (context) => {
   const server = createServer();
   const hasAddress = await once(server.listen(0, '::1'), 'listening').then(
     () => true,
@@ -93,7 +93,7 @@ test('a port that is taken at one address of this machine only is not free', asy
   await once(server.close(), 'close');
 });
 
-test('settings name the voters, and {id} stands for the broker', () => {
+test('broker settings list the voters and expand {id}', () => {
   const state = stateOfTwo('/data');
   const surroundings = { host: 'localhost', call: { program: 'npx jackdaw', place: ' --data-dir ./data' } };
   const settings = brokerSettings(state, expectBroker(state, 2), surroundings);

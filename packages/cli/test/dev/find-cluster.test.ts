@@ -32,7 +32,7 @@ function makeCluster(directory: string, clusterId: string): void {
   writeState(directory, { version: 1, clusterId, sets: [], brokers: [broker] });
 }
 
-test('without a usual cluster, commands are about that in ./data, and their hints name it', async (context) => {
+test('without a default cluster, commands use ./data and include it in their hints', async (context) => {
   const { ofStart, dev } = placesIn(context);
   assert.match((await dev('status')).stderr, /NO_CLUSTER/);
   makeCluster(ofStart, 'of-start');
@@ -40,7 +40,7 @@ test('without a usual cluster, commands are about that in ./data, and their hint
   assert.match((await dev('kill', '1')).stderr, /hint: start it with `.*jackdaw\.js dev start 1 --data-dir data`/);
 });
 
-test('the usual cluster comes first, and what removes data must name any other', async (context) => {
+test('the default cluster takes precedence, and --clean requires --data-dir for any other', async (context) => {
   const { usual, ofStart, dev } = placesIn(context);
   makeCluster(ofStart, 'of-start');
   const refused = await dev('down', '--clean');

@@ -10,48 +10,44 @@ import { freePorts } from '@jackdaw/testing';
 import { readState } from '../../src/dev/state.ts';
 import { jackdaw, type Finished } from '../jackdaw-process.ts';
 
-test(
-  'a broker is added, the first one is removed, and the cluster starts again without it',
-  { timeout: 180_000 },
-  async (context) => {
-    const directory = mkdtempSync(join(tmpdir(), 'jackdaw-grown-'));
-    const env = { JACKDAW_DEV_DIR: directory };
-    const run = (words: string, input = ''): Promise<Finished> => jackdaw(words.split(' '), { env, input });
-    const at = (id: number): string => `-b 127.0.0.1:${readState(directory)?.brokers.find((one) => one.id === id)?.port ?? 0}`;
-    const expectDone = async (words: string, input = ''): Promise<string> => {
-      const { code, stdout, stderr } = await run(words, input);
-      assert.equal(code, 0, `${words}: ${stderr}`);
-      return stdout + stderr;
-    };
-    context.after(async () => {
-      await run('dev down --clean --yes');
-      rmSync(directory, { recursive: true, force: true });
-    });
+test('the cluster restarts after a broker is added and the original one is removed', { timeout: 180_000 }, async (context) => {
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-grown-'));
+  const env = { JACKDAW_DEV_DIR: directory };
+  const run = (words: string, input = ''): Promise<Finished> => jackdaw(words.split(' '), { env, input });
+  const at = (id: number): string => `-b 127.0.0.1:${readState(directory)?.brokers.find((one) => one.id === id)?.port ?? 0}`;
+  const expectDone = async (words: string, input = ''): Promise<string> => {
+    const { code, stdout, stderr } = await run(words, input);
+    assert.equal(code, 0, `${words}: ${stderr}`);
+    return stdout + stderr;
+  };
+  context.after(async () => {
+    await run('dev down --clean --yes');
+    rmSync(directory, { recursive: true, force: true });
+  });
 
-    const [port, grpcPort, adminPort] = await freePorts(3);
-    await expectDone(`dev up --detach -n 1 --port ${port} --grpc-port ${grpcPort} --admin-port ${adminPort}`);
-    await expectDone(`topic create orders -p 4 -r 1 ${at(1)}`);
-    await expectDone(`produce orders ${at(1)}`, 'one\ntwo\nthree\n');
-    for (const [words, expected] of [
-      ['dev add 0', /USAGE: count: 0 is outside 1\.\.50/],
-      ['dev add 50', /USAGE: 1 brokers and 50 more are too many: a cluster has at most 50/],
-      ['dev remove 7', /NO_BROKER: there is no broker 7\nhint: the brokers are 1/],
-      ['dev remove 1', /LAST_BROKER: broker 1 is the only one\nhint: add another one with `.* dev add/],
-    ] as const) {
-      const { code, stderr } = await run(words);
-      assert.match(stderr, expected, words);
-      assert.ok(code === 1 || code === 2, words);
-    }
+  const [port, grpcPort, adminPort] = await freePorts(3);
+  await expectDone(`dev up --detach -n 1 --port ${port} --grpc-port ${grpcPort} --admin-port ${adminPort}`);
+  await expectDone(`topic create orders -p 4 -r 1 ${at(1)}`);
+  await expectDone(`produce orders ${at(1)}`, 'one\ntwo\nthree\n');
+  for (const [words, expected] of [
+    ['dev add 0', /USAGE: count: 0 is outside 1\.\.50/],
+    ['dev add 50', /USAGE: 1 brokers and 50 more are too many: a cluster has at most 50/],
+    ['dev remove 7', /NO_BROKER: there is no broker 7\nhint: the brokers are 1/],
+    ['dev remove 1', /LAST_BROKER: broker 1 is the only one\nhint: add another one with `.* dev add/],
+  ] as const) {
+    const { code, stderr } = await run(words);
+    assert.match(stderr, expected, words);
+    assert.ok(code === 1 || code === 2, words);
+  }
 
-    assert.match(await expectDone('dev add'), /^ +2 +running /m);
-    const removed = await expectDone('dev remove 1');
-    assert.match(removed, /the voters of the quorum are 2 now\nbroker 1 is removed, with its data; there are 2/);
-    assert.equal(existsSync(join(directory, 'broker-1')), false);
-    assert.doesNotMatch(await expectDone('dev status'), /^ +1 +/m);
+  assert.match(await expectDone('dev add'), /^ +2 +running /m);
+  const removed = await expectDone('dev remove 1');
+  assert.match(removed, /the voters of the quorum are 2 now\nbroker 1 is removed, with its data; there are 2/);
+  assert.equal(existsSync(join(directory, 'broker-1')), false);
+  assert.doesNotMatch(await expectDone('dev status'), /^ +1 +/m);
 
-    await expectDone('dev down');
-    await expectDone('dev up --detach');
-    const records = (await expectDone(`consume orders --from-beginning --exit -q ${at(2)}`)).trim().split('\n');
-    assert.deepEqual(records.toSorted(), ['one', 'three', 'two']);
-  },
-);
+  await expectDone('dev down');
+  await expectDone('dev up --detach');
+  const records = (await expectDone(`consume orders --from-beginning --exit -q ${at(2)}`)).trim().split('\n');
+  assert.deepEqual(records.toSorted(), ['one', 'three', 'two']);
+});

@@ -13,7 +13,7 @@ import { freePorts } from '@jackdaw/testing';
 import { Patience } from '../../src/dev/readiness.ts';
 import { readState } from '../../src/dev/state.ts';
 
-test('the brokers of a closed terminal stop in order', async (context) => {
+test('closing the terminal shuts the brokers down gracefully', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-hangup-'));
   const [port, grpcPort, adminPort] = (await freePorts(3)).map(String) as [string, string, string];
   const bin = fileURLToPath(new URL('../../../bin/jackdaw.js', import.meta.url));
@@ -35,7 +35,7 @@ test('the brokers of a closed terminal stop in order', async (context) => {
   assert.ok(existsSync(join(directory, 'broker-1/.kafka_cleanshutdown')));
 });
 
-test('a start is waited for as long as it gets on, and not for ever', () => {
+test('the startup timeout is extended while there is progress, up to a fixed limit', () => {
   const patience = new Patience(60, 0);
   const ends = (until: number, signsAt: (nowMs: number) => string): number => {
     let nowMs = 0;

@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { withRegistryPorts } from '../../src/dev/ports.ts';
 
-test('where the first port is taken, the next free ones are used, unless the user has named it', async (context) => {
+test('if the first registry port is in use, the next free ones are chosen unless it was specified', async (context) => {
   const other = createServer().listen(0, '127.0.0.1');
   context.after(() => other.close());
   await once(other, 'listening');

@@ -10,7 +10,7 @@ import { missingVoters } from '../../src/dev/voters.ts';
 import { jackdaw, type Finished } from '../jackdaw-process.ts';
 
 test(
-  'the first of three voters waits for one more, and without a number all are started',
+  'starting one of three voters reports the missing voter, and dev start without an id starts the rest',
   { timeout: 180_000 },
   async (context) => {
     const directory = mkdtempSync(join(tmpdir(), 'jackdaw-start-'));
@@ -39,7 +39,7 @@ test(
   },
 );
 
-test('voters are counted among the first brokers, unless only the quorum knows them', () => {
+test('missing voters are counted among the first brokers, unless brokers were added or removed', () => {
   const stopped = (count: number): DevBroker[] =>
     Array.from({ length: count }, (_, i) => {
       return { id: i + 1, port: 1, grpcPort: 1, adminPort: 1, ...placesOf('/data', i + 1), process: null };

@@ -12,11 +12,11 @@ const state = {
   brokers: [broker, { ...broker, process: { pid: 7, startedAt: '1' } }],
 };
 
-test('a state file is read as it was written', () => {
+test('a valid state file survives serialization and parsing', () => {
   assert.deepEqual(parseState(JSON.stringify(state), 'dev.json'), state);
 });
 
-test('a state file that is damaged or half written is refused with what to do', () => {
+test('a corrupt or truncated state file is rejected with a hint', () => {
   const whole = JSON.stringify(state);
   const texts = [
     '',

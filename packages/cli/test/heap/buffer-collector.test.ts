@@ -36,7 +36,7 @@ async function collectionsDuring(work: () => Promise<void>): Promise<Map<number,
   return counts;
 }
 
-test('buffers that nobody uses any more are freed without a walk through the whole heap', async () => {
+test('dead buffers are freed by minor collections instead of full ones', async () => {
   const collector = new BufferCollector();
   const counts = await collectionsDuring(() => pass(800 * mebibyte, () => collector.look()));
   const young = counts.get(constants.NODE_PERFORMANCE_GC_MINOR) ?? 0;

@@ -22,7 +22,7 @@ async function makeObjects(look: () => void): Promise<unknown[]> {
   return objects;
 }
 
-test('the space for new objects grows while it is small, and no further', async () => {
+test('the young generation grows to its target size and no further', async () => {
   const young = new YoungGeneration();
   const objects = await makeObjects(() => young.look());
   const sizeMb = spaceForNewObjects() / (1 << 20);

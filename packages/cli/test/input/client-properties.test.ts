@@ -14,7 +14,7 @@ function settings(properties: readonly string[], env: Record<string, string> = {
   return connectionSettings({ ...flags, 'command-property': [...properties] }, env);
 }
 
-test('a slip in a name that says where the cluster is, or how to get in, stops the command', () => {
+test('a typo in a connection or security property is an error with a suggestion', () => {
   const slips = [
     ['bootstrap.server', 'bootstrap.servers'],
     ['bootstrap_servers', 'bootstrap.servers'],
@@ -31,7 +31,7 @@ test('a slip in a name that says where the cluster is, or how to get in, stops t
   }
 });
 
-test('other unknown names are named and have no effect; those of Java clients and of librdkafka are known', () => {
+test('Java and librdkafka properties are accepted, and other unknown names cause a warning', () => {
   const java = [
     'acks=all',
     'key.serializer=org.apache.kafka.common.serialization.StringSerializer',
@@ -55,7 +55,7 @@ test('other unknown names are named and have no effect; those of Java clients an
   ]);
 });
 
-test('a file is named with its slip, and both spellings of the variable say where the cluster is', (context) => {
+test('a typo error names the file, and both bootstrap environment variables are read', (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-properties-'));
   context.after(() => rmSync(directory, { recursive: true }));
   const file = join(directory, 'client.properties');
@@ -66,7 +66,7 @@ test('a file is named with its slip, and both spellings of the variable say wher
   assert.equal(settings([], { JACKDAW_BOOTSTRAP_SERVERS: 'c:3', JACKDAW_BOOTSTRAP_SERVER: 'd:4' }).bootstrap, 'd:4');
 });
 
-test('a password may come from a provider, and one that leads nowhere stops the command', (context) => {
+test('passwords can come from config providers, and an unresolved reference is an error', (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-secrets-'));
   context.after(() => rmSync(directory, { recursive: true }));
   writeFileSync(join(directory, 'pw'), 'right\n');

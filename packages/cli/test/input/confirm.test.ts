@@ -25,7 +25,7 @@ function surroundings(typed: PassThrough, given: Surroundings): { context: Conte
 
 const question = { warning: 'topic "t" holds 3 records', answer: 't', withoutTerminal: 'refuse' } as const;
 
-test('on a terminal the word must be typed; another one, the end of the input and Ctrl-C change nothing', async () => {
+test('on a terminal only the expected text confirms; other text, end of input and Ctrl-C cancel', async () => {
   const answered = async (text: string): Promise<void> => {
     const typed = new PassThrough();
     const asking = confirm(surroundings(typed, { isTerminal: true }).context, question);
@@ -39,7 +39,7 @@ test('on a terminal the word must be typed; another one, the end of the input an
   await assert.rejects(confirm(interrupted.context, question), /nothing was changed/);
 });
 
-test('without a terminal it fails, or says what will be gone and goes on; --yes does so everywhere', async () => {
+test('without a terminal, confirm fails or warns and proceeds; --yes always proceeds', async () => {
   const script = surroundings(new PassThrough(), { isTerminal: false });
   await assert.rejects(
     confirm(script.context, question),

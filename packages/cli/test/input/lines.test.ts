@@ -38,7 +38,7 @@ test('only \\n and \\r\\n end a line', async () => {
   assert.deepEqual(await linesOf(Buffer.from('a\n')), ['a']);
 });
 
-test('a byte-order mark is dropped, UTF-16 becomes UTF-8, and other bytes stay as they are', async () => {
+test('a byte-order mark is dropped, UTF-16 is converted to UTF-8, and other bytes are preserved', async () => {
   const text = 'a é 😀\nb';
   const utf8 = text.split('\n').map((line) => Buffer.from(line).toString('latin1'));
   const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
@@ -50,7 +50,7 @@ test('a byte-order mark is dropped, UTF-16 becomes UTF-8, and other bytes stay a
   await assert.rejects(linesOf(Buffer.from([0xff, 0xfe, 0, 0, 97, 0, 0, 0])), /UTF-32/);
 });
 
-test('a line that was typed is there at once, and an abort ends the waiting', async () => {
+test('a typed line is yielded immediately, and aborting ends the iteration', async () => {
   const input = new PassThrough();
   const stop = new AbortController();
   const lines = eachLine(input, stop.signal);
@@ -64,7 +64,7 @@ test('a line that was typed is there at once, and an abort ends the waiting', as
   assert.equal((await waiting).done, true);
 });
 
-test('what is not UTF-8 comes out of a consumer as it went into a producer', () => {
+test('non-UTF-8 bytes are preserved by line parsing and record formatting', () => {
   const bytes = Buffer.from([0x63, 0xe9, 0x00, 0xff, 0xfe]);
   const { key, value } = lineParser({ keySeparator: ':' })(Buffer.concat([bytes, Buffer.from(':'), bytes]));
   const place = { topic: 't', partition: 0, offset: 0, timestamp: 0, timestampType: 'CreateTime', leaderEpoch: 0 } as const;

@@ -7,7 +7,7 @@ import { parseOffsetRanges } from '../../src/input/offset-ranges.ts';
 
 const others = { offset: undefined, partition: undefined, group: undefined, 'from-beginning': false };
 
-test('ranges name partitions with their first and last offset', () => {
+test('ranges are parsed into partitions with start and exclusive end offsets', () => {
   assert.deepEqual(parseOffsetRanges({ ...others, range: ['0:17-42,2:5', '1:0'] }), [
     { partition: 0, from: 17, to: 43 },
     { partition: 2, from: 5, to: 6 },
@@ -16,7 +16,7 @@ test('ranges name partitions with their first and last offset', () => {
   assert.equal(parseOffsetRanges({ ...others, range: undefined }), null);
 });
 
-test('what is no range is refused', () => {
+test('malformed ranges, duplicate partitions and conflicting options are rejected', () => {
   for (const wrong of ['5', '0:', '0:9-3', '-1:3', '0:1-2-3', '']) {
     assert.throws(() => parseOffsetRanges({ ...others, range: [wrong] }), /is no range/, wrong);
   }

@@ -14,7 +14,7 @@ import {
   parseTimestamp,
 } from '../../src/input/quantities.ts';
 
-test('durations are read with units, or as bare milliseconds', () => {
+test('durations are parsed with units or as plain milliseconds', () => {
   assert.deepEqual(
     ['30s', '500ms', '1h30m', '2d', '250'].map((text) => parseDuration(text, '--x')),
     [30_000, 500, 5_400_000, 172_800_000, 250],
@@ -22,7 +22,7 @@ test('durations are read with units, or as bare milliseconds', () => {
   for (const text of ['', '5x', 's', '1h 30m', '-5s']) assert.throws(() => parseDuration(text, '--x'), UsageError, text);
 });
 
-test('ISO-8601 durations are read as kafka-consumer-groups reads them', () => {
+test('ISO-8601 durations are parsed as in kafka-consumer-groups', () => {
   assert.deepEqual(
     ['PT1H30M', 'P2DT3H', 'PT0.5S', '90m'].map((text) => parseIsoDuration(text, '--x')),
     [5_400_000, 183_600_000, 500, 5_400_000],
@@ -44,13 +44,13 @@ test('a time without a zone is UTC', () => {
   assert.throws(() => parseTimestamp('yesterday', '--x'), /--x: "yesterday" is not a time/);
 });
 
-test('numbers are whole and within their range, and the message names the option', () => {
+test('integers are validated against their range, and errors name the option', () => {
   assert.equal(parseInteger('-3', '--shift-by'), -3);
   assert.throws(() => parseInteger('3.5', '--partitions'), /--partitions: "3.5" is not a whole number/);
   assert.throws(() => parseInteger('0', '--partitions', { min: 1, max: 9 }), /outside 1\.\.9/);
 });
 
-test('pairs keep "=" in values and may be empty', () => {
+test('a value in a key=value pair may contain "=" or be empty', () => {
   assert.deepEqual(
     [...parsePairs(['a=b=c', 'd='], '--config')],
     [
@@ -61,7 +61,7 @@ test('pairs keep "=" in values and may be empty', () => {
   assert.throws(() => parsePairs(['nonsense'], '--config'), /--config: "nonsense" is not key=value/);
 });
 
-test('sizes and durations for people', () => {
+test('sizes and durations are formatted with readable units', () => {
   assert.deepEqual([0, 1023, 1536, 1024 ** 3 * 12].map(formatBytes), ['0 B', '1023 B', '1.5 KiB', '12 GiB']);
   assert.deepEqual([5, 1500, 60_000, 93_784_000, 3_600_000].map(formatDuration), ['5ms', '1s', '1m', '1d2h', '1h']);
 });

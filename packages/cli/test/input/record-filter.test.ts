@@ -26,7 +26,7 @@ async function acceptedBy(filter: RecordFilter | undefined, given = records): Pr
   return accepted;
 }
 
-test('an expression sees the record, its headers and its JSON', async () => {
+test('an expression can access the record fields, headers and parsed JSON', async () => {
   assert.deepEqual(await acceptedBy(recordFilter('json.n > 4 && headers.h === "x" && topic === "t" && key === "k7"')), [7]);
   assert.deepEqual(await acceptedBy(recordFilter('this.offset === 3 || globalThis.timestamp === 1005 // these')), [3, 5]);
   assert.deepEqual(
@@ -35,26 +35,26 @@ test('an expression sees the record, its headers and its JSON', async () => {
   );
 });
 
-test('what it does to its variables is gone with the next record', async () => {
+test('variables changed by an expression are reset for the next record', async () => {
   assert.deepEqual(await acceptedBy(recordFilter('(value = value + "!", key = null, json = 1, offset > 17)')), [18, 19]);
   assert.equal((await acceptedBy(recordFilter('typeof seen === "undefined" && (seen = true)'))).length, records.length);
 });
 
-test('records before the one at which it fails are still printed, and that one is named', async () => {
+test('records before a failing one are still evaluated, and the error names the failing record', async () => {
   const filter = recordFilter('offset < 2 || nothing.here');
   assert.deepEqual(await filter(records), [true, true]);
   await assert.rejects(filter(records.slice(2)), /--filter failed at t-1 offset 2: nothing is not defined/);
   assert.throws(() => recordFilter('(('), /--filter: /);
 });
 
-test('a loop without an end is ended, and the record is named', async () => {
+test('an endless loop times out, and the error names the record', async () => {
   await assert.rejects(
     recordFilter('(() => { for (;;); })()')(records),
     /--filter failed at t-1 offset 0: it took longer than 1000 ms/,
   );
 });
 
-test('timers, and with them signals, are heard while many records are looked at', async () => {
+test('the filter yields to the event loop while evaluating many records', async () => {
   const filter = recordFilter('(() => { for (let i = 0; i < 1e5; i++); return true; })()');
   let isHeard = false;
   setTimeout(() => (isHeard = true), 1);
@@ -62,7 +62,7 @@ test('timers, and with them signals, are heard while many records are looked at'
   for (let from = 0; !isHeard; from = (from + 1) % 900) assert.ok((await filter(many.slice(from))).length > 0);
 });
 
-test('all conditions count together, and the expression sees only what is found', async () => {
+test('--contains and --filter are combined, and the expression sees only records that match the search', async () => {
   const filter = acceptedRecords({ contains: 'K1', where: undefined, filter: 'json.n > 14' });
   assert.deepEqual(await acceptedBy(filter), [15, 16, 17, 18, 19]);
   assert.deepEqual(await acceptedBy(acceptedRecords({ contains: 'k7', where: undefined, filter: undefined })), [7]);

@@ -15,7 +15,7 @@ import { editDistance, nearestName } from '../../src/input/suggest.ts';
 import { formatWriter, jsonWriter, kafkaWriter } from '../../src/output/record-format.ts';
 import { newOffsetOf, readPlanFile } from '../../src/offset-plan.ts';
 
-test('properties follow the rules of Java', () => {
+test('properties are parsed with the rules of Java', () => {
   const text = '# comment\n! too\na=b\n c : d e \nlong=one,\\\n    two\nuni=\\u00e9\\t!\npath=C:\\\\x\nempty=\nspaced key';
   assert.deepEqual(Object.fromEntries(parseProperties(text)), {
     a: 'b',
@@ -28,7 +28,7 @@ test('properties follow the rules of Java', () => {
   });
 });
 
-test('client properties give SASL and TLS options', () => {
+test('client properties are converted to SASL and TLS options', () => {
   const jaas = 'org.apache.kafka.common.security.scram.ScramLoginModule required username="u" password="p\\"w";';
   const found = securityOptions(
     new Map([
@@ -51,7 +51,7 @@ function parsedLine(options: LineFormat, line: string): unknown {
   return names.length === 0 ? [textOf(key), textOf(value)] : [names, textOf(key), textOf(value)];
 }
 
-test('lines become records: value, key and value, by format, with nulls and headers', () => {
+test('lines are parsed into records with key separators, formats, null markers and headers', () => {
   assert.deepEqual(parsedLine({}, 'a:b'), [null, 'a:b']);
   assert.deepEqual(parsedLine({ keySeparator: ':' }, 'a:b:c'), ['a', 'b:c']);
   assert.deepEqual(parsedLine({ keySeparator: ':', nullMarker: 'NULL' }, 'a:NULL'), ['a', null]);
@@ -81,7 +81,7 @@ const record = {
 
 const recordJson = { ...record, key: 'k', headers: [{ key: 'h', value: 'x' }] };
 
-test('records become text by format, as JSON, and as the console consumer prints them', () => {
+test('records are formatted with a template, as JSON, and like the console consumer', () => {
   const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
   assert.equal(textOf(formatWriter('%t[%p]@%o %k=%v %h %%')(record)), 't[1]@42 k={"n":5} h=x %\n');
   assert.throws(() => formatWriter('%q'), /%q is unknown/);
@@ -99,7 +99,7 @@ test('records become text by format, as JSON, and as the console consumer prints
   assert.equal(textOf(kafkaWriter(all)({ ...record, value: null })), 'CreateTime:1000|h:x|k|null\n');
 });
 
-test('offsets to start from', () => {
+test('every form of --offset is parsed', () => {
   assert.deepEqual(['start', 'end', '7', '+2', '-3', '@1000', '@1000:@2000'].map(parseOffsetRange), [
     { start: 'earliest', untilTimestamp: undefined },
     { start: 'latest', untilTimestamp: undefined },
@@ -112,7 +112,7 @@ test('offsets to start from', () => {
   assert.throws(() => parseOffsetRange('middle'), /--offset/);
 });
 
-test('a reset stays within the log', () => {
+test('a reset offset is clamped to the log range', () => {
   const log = { current: 50, earliest: 10, latest: 100, pointed: undefined };
   assert.equal(newOffsetOf({ kind: 'offset', offset: 5 }, log), 10);
   assert.equal(newOffsetOf({ kind: 'shift', by: 500 }, log), 100);
@@ -122,7 +122,7 @@ test('a reset stays within the log', () => {
   assert.throws(() => newOffsetOf({ kind: 'shift', by: 1 }, { ...log, current: undefined }), /cannot shift/);
 });
 
-test('a plan is read as it was exported, and as a spreadsheet saves it', (context) => {
+test('an offset plan is read in both the export format and spreadsheet formats', (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-plan-'));
   context.after(() => rmSync(directory, { recursive: true }));
   const file = join(directory, 'plan.csv');
@@ -140,7 +140,7 @@ test('a plan is read as it was exported, and as a spreadsheet saves it', (contex
   assert.throws(() => planOf('topic,partition,offset\n'), /line 1 is not topic,partition,offset: topic,partition/);
 });
 
-test('the nearest name is suggested, a far one is not', () => {
+test('a close name is suggested, but a distant one is not', () => {
   const names = ['partitions', 'replication-factor', 'config'];
   assert.equal(nearestName('partitons', names), 'partitions');
   assert.equal(nearestName('replicaton-factor', names), 'replication-factor');

@@ -16,7 +16,7 @@ const below = issueCertificate({ commonName: 'below', usage: 'authority', ...dat
 const request = { commonName: 'broker', hosts: ['localhost'], usage: 'both', ...dates } as const;
 const broker = issueCertificate(request, below);
 
-test('a command trusts a broker by its root, by the authority below, and by its own certificate', async (context) => {
+test('a broker is trusted through its root CA, an intermediate CA or its own certificate', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-trust-'));
   context.after(() => rmSync(directory, { recursive: true }));
   const server = createServer({ key: broker.key, cert: broker.certificate + below.certificate }, (socket) => void socket.end());

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { keptProperties } from '../../src/mirror/source-properties.ts';
 
-test('PEM files of a client are kept as text, and settings that no mirror reads are left out', (context) => {
+test('PEM files are inlined, and properties that a mirror does not use are dropped', (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-source-'));
   context.after(() => rmSync(directory, { recursive: true }));
   const [certificate, key] = ['client.pem', 'client.key'].map((name) => join(directory, name));

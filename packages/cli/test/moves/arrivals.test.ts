@@ -5,7 +5,7 @@ import { partitionKey } from '@jackdaw/client';
 import { missingReplicas, replicationFactor } from '../../src/moves/arrivals.ts';
 import { topicWith } from '../balance/situations.ts';
 
-test('what a move brings is neither missing nor counted; what is lost is', () => {
+test('an adding replica counts neither as missing nor toward the replication factor', () => {
   const topic = topicWith('orders', [[4, 1, 2, 3]]);
   const partition = { partition: 0, replicas: [4, 1, 2, 3], isr: [1, 2] };
   const arriving = new Map([[partitionKey('orders', 0), [4]]]);

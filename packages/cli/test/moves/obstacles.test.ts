@@ -23,7 +23,7 @@ function told(silent: readonly number[], held: readonly (readonly [number, numbe
   return { silent: new Set(silent), storage: new Map(storage) };
 }
 
-test('a move waits for a new replica whose broker is down: once for all such partitions', () => {
+test('a target broker that is down is reported once for all partitions that it blocks', () => {
   const topics = [
     topicWith(
       'orders',
@@ -40,7 +40,7 @@ test('a move waits for a new replica whose broker is down: once for all such par
   assert.deepEqual(linesOf({ topics, ongoing }), [], 'what is copied waits for nothing');
 });
 
-test('a move whose new replicas are in sync waits for the old ones that stay, and one without a leader for that', () => {
+test('reassignments blocked by an out-of-sync retained replica or a missing leader are reported', () => {
   const move = { topic: 'orders', partition: 0, replicas: [1, 4, 2, 3], adding: [4], removing: [3] };
   const [topic] = [topicWith('orders', [[1, 4, 2, 3]])];
   const withPartition = (changes: object): BalanceSituation['topics'] => [
@@ -58,7 +58,7 @@ test('a move whose new replicas are in sync waits for the old ones that stay, an
   ]);
 });
 
-test('a drain that needs a broker which is down names it; the cluster is not even meanwhile', () => {
+test('a drain blocked by a broker that is down names it, and the cluster is reported as uneven', () => {
   const brokers = [brokerWith(1), brokerWith(2), brokerWith(3, { isFenced: true }), brokerWith(4)];
   const topics = [
     topicWith(
@@ -79,7 +79,7 @@ test('a drain that needs a broker which is down names it; the cluster is not eve
   );
 });
 
-test('what is slow for the sake of producers says so', () => {
+test('reassignments slowed down to protect producers are reported', () => {
   const topics = [topicWith('orders', [[4], [4]])];
   const drain = new Set([4]);
   const lines = linesOf({ topics, drain, pace: 1 / 8 });

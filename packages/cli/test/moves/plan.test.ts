@@ -54,13 +54,13 @@ function refusal(work: () => unknown): string {
   return 'nothing is refused';
 }
 
-test('one partition gets the brokers as they are named, and those of a topic begin with one each', () => {
+test('a single partition keeps the given broker order, and several partitions rotate it', () => {
   assert.deepEqual(planned(['orders:1'], [4, 5, 1]), ['orders-1: 2,3,1 → 4,5,1']);
   assert.deepEqual(planned(['orders'], [4, 5]), ['orders-0: 1,2,3 → 4,5', 'orders-1: 2,3,1 → 5,4', 'orders-2: 3,1,2 → 4,5']);
   assert.deepEqual(planned(['payments'], [5]), ['payments-0: 2,1 → 5'], 'what is only arriving is not where it comes from');
 });
 
-test('what is on one broker goes to others in its place, in turns, and the rest stays', () => {
+test('--from replaces replicas in place, alternating between targets, and keeps the other replicas', () => {
   const chosen = select([parseSelection('orders')], situation);
   assert.deepEqual(
     replaceBrokers(chosen, { from: [2], to: [4, 5] }).map(({ to }) => to),
@@ -77,7 +77,7 @@ test('what is on one broker goes to others in its place, in turns, and the rest 
   );
 });
 
-test('misuse is refused with the value, the limit and what to do', () => {
+test('invalid reassignments are rejected with the value, the limit and a remedy', () => {
   const check = (word: string, to: readonly number[]): string =>
     refusal(() => checkMoves(moveTo(select([parseSelection(word)], situation), to), situation, { mayReplace: false }));
   assert.equal(check('orders', [4, 5]), 'nothing is refused');
@@ -109,12 +109,12 @@ test('misuse is refused with the value, the limit and what to do', () => {
   );
 });
 
-test('a partition that is there already does not move', () => {
+test('a partition that already has the target replicas is not moved', () => {
   const chosen = select([parseSelection('orders:0')], situation);
   assert.deepEqual(checkMoves(moveTo(chosen, [1, 2, 3]), situation, { mayReplace: false }), []);
 });
 
-test('a plan is read as kafka-reassign-partitions writes it, and a mistake in it is named with its place', () => {
+test('kafka-reassign-partitions plans are parsed, and errors identify the invalid entry', () => {
   const plan = [{ topic: 'orders', partition: 0, replicas: [4, 5] }];
   assert.deepEqual(parsePlan(planText(plan)), plan);
   assert.deepEqual(parsePlan('{"partitions":[{"topic":"orders","partition":0,"replicas":[4,5]}]}'), plan);

@@ -20,7 +20,7 @@ const listing: Listing<{ readonly id: number; readonly name: string }> = {
   kafka: () => ['kafka text'],
 };
 
-test('a listing has a text in every format', async () => {
+test('a listing can be rendered in every format', async () => {
   const lines = (format: OutputFormat): Promise<string[]> => listingLines(listing, format, paintNothing);
   assert.deepEqual(await lines('table'), ['ID  NAME', '1   a', '2   b']);
   assert.deepEqual(JSON.parse((await lines('json')).join('\n')), listing.rows);
@@ -30,25 +30,25 @@ test('a listing has a text in every format', async () => {
   assert.deepEqual(await lines('name'), ['a', 'b']);
 });
 
-test('an empty listing prints nothing for people and an empty list for programs', async () => {
+test('an empty listing prints no table, but an empty JSON array', async () => {
   const empty = { ...listing, rows: [], whenEmpty: 'none' };
   assert.deepEqual(await listingLines(empty, 'table', paintNothing), []);
   assert.deepEqual(await listingLines(empty, 'json', paintNothing), ['[]']);
   assert.deepEqual(await listingLines(empty, 'ndjson', paintNothing), []);
 });
 
-test('a sheet without Kafka text falls back to its lines', async () => {
+test('a sheet without a Kafka format falls back to its default lines', async () => {
   const sheet = { data: { a: 1 }, name: 'n', lines: () => ['line'] };
   assert.deepEqual(await sheetLines(sheet, 'kafka', paintNothing), ['line']);
   assert.deepEqual(await sheetLines(sheet, 'ndjson', paintNothing), ['{"a":1}']);
 });
 
-test('a watched text is cut to the screen, and says so', () => {
+test('watch output is truncated to the screen height with a count of omitted lines', () => {
   assert.deepEqual(fitting(['a', 'b', 'c'], 3), ['a', 'b', 'c']);
   assert.deepEqual(fitting(['a', 'b', 'c', 'd'], 3), ['a', 'b', '… and 2 more line(s)']);
 });
 
-test('colours: --no-color, then NO_COLOR, then FORCE_COLOR, then the terminal', () => {
+test('colour precedence is --no-color, NO_COLOR, FORCE_COLOR, then the terminal', () => {
   const base = { disabled: false, isTTY: true, env: {} };
   assert.equal(wantsColor(base), true);
   assert.equal(wantsColor({ ...base, isTTY: false }), false);

@@ -56,7 +56,7 @@ const view: GroupView = {
   ],
 };
 
-test('offsets have the columns of kafka-consumer-groups, with dashes for what is unknown, and without what only we know', () => {
+test('the offsets table matches kafka-consumer-groups, with dashes for unknown values and no extra rows', () => {
   const lines = kafkaGroupOffsets(view, { isVerbose: false });
   // Kafka's widths: 15 for names, hosts and offsets, 10 for the partition; the last column is not padded.
   const row = (...cells: string[]): string => cells.map((cell, i) => (i === 8 ? cell : cell.padEnd(i === 2 ? 10 : 15))).join(' ');
@@ -69,7 +69,7 @@ test('offsets have the columns of kafka-consumer-groups, with dashes for what is
   assert.match(kafkaGroupOffsets(view, { isVerbose: true })[1] as string, /PARTITION {2}LEADER-EPOCH {4}CURRENT-OFFSET/);
 });
 
-test('members, state, and the note of an empty group', () => {
+test('the members table, state table and empty-group message match kafka-consumer-groups', () => {
   assert.match(kafkaGroupMembers(view, { isVerbose: false })[2] as string, /^g {15}m-1 {13}\/10\.0\.0\.1 {7}c {15}1 /);
   assert.deepEqual(kafkaGroupState(view, { isVerbose: false }).slice(1), [
     'GROUP           COORDINATOR (ID)          ASSIGNMENT-STRATEGY  STATE                #MEMBERS',
@@ -79,7 +79,7 @@ test('members, state, and the note of an empty group', () => {
   assert.equal(kafkaGroupOffsets(empty, { isVerbose: false })[1], "Consumer group 'g' has no active members.");
 });
 
-test('groups of the consumer protocol show epochs and targets to who asks for more', () => {
+test('verbose output shows epochs and target assignments for consumer protocol groups', () => {
   const [member] = view.group.members;
   assert.ok(member !== undefined);
   const targetPartitions = [2, 0].map((partition) => ({ topic: 't', partition }));
@@ -95,7 +95,7 @@ test('groups of the consumer protocol show epochs and targets to who asks for mo
   assert.match(kafkaGroupState({ ...view, group }, { isVerbose: true })[2] ?? '', /Reconciling {10}6 {15}5 {25}1$/);
 });
 
-test('a list has names, and states and types where somebody asks for them', () => {
+test('the group list shows states and types only on request', () => {
   const groups = [{ groupId: 'a-group-with-a-name', type: 'consumer', state: 'Stable' }];
   const listed = (hasTypes: boolean, hasStates: boolean, isOfShares = false): string[] =>
     kafkaGroupList(groups, { hasTypes, hasStates, isOfShares });

@@ -19,7 +19,7 @@ const columns: readonly Column<Row>[] = [
   { header: 'EXTRA', value: () => 'x', wide: true },
 ];
 
-test('columns are as wide as their widest cell, numbers stand to the right, nothing is a dash', () => {
+test('columns fit their widest cell, numbers are right-aligned, and missing values are dashes', () => {
   const rows = [
     { name: 'a', count: 12345678 },
     { name: 'longer', count: null },
@@ -27,7 +27,7 @@ test('columns are as wide as their widest cell, numbers stand to the right, noth
   assert.deepEqual(renderTable(rows, columns), ['NAME       COUNT', 'a       12345678', 'longer         -']);
 });
 
-test('wide columns show with wide only, and colours do not move anything', () => {
+test('wide columns appear only with -o wide, and colours do not affect alignment', () => {
   const rows = [{ name: 'a', count: 1 }];
   assert.match(renderTable(rows, columns, { wide: true })[0] as string, /EXTRA$/);
   const plain = renderTable(rows, columns, { paint: paintAnsi }).map((line) => line.replaceAll(colours, ''));
@@ -40,7 +40,7 @@ test('wide characters take two cells and combining marks none', () => {
   assert.equal(displayWidth('★'), 1);
 });
 
-test('control characters from the cluster cannot drive the terminal', () => {
+test('control characters in cluster data are escaped', () => {
   assert.equal(escapeControls('a\u001b[2Jb\nc\u0000'), 'a\\x1b[2Jb\\x0ac\\x00');
   const [, line] = renderTable([{ name: '\u001b]0;x\u0007', count: 1 }], columns);
   assert.ok(!(line as string).includes('\u001b'));

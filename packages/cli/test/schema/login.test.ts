@@ -28,7 +28,7 @@ async function loginSent(bootstrap: string, ...properties: readonly string[]): P
   return seen.pop();
 }
 
-test('the password of the cluster goes to its own registry, and to another one when that is asked for', async () => {
+test('cluster credentials go to a registry on a bootstrap host, and elsewhere only with SASL_INHERIT', async () => {
   assert.equal(await loginSent('127.0.0.1:1'), basic('anna:secret'));
   assert.equal(await loginSent('kafka.invalid:1'), undefined);
   assert.equal(await loginSent('kafka.invalid:1', 'basic.auth.credentials.source=SASL_INHERIT'), basic('anna:secret'));

@@ -37,7 +37,7 @@ async function consumed(topic: string, ...more: readonly string[]): Promise<stri
   return stdout;
 }
 
-test('Avro goes in and comes out as JSON, with all digits', async () => {
+test('Avro records are produced and consumed as JSON without losing 64-bit precision', async () => {
   await cluster.createTopic('orders');
   const produced = await run(['produce', 'orders', '--value-schema', JSON.stringify(order)], `${line}\n`);
   assert.equal(produced.code, 0, produced.stderr);
@@ -54,7 +54,7 @@ test('Avro goes in and comes out as JSON, with all digits', async () => {
   assert.ok(raw.stdout.startsWith('\0\0\0\0'), 'off: the bytes themselves');
 });
 
-test('the options of Kafka’s own console producers work, and files say by their names what they are', async () => {
+test('console producer properties are supported, and the schema type is inferred', async () => {
   await cluster.createTopic('refunds');
   const file = join(directory, 'refund.proto');
   writeFileSync(file, 'syntax = "proto3";\nmessage Refund { int64 cents = 1; }\n');
@@ -67,7 +67,7 @@ test('the options of Kafka’s own console producers work, and files say by thei
   assert.equal(await consumed('notes'), '{"cents":7}\n');
 });
 
-test('a line that does not fit is named with its field, and nothing after it is written', async () => {
+test('a line that violates the schema is reported with its field, and later lines are not produced', async () => {
   await cluster.createTopic('strict');
   const args = ['produce', 'strict', '--value-schema', JSON.stringify(order)];
   const { code, stderr } = await run(args, `{"id":"x","note":null}\n${line}\n`);

@@ -8,7 +8,7 @@ import { startCluster } from '@jackdaw/testing';
 import { jackdaw } from '../jackdaw-process.ts';
 import { credentialOf, directoryFor, user, writeSnapshot } from './metadata-files.ts';
 
-test('imported users log in with their passwords, and replace those that exist only if that is asked for', async (context) => {
+test('imported users authenticate with their passwords, and overwrite existing users only with --replace', async (context) => {
   const directory = directoryFor(context);
   const cluster = await startCluster({ secure: true, config: { 'authorizer.class.name': 'StandardAuthorizer' } });
   context.after(() => cluster.stop());

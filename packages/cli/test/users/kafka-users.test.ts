@@ -35,7 +35,7 @@ function refusalOf(...paths: string[]): string {
   }
 }
 
-test('a snapshot gives its users under any name, and records of other kinds are passed over', (context) => {
+test('users are read from a snapshot with any file name, and other record types are skipped', (context) => {
   const directory = directoryFor(context);
   const values = [record(99), user('bob', second), user('alice', first), user('alice', credentialOf('short', 1))];
   const file = join(directory, 'copy');
@@ -45,7 +45,7 @@ test('a snapshot gives its users under any name, and records of other kinds are 
   assert.match(refusalOf(file, writeSegment(directory, 0, [])), /copy: its name does not say at which offset/);
 });
 
-test('a directory gives the users of its newest snapshot with what the log has changed since', (context) => {
+test('a directory yields the users of its latest snapshot plus later changes in the log', (context) => {
   const logDirectory = directoryFor(context);
   const directory = join(logDirectory, '__cluster_metadata-0');
   mkdirSync(directory);
@@ -65,14 +65,14 @@ test('a directory gives the users of its newest snapshot with what the log has c
   assert.match(refusalOf(older, newer), /10\.log: offsets 0 to 9 are in none of the files/);
 });
 
-test('changes of a transaction count only if it has ended well', (context) => {
+test('records in a metadata transaction apply only if it is committed', (context) => {
   const kept = [begin, user('alice', first), end];
   const dropped = [begin, user('bob', first), removal('alice'), abort];
   const file = writeSegment(directoryFor(context), 0, [...kept, ...dropped, user('carol', first), begin, user('dave', first)]);
   assert.deepEqual(passwordsIn(file), ['alice first', 'carol first']);
 });
 
-test('what is no metadata of Kafka is named, with what to give instead', (context) => {
+test('a file that is not Kafka metadata is rejected with a hint', (context) => {
   const directory = directoryFor(context);
   const refusalOfBytes = (bytes: Uint8Array | string): string => {
     writeFileSync(join(directory, 'file'), bytes);
@@ -87,7 +87,7 @@ test('what is no metadata of Kafka is named, with what to give instead', (contex
   assert.match(refusalOf(writeSnapshot(directory, 1, [record(11, Uint8Array.of(0), 1)])), /has version 1; .* up to version 0/);
 });
 
-test('a snapshot that is cut off anywhere is refused, and a damaged byte never gives other users', (context) => {
+test('a snapshot truncated at any position is rejected, and a corrupt byte never changes the users', (context) => {
   const file = writeSnapshot(directoryFor(context), 5, [user('alice', first)]);
   const whole = readFileSync(file);
   const { users } = readKafkaUsers([file]);
@@ -102,7 +102,7 @@ test('a snapshot that is cut off anywhere is refused, and a damaged byte never g
   }
 });
 
-test('a segment that ends within a batch is refused: that batch may delete a user', (context) => {
+test('a segment that ends mid-batch is rejected, because that batch might delete a user', (context) => {
   const file = writeSegment(directoryFor(context), 0, [user('alice', first), removal('alice')]);
   writeFileSync(file, readFileSync(file).subarray(0, -1));
   assert.match(refusalOf(file), /it is cut off: the \d+ bytes from byte \d+ on are no whole batch; copy the files again/);
