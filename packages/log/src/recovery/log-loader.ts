@@ -170,7 +170,7 @@ class Loader {
   }
 
   #findSegments(): void {
-    const { context, logStartOffset } = this.#options;
+    const { context, config, logStartOffset } = this.#options;
     const { fs } = context;
     const directory = context.directory.path;
     const names = fs.list(directory);
@@ -190,11 +190,11 @@ class Loader {
     this.#producers.snapshots.find(names);
     this.#hasSalvage = names.some((name) => name.endsWith(salvageSuffix));
     const endOffset = Math.max(this.#syncedOffset, this.#hasSalvage ? readSyncedOffset(fs, directory) : 0);
-    this.#emptied = findEmptiedSegments(this.#segments.all, { startOffset: logStartOffset, endOffset });
+    this.#emptied = findEmptiedSegments(this.#segments.all, { startOffset: logStartOffset, endOffset }, config.isCompact);
     for (const segment of this.#emptied) {
       context.onDamagedFile?.({
         path: segment.path(logSuffix),
-        problem: 'it is missing or empty, but its indexes show that it had records',
+        problem: 'it is missing or empty, but it had records',
         consequence: 'the log is fetched again from there on; an only copy keeps its other segments',
       });
     }

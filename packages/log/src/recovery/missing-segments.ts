@@ -1,16 +1,18 @@
 /**
- * Finds segments whose `.log` file is missing or empty although their index files show that they had records.
+ * Finds closed segments whose `.log` file is missing or empty although they had records.
  *
  * A missing first segment would otherwise pass for retention: the log start offset would rise, and the followers would delete
  * their intact copies. A missing later one may have held the marker that aborts earlier records.
  *
  * A crash cannot look like this. A segment's name is durable before its indexes are written, and deletion leaves a `.deleted`
- * file. An empty segment counts only if it was synced. One that Kafka's log cleaner emptied has empty indexes.
+ * file. An empty segment counts only if it was synced. Kafka's log cleaner can leave an empty segment with empty indexes, so in a
+ * compacted topic the indexes must show that there were records.
  */
 import type { Offset } from '@jackdaw/base';
 import { join } from 'node:path';
 import {
   deletedSuffix,
+  hasAbortsSuffix,
   logSuffix,
   offsetIndexSuffix,
   offsetOfFileName,
@@ -72,11 +74,13 @@ export async function recreateMissingSegments(context: SegmentContext, logStartO
 }
 
 /** The segments that have lost all their records. The last segment is checked against the recovery point instead. */
-export function findEmptiedSegments(segments: readonly Segment[], synced: SyncedRange): Segment[] {
+export function findEmptiedSegments(segments: readonly Segment[], synced: SyncedRange, isCompact: boolean): Segment[] {
   return segments.filter(({ context, baseOffset, sizeBytes }, index) => {
     const next = segments[index + 1];
     if (sizeBytes > 0 || next === undefined) return false;
-    return next.baseOffset > synced.startOffset && next.baseOffset <= synced.endOffset && hasIndexEntries(context, baseOffset);
+    if (next.baseOffset <= synced.startOffset || next.baseOffset > synced.endOffset) return false;
+    const hadAborts = context.fs.stat(join(context.directory.path, segmentFileName(baseOffset, hasAbortsSuffix))) !== null;
+    return !isCompact || hadAborts || hasIndexEntries(context, baseOffset);
   });
 }
 

@@ -108,6 +108,19 @@ for (const [how, lose] of Object.entries(losses)) {
   }
 }
 
+test('a segment that is emptied with its indexes is damage, in a compacted topic if it held an abort marker', async () => {
+  for (const [base, isCompact] of [
+    [6, false],
+    [3, true],
+  ] as const) {
+    const disk = await stoppedLog();
+    for (const suffix of ['.log', '.index', '.timeindex', '.txnindex']) putFile(disk, pathOf(base, suffix), nothing);
+    const { manager, reported } = await open(disk, { isCompact });
+    assert.deepEqual([logOf(manager, 't').logEndOffset, manager.damagedLogs], [base, 1]);
+    assert.ok(reported().includes(segmentFileName(base, '.log')));
+  }
+});
+
 test('an only copy keeps the segments after a missing one if the broker restarts before the salvage', async () => {
   const disk = await stoppedLog();
   disk.unlink(pathOf(0));
