@@ -52,6 +52,8 @@ export function heartbeatBody(
     diskFreeBytes: -1,
     produceP99Ms: -1,
     partitionSizes: null,
+    recoveryState: 0,
+    logPositions: [],
     ...fields,
   };
 }

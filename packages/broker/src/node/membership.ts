@@ -10,11 +10,16 @@ import type { NodeCore } from './node-core.ts';
 import type { BrokerLog } from '../observability/broker-log.ts';
 import type { Health } from '../observability/health.ts';
 import type { Platform } from '../platform/platform.ts';
-import { BrokerLifecycle, type DirectoryStates, type LoadReport } from '../quorum/broker-lifecycle.ts';
+import {
+  BrokerLifecycle,
+  type BrokerLifecycleOptions,
+  type DirectoryStates,
+  type LoadReport,
+} from '../quorum/broker-lifecycle.ts';
 import type { ControllerClient } from '../quorum/controller-client.ts';
 import { OwnId } from '../quorum/own-id.ts';
 
-export interface MembershipOptions {
+export interface MembershipOptions extends Pick<BrokerLifecycleOptions, 'recovery' | 'logPosition'> {
   readonly config: BrokerConfig;
   readonly platform: Platform;
   readonly core: NodeCore;
@@ -60,6 +65,8 @@ export class Membership {
     const { registration, load, directories, onRegistered, onUnfenced, onFatal } = this.#options;
     return new BrokerLifecycle({
       ...{ controller, registration, load, directories, onRegistered, onUnfenced },
+      recovery: this.#options.recovery,
+      logPosition: this.#options.logPosition,
       nodeId: config.nodeId,
       clock: platform.clock,
       timers: platform.scheduler,

@@ -198,6 +198,8 @@ export class NodeParts {
       registration: () => registration.request(ports.bound),
       load: (withSizes) => loadReport({ broker: this.services, fs: platform.fs, produceLatency: requests.produce }, withSizes),
       directories: () => directoryStates(config, logManager),
+      recovery: registration,
+      logPosition: ({ topicId, partition }) => replica.replicas.logPosition(topicId, partition),
       onRegistered: (brokerEpoch) => {
         registration.onRegistered(brokerEpoch);
         replica.replication.onBrokerEpoch();

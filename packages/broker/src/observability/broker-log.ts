@@ -20,7 +20,7 @@ import type { Partition } from '../replica/partition.ts';
 import type { DirectoryMoveEvents } from '../replica/directory-moves.ts';
 import type { LoopWatch } from '../platform/loop-watch.ts';
 import type { Stall } from '../platform/stall-detector.ts';
-import type { ReplicaEvents } from '../replica/replica-manager.ts';
+import type { ReplicaEvents } from '../replica/replica-events.ts';
 import { LineBudget } from '../logging/line-budget.ts';
 import { LineBursts } from '../logging/line-bursts.ts';
 import type { CleanerEvents } from '../storage/log-cleaner.ts';
@@ -130,6 +130,15 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     else if (event.type === 'leader-elected' || event.type === 'isr-shrunk' || event.type === 'isr-expanded')
       this.#controllerBursts.tell('info', fields, line);
     else this.#loggers.of('controller').info(fields, line);
+  }
+
+  onAwaitingElection(partition: Partition): void {
+    this.#loggers
+      .of('replicas')
+      .warn(
+        idsOf(partition),
+        'the log is corrupt and the partition has no leader: start the other replicas, or force an unclean election',
+      );
   }
 
   onBecameLeader(partition: Partition, state: PartitionState): void {

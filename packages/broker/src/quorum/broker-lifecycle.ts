@@ -13,6 +13,7 @@ import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
 import {
   ErrorCode,
   errorName,
+  type BrokerHeartbeatRequest,
   type BrokerHeartbeatRequestDraft,
   type BrokerHeartbeatResponse,
   type BrokerRegistrationRequestDraft,
@@ -27,6 +28,8 @@ export type LoadReport = Pick<
   BrokerHeartbeatRequestDraft,
   'diskTotalBytes' | 'diskFreeBytes' | 'produceP99Ms' | 'partitionSizes'
 >;
+
+type PartitionId = BrokerHeartbeatResponse['wantsLogPositions'][number];
 
 /** Log directories that the controller has to know of, by their ids. */
 export interface DirectoryStates {
@@ -46,6 +49,9 @@ export interface BrokerLifecycleOptions {
   /** What the next heartbeat says about load; `withSizes` when the controller has asked for those of partitions. */
   readonly load: (withSizes: boolean) => LoadReport;
   readonly directories: () => DirectoryStates;
+  readonly recovery: { readonly recoveryState: number; readonly hasCrashedRecently: boolean };
+  /** Returns null if the position cannot be reported yet; the controller then asks again. */
+  readonly logPosition: (partition: PartitionId) => BrokerHeartbeatRequest['logPositions'][number] | null;
   /** `broker.heartbeat.interval.ms` */
   readonly heartbeatIntervalMs: number;
   /** `broker.session.timeout.ms` */
@@ -76,6 +82,8 @@ const patientRetryMs = 1_000;
 const maxStallMs = 3_000;
 /** How often a broker that waits for something asks again: to be unfenced, to be let go. */
 const eagerBeatMs = 50;
+/** The heartbeat interval soon after a crash, when elections may be waiting for this broker's log positions. */
+const recoveryIntervalMs = 250;
 
 export class BrokerLifecycle {
   readonly #options: BrokerLifecycleOptions;
@@ -85,6 +93,7 @@ export class BrokerLifecycle {
   #isBeating = false;
   /** The controller has asked for the sizes of partitions. */
   #wantsSizes = false;
+  #requestedPositions: readonly PartitionId[] = [];
   /** When the last heartbeat that was answered was sent, monotonic ms; null while there was none. */
   #answeredMs: number | null = null;
   #endShutDown: ((outcome: ShutDownOutcome) => void) | null = null;
@@ -313,6 +322,8 @@ export class BrokerLifecycle {
           wantShutDown: this.#phase === 'shuttingDown',
           offlineLogDirs: [...states.offline],
           cordonedLogDirs: this.#isCaughtUp() ? [...states.cordoned] : null,
+          recoveryState: this.#options.recovery.recoveryState,
+          logPositions: this.#requestedPositions.flatMap((partition) => this.#options.logPosition(partition) ?? []),
           ...this.#options.load(this.#wantsSizes),
         },
         Math.max(this.#options.sessionTimeoutMs / 2, this.#options.heartbeatIntervalMs),
@@ -346,6 +357,7 @@ export class BrokerLifecycle {
 
   #onBeat(response: BrokerHeartbeatResponse): void {
     this.#wantsSizes = response.wantsPartitionSizes;
+    this.#requestedPositions = response.wantsLogPositions;
     if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH || response.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
       if (this.#phase !== 'shuttingDown') sometimes('broker: registers anew because its registration is old');
       if (this.#phase === 'shuttingDown') this.#endShutDown?.('letGo');
@@ -367,9 +379,14 @@ export class BrokerLifecycle {
       this.#isOut = true;
       this.#options.onFenced();
     }
-    const isCalm = this.#phase === 'active' && !this.#wantsSizes;
-    if (this.#hasChanges()) this.#schedule(0);
-    else this.#schedule(isCalm ? this.#options.heartbeatIntervalMs : eagerBeatMs);
+    this.#schedule(this.#nextHeartbeatDelayMs());
+  }
+
+  #nextHeartbeatDelayMs(): number {
+    const { heartbeatIntervalMs, recovery } = this.#options;
+    if (this.#hasChanges()) return 0;
+    if (this.#phase !== 'active' || this.#wantsSizes || this.#requestedPositions.length > 0) return eagerBeatMs;
+    return recovery.hasCrashedRecently ? Math.min(heartbeatIntervalMs, recoveryIntervalMs) : heartbeatIntervalMs;
   }
 
   #isStopped(): boolean {

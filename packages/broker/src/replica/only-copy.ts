@@ -12,7 +12,14 @@ export interface OnlyCopyEvents {
   onFailure(partition: Partition, error: unknown): void;
 }
 
-/** For damage that recovery found. The metadata must be current, and the replica have no role yet. Rejects with StorageError. */
+/** Until the controller has elected a leader, it is not known whether this replica is the only usable copy (A30). */
+export function canSettleSalvage({ desired: { state } }: Partition): boolean {
+  return state.leader >= 0 || state.replicas.length === 1;
+}
+
+/**
+ * For damage that recovery found. Call this before the replica has a role, once `canSettleSalvage`. Rejects with StorageError.
+ */
 export async function settleSalvage(replica: Partition, log: PartitionLog, events: OnlyCopyEvents): Promise<void> {
   const { state, isOnlyCandidate } = replica.desired;
   if (state.replicas.length > 1 && !isOnlyCandidate) await log.upkeep.discardSalvage();

@@ -9,41 +9,20 @@ import { assert, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Clock, EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
 import { appendReplicated, canWait, StorageError, TopicIdMismatchError } from '@jackdaw/log';
-import type { LogConfig, LogDirectory, LogManager, PartitionLog, RepairResult } from '@jackdaw/log';
-import { PartitionFollower, PartitionLeader, type PartitionState, type BrokerFacts, type Truncation } from '@jackdaw/replication';
+import type { LogConfig, LogDirectory, LogManager, PartitionLog } from '@jackdaw/log';
+import { PartitionFollower, PartitionLeader, type PartitionState, type BrokerFacts } from '@jackdaw/replication';
 import { Arrivals } from './arrivals.ts';
 import { DueOffsets } from './due-offsets.ts';
-import { repairOnlyCopy, settleSalvage } from './only-copy.ts';
+import { logPositionOf, type LogPosition } from './log-position.ts';
+import { canSettleSalvage, repairOnlyCopy, settleSalvage } from './only-copy.ts';
 import { cutDamagedLog, failureOfDisk } from './replica-directories.ts';
+import type { PartitionName, ReplicaEvents } from './replica-events.ts';
 import { Partition, type DesiredPartition, type PartitionHost } from './partition.ts';
 
 export interface PartitionKey {
   readonly topicName: string;
   readonly topicId: string;
   readonly partition: number;
-}
-
-type PartitionName = Pick<PartitionKey, 'topicName' | 'partition'>;
-
-/** Operator-visible happenings, for logs and metrics. */
-export interface ReplicaEvents {
-  onBecameLeader(partition: Partition, state: PartitionState): void;
-  onBecameFollower(partition: Partition, state: PartitionState): void;
-  onTruncated(partition: Partition, plan: Truncation): void;
-  onFailure(partition: PartitionName, error: unknown): void;
-  /** A batch on disk fails its CRC; told once for each offset below those told before (B3). */
-  onCorrupt(partition: Partition, offset: Offset): void;
-  /** The log is damaged, and no other replica can lead. */
-  onLastCopy(partition: Partition): void;
-  /** The epochs of batches were damaged, and nobody else can lead: from here on they have the leader's own. */
-  onEpochsMended(partition: Partition, offset: Offset): void;
-  /** The only copy of a log was damaged, and now consists of its intact batches. */
-  onSalvaged(partition: Partition, result: RepairResult): void;
-  /** A damaged log was cut and is fetched again from here on. */
-  onRefetching(partition: Partition, offset: Offset): void;
-  onRemoved(partition: PartitionName): void;
-  /** A directory that belongs to no partition of this broker was put aside. */
-  onQuarantined(name: string, keptAs: string | null, reason: string): void;
 }
 
 export interface ReplicaManagerOptions {
@@ -96,6 +75,8 @@ export class ReplicaManager implements PartitionHost {
   #isMetadataCurrent = false;
   /** Openings that wait for that, one a partition at most. */
   #waitingForMetadata: (() => void)[] = [];
+  /** Corrupt logs that stay closed until their partition has a leader. */
+  readonly #awaitingElection = new Map<Partition, { readonly log: PartitionLog; readonly wake: () => void }>();
   /** Those whose log found no room on the disk, and when to try again. */
   readonly #unopened = new Map<Partition, number>();
   readonly #haveLed = new WeakSet<Partition>();
@@ -153,6 +134,7 @@ export class ReplicaManager implements PartitionHost {
     assert(partitionEpoch >= before.partitionEpoch, `the partition epoch of ${hosted.name} would fall to ${partitionEpoch}`);
     if (!desired.isLost && hosted.isRefetching) sometimes('broker: replica that was damaged counts again');
     hosted.want(desired);
+    this.#awaitingElection.get(hosted)?.wake();
     this.#arrivals.onUpdate(hosted);
     // Elected all the same: the controller does not know yet that the disk has failed, or in which directory the replica is. That
     // may be another process's, which had this broker's id for a while.
@@ -330,10 +312,7 @@ export class ReplicaManager implements PartitionHost {
       if (hosted.isRemoved || this.#isClosed) return;
       const log = await this.#getOrCreate(hosted, key);
       if (log === null) return;
-      if (log.upkeep.hasSalvage) {
-        await this.#untilCurrent(hosted);
-        if (!hosted.isRemoved && !this.#isClosed) await settleSalvage(hosted, log, this.#options.events);
-      }
+      if (log.upkeep.hasSalvage) await this.#settleSalvage(hosted, log);
       hosted.open(log, this.#options.logManager.highWatermarkCheckpoint(log));
       this.#delayDelivery(hosted);
     } catch (error) {
@@ -348,6 +327,28 @@ export class ReplicaManager implements PartitionHost {
     if (hosted.log !== null) this.#byLog.set(hosted.log, hosted);
     this.#options.directoryMayDiffer(hosted);
     this.#reconcile(hosted);
+  }
+
+  async #settleSalvage(replica: Partition, log: PartitionLog): Promise<void> {
+    const isGone = (): boolean => replica.isRemoved || this.#isClosed;
+    await this.#untilCurrent(replica);
+    if (!isGone() && !canSettleSalvage(replica)) this.#options.events.onAwaitingElection(replica);
+    while (!isGone() && !canSettleSalvage(replica)) {
+      await new Promise<void>((wake) => this.#awaitingElection.set(replica, { log, wake }));
+    }
+    this.#awaitingElection.delete(replica);
+    if (!isGone()) await settleSalvage(replica, log, this.#options.events);
+  }
+
+  /** Returns null while the partition has a leader, because the log can then change, and while the log is being opened. */
+  logPosition(topicId: string, partition: number): LogPosition | null {
+    const replica = this.getById(topicId, partition);
+    if (replica === undefined || replica.leaderId >= 0) return null;
+    const log = replica.storageFailure === null ? (replica.log ?? this.#awaitingElection.get(replica)?.log) : null;
+    if (log === undefined) return null;
+    const saved = log === null ? 0 : this.#options.logManager.highWatermarkCheckpoint(log);
+    const highWatermark = Math.max(saved, replica.highWatermark);
+    return logPositionOf(replica, log, { highWatermark, dueOffset: this.#dueOffsets.get(replica) ?? 0 });
   }
 
   /**
@@ -386,6 +387,7 @@ export class ReplicaManager implements PartitionHost {
 
   #wakeWaiting(): void {
     for (const wake of this.#waitingForMetadata.splice(0)) wake();
+    for (const { wake } of this.#awaitingElection.values()) wake();
   }
 
   /**

@@ -29,6 +29,8 @@ test('F12: a stop that no controller can answer ends at once, and what it had as
     registration: () => ({}) as never,
     load: () => ({}),
     directories: () => ({ offline: [], cordoned: [] }),
+    recovery: { recoveryState: 0, hasCrashedRecently: false },
+    logPosition: () => null,
     heartbeatIntervalMs: 2_000,
     sessionTimeoutMs: 9_000,
     onRegistered: () => undefined,
@@ -73,13 +75,16 @@ class Life {
     controller: {
       call: (api: unknown) => {
         if (api === controllerApis.brokerRegistration) return Promise.resolve(this.registration);
-        return this.heartbeat === null ? Promise.reject(new Error('nobody answers')) : Promise.resolve(this.heartbeat);
+        if (this.heartbeat === null) return Promise.reject(new Error('no controller'));
+        return Promise.resolve({ ...this.heartbeat, wantsLogPositions: [] });
       },
     } as never,
     metadata: { image: { appliedIndex: 9 } } as never,
     registration: () => ({}) as never,
     load: () => ({}),
     directories: () => ({ offline: [], cordoned: [] }),
+    recovery: { recoveryState: 0, hasCrashedRecently: false },
+    logPosition: () => null,
     heartbeatIntervalMs: 2_000,
     sessionTimeoutMs: 9_000,
     ...this.#callbacks(),

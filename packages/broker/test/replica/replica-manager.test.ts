@@ -68,6 +68,7 @@ async function start({ fs, clock }: Disk, isServedElsewhere = false): Promise<Br
     isServedElsewhere: () => isServedElsewhere,
     directoryMayDiffer: () => undefined,
     events: {
+      onAwaitingElection: () => undefined,
       onBecameLeader: () => undefined,
       onBecameFollower: () => undefined,
       onTruncated: () => undefined,

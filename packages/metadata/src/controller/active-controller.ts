@@ -18,6 +18,7 @@ import { bootstrapRecords } from './bootstrap.ts';
 import { Balancer } from './balancer.ts';
 import { BrokerHeartbeats } from './broker-heartbeats.ts';
 import { BrokerReports } from './broker-reports.ts';
+import { CrashElections } from './crash-elections.ts';
 import { operationByKey } from './dispatch.ts';
 import { removeExpiredTokens } from './delegation-tokens.ts';
 import { controllerConfigView } from './effective-config.ts';
@@ -77,6 +78,7 @@ export class ActiveController {
   readonly #options: ActiveControllerOptions;
   readonly #heartbeats: BrokerHeartbeats;
   readonly #reports = new BrokerReports();
+  readonly #crashElections: CrashElections;
   readonly #balancer = new Balancer();
   readonly #maxEntryBytes: number;
   /** What is done in parts, and not done yet. */
@@ -97,6 +99,7 @@ export class ActiveController {
       sessionTimeoutMs: view.number('broker.session.timeout.ms'),
       brokenStreamGraceMs: view.number('broker.disconnect.fencing.ms'),
     });
+    this.#crashElections = new CrashElections(this.#image, this.#heartbeats, view.number('broker.session.timeout.ms'));
     // Nobody has reported to this controller yet: whoever was alive gets a full session to do so.
     for (const { brokerId, brokerEpoch, incarnationId, fenced } of this.#image.brokers.values()) {
       if (fenced) continue;
@@ -162,9 +165,10 @@ export class ActiveController {
       const error = apiError('POLICY_VIOLATION', 'Unable to perform excessively large batch operation.');
       return { entries: [], records: [], events: [], response: operation.refuse(error, request.body) };
     }
-    const hasReturned = result.events.some(({ type }) => type === 'broker-unfenced');
-    this.#owesLeaders ||= hasReturned;
-    return { ...this.#propose(result, parts, request), response: result.response, ...(hasReturned && { isPart: true }) };
+    const canElect =
+      result.events.some(({ type }) => type === 'broker-unfenced') || this.#crashElections.takeRetry(request.nowMs);
+    this.#owesLeaders ||= canElect;
+    return { ...this.#propose(result, parts, request), response: result.response, ...(canElect && { isPart: true }) };
   }
 
   /** The heartbeat stream of a broker ended unexpectedly. It is fenced soon unless it comes back; `tick` does it. */
@@ -252,7 +256,7 @@ export class ActiveController {
   #context(moment: ControllerMoment, apiVersion: number): ControllerContext {
     const { prng, newUuid, settings, controllerId } = this.#options;
     const { nowMs, nextIndex } = moment;
-    const tables = { heartbeats: this.#heartbeats, reports: this.#reports };
+    const tables = { heartbeats: this.#heartbeats, reports: this.#reports, crashElections: this.#crashElections };
     return { nowMs, nextIndex, apiVersion, prng, newUuid, settings, controllerId, ...tables, principal: '' };
   }
 

@@ -41,6 +41,7 @@ export function brokerHeartbeat(
   if (error !== null) return decision.result(failedBrokerHeartbeat(error));
   const broker = expectDefined(image.brokers.get(brokerId), 'a broker whose epoch was checked is registered');
   context.heartbeats.touch(brokerId, brokerEpoch, context.nowMs);
+  context.crashElections.onHeartbeat(request);
   const next = nextState(image, request, { context, broker });
   changeState(image, decision, { broker, next, reason: fencingReason(request, broker) });
   context.heartbeats.noteMetadataIndex(brokerId, request.currentMetadataOffset);
@@ -55,6 +56,7 @@ export function brokerHeartbeat(
   }
   noteOfflineDirectories(image, decision, { broker, offline: request.offlineLogDirs });
   noteCordonedDirectories(decision, { broker, cordoned: request.cordonedLogDirs });
+  const wantsLogPositions = context.crashElections.positionsNeededFrom(brokerId);
   return decision.result({
     throttleTimeMs: 0,
     errorCode: 0,
@@ -62,6 +64,7 @@ export function brokerHeartbeat(
     isFenced: next === 'fenced' || next === 'shutdown-now',
     shouldShutDown: next === 'shutdown-now',
     ...(context.reports.note(request, context.nowMs) && { wantsPartitionSizes: true }),
+    ...(wantsLogPositions.length > 0 && { wantsLogPositions }),
   });
 }
 

@@ -50,12 +50,14 @@ export class Decision {
   readonly events: ControllerEvent[] = [];
   readonly view: ConfigView;
   readonly #image: MetadataImage;
+  readonly #context: ControllerContext;
   /** By topic id and partition; only those that this decision has changed. */
   readonly #changed = new Map<string, PartitionRegistration>();
   readonly #electionConfigs = new Map<string, ElectionConfig>();
 
   constructor(image: MetadataImage, context: ControllerContext) {
     this.#image = image;
+    this.#context = context;
     this.view = controllerConfigView(image, context);
   }
 
@@ -92,15 +94,21 @@ export class Decision {
     if (before === null) return null;
     const { isAlive = (id: NodeId) => this.#image.isActiveBroker(id) } = wanted;
     const config = this.electionConfig(topic);
-    const change = buildPartitionChange({
-      election: config.uncleanElection ? 'unclean' : 'online',
-      ...wanted,
+    const partition = {
       topicId: topic.id,
       partitionId,
       registration: before,
       // By the directory that this very change gives it: a replica that gets one again may lead from now on, and nothing
       // else may happen for a long time that would let it (Kafka waits for the next broker to be unfenced).
-      mayLead: (id) => isAlive(id) && this.#isOnline(id, wanted.directories?.get(id) ?? directoryOf(before, id)),
+      mayLead: (id: NodeId) => isAlive(id) && this.#isOnline(id, wanted.directories?.get(id) ?? directoryOf(before, id)),
+    };
+    const { crashElections, nowMs } = this.#context;
+    const wait = wanted.election === 'unclean' ? 'never' : config.uncleanElection ? 'limited' : 'unlimited';
+    const change = buildPartitionChange({
+      election: config.uncleanElection ? 'unclean' : 'online',
+      ...wanted,
+      ...partition,
+      compareLogs: (candidate, isEligible) => crashElections.chooseLeader({ ...partition, candidate, isEligible, wait, nowMs }),
       hasLostDirectory: (id) => this.#hasLostDirectory(id, directoryOf(before, id)),
       minIsr: config.minIsr,
       elrEnabled: this.#image.isElrEnabled(),
@@ -110,7 +118,8 @@ export class Decision {
     const after = mergePartitionChange(before, change.record);
     this.#changed.set(partitionKey(topic.id, partitionId), after);
     this.records.push(change.record);
-    this.#noteChange({ topicId: topic.id, topicName: topic.name, partitionId, before, after, unclean: change.uncleanElection });
+    const { uncleanElection: unclean, shorterReplica } = change;
+    this.#noteChange({ topicId: topic.id, topicName: topic.name, partitionId, before, after, unclean, shorterReplica });
     return after;
   }
 
@@ -132,12 +141,16 @@ export class Decision {
     before: PartitionRegistration;
     after: PartitionRegistration;
     unclean: boolean;
+    shorterReplica: NodeId | undefined;
   }): void {
-    const { before, after, unclean, ...name } = change;
+    const { before, after, unclean, shorterReplica, ...name } = change;
     if (after.leader !== before.leader) {
       const { leader, leaderEpoch } = after;
       const isSameCopy = before.replicas.length === 1 && before.directories[0] === after.directories[0];
-      const kind = unclean && isSameCopy ? { unclean, onlyReplica: true as const } : { unclean };
+      const kind =
+        unclean && isSameCopy
+          ? { unclean, onlyReplica: true as const }
+          : { unclean, ...(shorterReplica !== undefined && { shorterReplica }) };
       this.events.push({ type: 'leader-elected', ...name, leader, previousLeader: before.leader, leaderEpoch, ...kind });
     }
     const isrs = { isr: after.isr, previousIsr: before.isr };

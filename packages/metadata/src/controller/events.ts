@@ -44,6 +44,8 @@ export type ControllerEvent =
       readonly unclean: boolean;
       /** Set for an unclean election of a partition's only replica, unless it gets a new directory. It discards nothing. */
       readonly onlyReplica?: true;
+      /** The candidate that was passed over, because its log is shorter than the new leader's (A30). */
+      readonly shorterReplica?: NodeId;
     })
   | (PartitionName & {
       readonly type: 'isr-shrunk' | 'isr-expanded';

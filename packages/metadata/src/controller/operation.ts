@@ -11,6 +11,7 @@ import type { ConfigMap } from '../config/config-view.ts';
 import type { MetadataRecord } from '../records.ts';
 import type { BrokerHeartbeats } from './broker-heartbeats.ts';
 import type { BrokerReports } from './broker-reports.ts';
+import type { CrashElections } from './crash-elections.ts';
 import type { ControllerEvent } from './events.ts';
 
 /** What the active controller was started with. */
@@ -49,6 +50,7 @@ export interface ControllerContext {
   readonly heartbeats: BrokerHeartbeats;
   /** What brokers have told about their load. */
   readonly reports: BrokerReports;
+  readonly crashElections: CrashElections;
   readonly controllerId: NodeId;
   /** Index that the Raft entry with this operation's records will have; it becomes a new broker's epoch. */
   readonly nextIndex: RaftIndex;

@@ -35,6 +35,11 @@ export interface PartitionChangeInput {
   readonly mayLead: (brokerId: NodeId) => boolean;
   /** The broker has registered without the directory of its replica: the disk was replaced, and with it went the records. */
   readonly hasLostDirectory?: (brokerId: NodeId) => boolean;
+  /**
+   * Called when no in-sync replica is left to take over. Returns the candidate, a replica with a longer log, or `noLeader` while
+   * the logs are being compared (A30).
+   */
+  readonly compareLogs?: (candidate: NodeId, isEligible: boolean) => NodeId;
   /** `min.insync.replicas` of the topic: below it, members that leave the ISR stay eligible. */
   readonly minIsr: number;
   readonly elrEnabled: boolean;
@@ -60,6 +65,8 @@ export interface PartitionChangeResult {
   readonly record: PartitionChangeRecord;
   /** The new leader may lack committed records (A23). */
   readonly uncleanElection: boolean;
+  /** The candidate that was passed over for a replica with a longer log. */
+  readonly shorterReplica?: NodeId;
 }
 
 /** What the partition shall look like; the steps below refine it one after the other. */
@@ -73,6 +80,7 @@ interface Target {
   /** `noLeaderChange` unless the record must name a leader. */
   leader: NodeId;
   uncleanElection: boolean;
+  shorterReplica?: NodeId;
 }
 
 export function buildPartitionChange(input: PartitionChangeInput): PartitionChangeResult | null {
@@ -93,7 +101,8 @@ export function buildPartitionChange(input: PartitionChangeInput): PartitionChan
   elect(target, input);
   if (target.leader === noLeaderChange && !containsAll(target.replicas, before.replicas)) target.leader = before.leader;
   const record = recordOf(target, input);
-  return isNoOp(record) ? null : { record, uncleanElection: target.uncleanElection };
+  const { uncleanElection, shorterReplica } = target;
+  return isNoOp(record) ? null : { record, uncleanElection, ...(shorterReplica !== undefined && { shorterReplica }) };
 }
 
 /**
@@ -136,7 +145,7 @@ function minIsrOf({ replicas, adding }: Target, { minIsr }: PartitionChangeInput
 
 function elect(target: Target, input: PartitionChangeInput): void {
   const { registration: before } = input;
-  const elected = electLeader(target, input);
+  const elected = confirmByLogs(electLeader(target, input), target, input);
   if (elected.leader === before.leader) return;
   if (elected.leader === noLeader) sometimes('controller: partition lost its leader');
   else if (before.leader === noLeader) sometimes('controller: partition has a leader again');
@@ -147,14 +156,34 @@ function elect(target: Target, input: PartitionChangeInput): void {
     target.uncleanElection = true;
     target.isr = [elected.leader];
     target.elr = [];
-  } else if (target.elr.includes(elected.leader)) {
+  } else if (target.elr.includes(elected.leader) || target.shorterReplica !== undefined) {
     sometimes('controller: leader elected from the eligible replicas');
     target.isr = [elected.leader];
-    target.elr = target.elr.filter((id) => id !== elected.leader);
+    // A leader that may commit records on its own leaves the other replicas behind at once.
+    target.elr = minIsrOf(target, input) > 1 ? target.elr.filter((id) => id !== elected.leader) : [];
   }
 }
 
-function electLeader(target: Target, input: PartitionChangeInput): { leader: NodeId; unclean: boolean } {
+interface Election {
+  readonly leader: NodeId;
+  readonly unclean: boolean;
+}
+
+/** An ISR member has been running since it last caught up. Any other candidate may have restarted with a damaged log. */
+function confirmByLogs(elected: Election, target: Target, input: PartitionChangeInput): Election {
+  const { registration: before, compareLogs } = input;
+  const { leader: candidate, unclean } = elected;
+  // Without ELR, the last member stays in the ISR while it is down.
+  const isInSync = target.isr.includes(candidate) && (input.elrEnabled || before.leader !== noLeader);
+  if (candidate === noLeader || isInSync || target.replicas.length === 1 || compareLogs === undefined) return elected;
+  const leader = compareLogs(candidate, !unclean);
+  if (leader === noLeader) return { leader, unclean: false };
+  if (leader === candidate || !target.replicas.includes(leader)) return elected;
+  target.shorterReplica = candidate;
+  return { leader, unclean };
+}
+
+function electLeader(target: Target, input: PartitionChangeInput): Election {
   const { registration: before, election = 'online' } = input;
   const isEligible = (id: NodeId): boolean =>
     (target.isr.includes(id) || (target.isr.length === 0 && target.elr.includes(id))) && input.mayLead(id);

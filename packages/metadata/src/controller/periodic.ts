@@ -91,7 +91,7 @@ export function electUncleanLeaders(image: MetadataImage, context: ControllerCon
   for (const [topic, partitionId] of partitionsWhere(image, ({ leader }) => leader === noLeader)) {
     if (decision.records.length >= maxElectionsPerRound) break;
     if (!decision.electionConfig(topic).uncleanElection) continue;
-    decision.changePartition(topic, partitionId, { election: 'unclean' });
+    decision.changePartition(topic, partitionId, {});
   }
   return decision.result(null);
 }

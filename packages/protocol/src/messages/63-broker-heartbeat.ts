@@ -10,6 +10,7 @@ import {
   array,
   boolean,
   float64,
+  int8,
   int16,
   int32,
   int64,
@@ -21,6 +22,9 @@ import {
   uuid,
   withDefault,
 } from '../schema.ts';
+
+/** The values of `recoveryState`. Brokers before 0.4.0 do not send it, and never report log positions. */
+export const brokerRecoveryStates = { unsupported: -1, normal: 0, recovered: 1 } as const;
 
 export const brokerHeartbeatRequest = message(
   { name: 'BrokerHeartbeatRequest', key: 63, versions: [0, 2], flexibleFrom: 0 },
@@ -42,6 +46,26 @@ export const brokerHeartbeatRequest = message(
       ownTag + 3,
       withDefault(nullable(array({ topicId: uuid, partitions: array({ partition: int32, sizeBytes: int64 }) })), null),
     ),
+    /** `recovered` if the broker has just started after a crash, or has found a corrupt log. */
+    recoveryState: tagged(ownTag + 4, withDefault(int8, brokerRecoveryStates.unsupported)),
+    /** The logs that the previous response asked for, if their partitions have no leader. */
+    logPositions: tagged(
+      ownTag + 5,
+      array({
+        topicId: uuid,
+        partition: int32,
+        leaderEpoch: int32,
+        startOffset: int64,
+        /** -1 if the log cannot be read. */
+        endOffset: int64,
+        highWatermark: int64,
+        dueOffset: int64,
+        /** The log's last leader epochs, oldest first. */
+        epochs: array({ epoch: int32, endOffset: int64 }),
+        /** Whether recovery found damage, and cut the log there. */
+        isCorrupt: boolean,
+      }),
+    ),
   },
 );
 export type BrokerHeartbeatRequest = Body<typeof brokerHeartbeatRequest>;
@@ -57,6 +81,8 @@ export const brokerHeartbeatResponse = message(
     shouldShutDown: boolean,
     /** The next heartbeat shall say how large this broker's partitions are. */
     wantsPartitionSizes: tagged(ownTag, withDefault(boolean, false)),
+    /** The partitions whose log positions the next heartbeat should carry. */
+    wantsLogPositions: tagged(ownTag + 1, array({ topicId: uuid, partition: int32 })),
   },
 );
 export type BrokerHeartbeatResponse = Body<typeof brokerHeartbeatResponse>;

@@ -128,6 +128,7 @@ export const sometimesCatalogue: readonly string[] = [
   'controller: partition lost its leader',
   'controller: registration repeated by the same process',
   'controller: replica has a directory again',
+  'controller: replica with a longer log elected after a crash',
   'controller: request of an old broker epoch refused',
   'controller: shutdown waits until others have noticed',
   'controller: stream of a broker broke',

@@ -186,11 +186,16 @@ export class MetadataSafety implements Family {
     const { registration: before, name } = ghost;
     if (before.isr.includes(after.leader) || before.elr.includes(after.leader)) return;
     if (joinsWithTheEnd(before, after, after.leader)) return;
+    if (replacesShorterLog(ghost, after, [...before.isr, ...before.elr]) && after.leaderRecoveryState !== leaderRecovering)
+      return;
     const lists = `ISR ${before.isr.join()} nor ELR ${before.elr.join()}`;
     const detail = `${name}: node ${after.leader} was elected out of neither ${lists}`;
     if (after.leaderRecoveryState !== leaderRecovering) fail('CleanElection', `${detail}, and it is not marked as unclean`);
     // The last leader, when everybody's crash was counted as unclean: it must have all records all the same.
-    if (isLastKnownLeader(before, after.leader, delta) && !this.#isUncleanAllowed(ghost, cluster)) return;
+    const isBestKnown =
+      isLastKnownLeader(before, after.leader, delta) ||
+      (before.elr.length === 0 && replacesShorterLog(ghost, after, before.lastKnownElr));
+    if (isBestKnown && !this.#isUncleanAllowed(ghost, cluster)) return;
     const isAllowed = this.#ghosts.mayHaveLost(cluster, ghost) || this.#isUncleanAllowed(ghost, cluster);
     if (!isAllowed) fail('CleanElection', `${detail}, and nothing allows that`);
     ghost.excuse ??= `node ${after.leader} was elected uncleanly in epoch ${after.leaderEpoch}`;
@@ -266,6 +271,15 @@ function expectEpochs({ name, registration: before }: GhostPartition, after: Par
 /** Nobody else may lead: none is left in ISR and ELR, or whoever was leaves them in this very step, as it registers again. */
 function isLastKnownLeader({ isr, elr, lastKnownElr }: PartitionRegistration, leader: number, delta: MetadataDelta): boolean {
   return lastKnownElr.includes(leader) && [...isr, ...elr].every((id) => hasRegistered(id, delta));
+}
+
+/**
+ * Whether a partition without a leader got one whose log is longer than that of one of `candidates` (A30). The new leader must
+ * still hold every committed record, which `committed-records.ts` checks.
+ */
+function replacesShorterLog(ghost: GhostPartition, after: PartitionRegistration, candidates: readonly number[]): boolean {
+  const endOf = (id: number): number => ghost.holders.get(id)?.mirror.batches.at(-1)?.nextOffset ?? 0;
+  return ghost.registration.leader < 0 && candidates.some((id) => endOf(id) < endOf(after.leader));
 }
 
 function hasRegistered(brokerId: number, { changedBrokers }: MetadataDelta): boolean {

@@ -17,6 +17,8 @@ export interface SweepClusterOptions {
   readonly seed: number;
   /** How far the wall clocks are ahead of those of a new simulation. */
   readonly wallOffsetMs: number;
+  /** `min.insync.replicas`. The default is 2, or 1 with a single replica. */
+  readonly minIsr?: number;
 }
 
 const deadlineMs = 30_000;
@@ -105,7 +107,7 @@ async function connectWhenReady(client: SimClient): Promise<Cluster> {
   }
 }
 
-function planOf({ replicas, seed, wallOffsetMs }: SweepClusterOptions): RunPlan {
+function planOf({ replicas, seed, wallOffsetMs, minIsr = Math.min(2, replicas) }: SweepClusterOptions): RunPlan {
   const calm = calmPlan(seed);
   const template = calm.nodes[0] as NodePlan;
   const roles: NodePlan['roles'][] = replicas === 1 ? ['broker,controller'] : ['broker', 'broker', 'broker', 'controller'];
@@ -117,7 +119,7 @@ function planOf({ replicas, seed, wallOffsetMs }: SweepClusterOptions): RunPlan 
   }));
   const settings = {
     'admin.port': '-1',
-    'min.insync.replicas': String(Math.min(2, replicas)),
+    'min.insync.replicas': String(minIsr),
     'offsets.topic.replication.factor': String(replicas),
     'offsets.topic.num.partitions': '1',
     'transaction.state.log.replication.factor': String(replicas),

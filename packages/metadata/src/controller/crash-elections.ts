@@ -1,0 +1,165 @@
+/**
+ * Elections that wait until the replicas' logs have been compared, because the candidate has just recovered from a crash (A30).
+ *
+ * The controller asks for log positions in heartbeat responses, and brokers send them in their next heartbeat. A position is
+ * valid for one leader epoch: while a partition has no leader, its logs do not change. This state is not replicated; a new
+ * controller asks again.
+ *
+ * An election waits for the brokers that are running. If no other replica has reported, it also waits for those that are down,
+ * for one session timeout. A candidate that knows that its log is corrupt is elected only after every replica has reported,
+ * unless unclean elections are enabled.
+ */
+import { sometimes, type NodeId } from '@jackdaw/base';
+import { brokerRecoveryStates, type BrokerHeartbeatRequest } from '@jackdaw/protocol';
+import type { MetadataImage } from '../image.ts';
+import { noLeader } from '../records.ts';
+import type { BrokerHeartbeats } from './broker-heartbeats.ts';
+import { mostCompleteLog, type LogPosition, type ReplicaLog } from './log-comparison.ts';
+import type { PartitionChangeInput } from './partition-change.ts';
+
+export interface CrashElection extends Pick<PartitionChangeInput, 'topicId' | 'partitionId' | 'registration' | 'mayLead'> {
+  readonly candidate: NodeId;
+  /** Whether the metadata says that the candidate has every committed record. */
+  readonly isEligible: boolean;
+  /** `never`: an operator forces the election. `limited`: unclean elections are enabled. */
+  readonly wait: 'never' | 'limited' | 'unlimited';
+  readonly nowMs: number;
+}
+
+interface PartitionId {
+  readonly topicId: string;
+  readonly partition: number;
+}
+
+interface PendingElection extends PartitionId {
+  /** The epoch in which the partition has no leader. */
+  readonly leaderEpoch: number;
+  /** The broker epoch of the candidate that the deadline belongs to. */
+  candidateEpoch: number;
+  deadlineMs: number;
+  readonly positions: Map<NodeId, { readonly brokerEpoch: number; readonly position: LogPosition }>;
+}
+
+/** Keeps a heartbeat small when thousands of partitions wait. */
+const maxPositionsPerHeartbeat = 1_000;
+/** How often pending elections are retried when no report has arrived. */
+const retryIntervalMs = 500;
+
+export class CrashElections {
+  readonly #image: MetadataImage;
+  readonly #heartbeats: BrokerHeartbeats;
+  readonly #timeoutMs: number;
+  /** From each broker's latest heartbeat. */
+  readonly #brokers = new Map<NodeId, { readonly brokerEpoch: number; readonly recoveryState: number }>();
+  /** At most one for each partition without a leader. */
+  readonly #pending = new Map<string, PendingElection>();
+  #nextRetryMs = Number.NEGATIVE_INFINITY;
+
+  constructor(image: MetadataImage, heartbeats: BrokerHeartbeats, timeoutMs: number) {
+    this.#image = image;
+    this.#heartbeats = heartbeats;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Records a heartbeat. Call this before the heartbeat unfences its broker. */
+  onHeartbeat({ brokerId, brokerEpoch, recoveryState, logPositions }: BrokerHeartbeatRequest): void {
+    const hasNews = logPositions.length > 0 || this.#recoveryStateOf(brokerId) !== recoveryState;
+    if (hasNews) this.#nextRetryMs = Number.NEGATIVE_INFINITY;
+    this.#brokers.set(brokerId, { brokerEpoch, recoveryState });
+    for (const position of logPositions) {
+      const pending = this.#pending.get(keyOf(position));
+      if (pending?.leaderEpoch === position.leaderEpoch) pending.positions.set(brokerId, { brokerEpoch, position });
+    }
+  }
+
+  /** The partitions whose log positions the broker should send with its next heartbeat. */
+  positionsNeededFrom(brokerId: NodeId): PartitionId[] {
+    const needed: PartitionId[] = [];
+    if (this.#recoveryStateOf(brokerId) === brokerRecoveryStates.unsupported) return needed;
+    for (const [key, pending] of this.#pending) {
+      const { topicId, partition, leaderEpoch } = pending;
+      const registration = this.#image.partition(topicId, partition);
+      if (registration === null || registration.leaderEpoch > leaderEpoch) this.#pending.delete(key);
+      else if (registration.replicas.includes(brokerId) && this.#positionOf(pending, brokerId) === null) {
+        if (needed.push({ topicId, partition }) === maxPositionsPerHeartbeat) break;
+      }
+    }
+    return needed;
+  }
+
+  /** Whether the pending elections should be tried again now. */
+  takeRetry(nowMs: number): boolean {
+    if (this.#pending.size === 0 || nowMs < this.#nextRetryMs) return false;
+    this.#nextRetryMs = nowMs + retryIntervalMs;
+    return true;
+  }
+
+  /** Returns the replica to elect, or `noLeader` if the election has to wait. */
+  chooseLeader(election: CrashElection): NodeId {
+    const { candidate, isEligible, registration, mayLead, nowMs } = election;
+    const state = this.#recoveryStateOf(candidate);
+    if (state !== null && state !== brokerRecoveryStates.recovered) return candidate;
+    const pending = this.#pendingFor(election);
+    const canWait = election.wait !== 'never' && nowMs < pending.deadlineMs;
+    const position = this.#positionOf(pending, candidate);
+    if (position === null) return canWait ? noLeader : candidate;
+
+    const reported: ReplicaLog[] = [];
+    const missing: NodeId[] = [];
+    for (const brokerId of registration.replicas) {
+      if (brokerId === candidate || !this.#canReport(brokerId, mayLead)) continue;
+      const other = mayLead(brokerId) ? this.#positionOf(pending, brokerId) : null;
+      if (other === null) missing.push(brokerId);
+      else reported.push({ brokerId, position: other, isEligible: registration.elr.includes(brokerId) });
+    }
+    const best = mostCompleteLog({ brokerId: candidate, position, isEligible }, reported);
+    if (missing.length > 0) {
+      if (best.position.isCorrupt && !isEligible && election.wait === 'unlimited') return noLeader;
+      const isRunning = (id: NodeId): boolean => this.#heartbeats.metadataIndexOf(id) >= 0;
+      if (canWait && (!isEligible || reported.length === 0 || missing.some(isRunning))) return noLeader;
+    }
+    if (best.brokerId !== candidate) sometimes('controller: replica with a longer log elected after a crash');
+    return best.brokerId;
+  }
+
+  #pendingFor({ topicId, partitionId: partition, registration, candidate, nowMs }: CrashElection): PendingElection {
+    const key = keyOf({ topicId, partition });
+    // If the partition still has a leader, the change that is being decided removes it.
+    const leaderEpoch = registration.leaderEpoch + (registration.leader === noLeader ? 0 : 1);
+    let pending = this.#pending.get(key);
+    if (pending?.leaderEpoch !== leaderEpoch) {
+      pending = { topicId, partition, leaderEpoch, candidateEpoch: -1, deadlineMs: nowMs, positions: new Map() };
+      this.#pending.set(key, pending);
+    }
+    if (pending.candidateEpoch !== this.#epochOf(candidate)) {
+      pending.candidateEpoch = this.#epochOf(candidate);
+      pending.deadlineMs = nowMs + this.#timeoutMs;
+    }
+    return pending;
+  }
+
+  /** False for a broker that has been unregistered, runs an older release, or is up without the replica's directory. */
+  #canReport(brokerId: NodeId, mayLead: CrashElection['mayLead']): boolean {
+    if (!this.#image.brokers.has(brokerId) || this.#recoveryStateOf(brokerId) === brokerRecoveryStates.unsupported) return false;
+    return mayLead(brokerId) || !this.#image.isActiveBroker(brokerId);
+  }
+
+  #positionOf({ positions }: PendingElection, brokerId: NodeId): LogPosition | null {
+    const report = positions.get(brokerId);
+    return report?.brokerEpoch === this.#epochOf(brokerId) ? report.position : null;
+  }
+
+  /** Returns null until this controller has had a heartbeat from the broker's current process. */
+  #recoveryStateOf(brokerId: NodeId): number | null {
+    const broker = this.#brokers.get(brokerId);
+    return broker?.brokerEpoch === this.#epochOf(brokerId) ? broker.recoveryState : null;
+  }
+
+  #epochOf(brokerId: NodeId): number {
+    return this.#image.brokers.get(brokerId)?.brokerEpoch ?? -1;
+  }
+}
+
+function keyOf({ topicId, partition }: PartitionId): string {
+  return `${topicId}:${partition}`;
+}

@@ -1,0 +1,151 @@
+/** All brokers crash together, and one comes back with a damaged log. The election must not lose acknowledged records (A30). */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Consumer, createTopics, electLeaders, Producer } from '@jackdaw/client';
+import { writeFully, type MemoryFs } from '@jackdaw/log';
+import { batchesIn } from '../../src/faults/damage-faults.ts';
+import { inOwnTurn, SweepCluster } from '../../src/sweep/sweep-cluster.ts';
+
+const target = { topic: 'events', partition: 0 };
+const segment = `/data/events-0/${'0'.repeat(20)}.log`;
+const values = (count: number, from = 0) => Array.from({ length: count }, (_, i) => `${from + i} `.padEnd(600, 'x'));
+
+function rewrite(disk: MemoryFs, change: (bytes: Uint8Array) => Uint8Array): void {
+  const bytes = change(Uint8Array.from(disk.contentOf(segment) ?? []));
+  const file = disk.open(segment, 'write');
+  disk.truncate(file, 0);
+  writeFully(disk, file, [bytes], 0);
+  disk.dataSyncNow(file);
+  disk.close(file);
+}
+
+const flipBit = (disk: MemoryFs) => disk.flipBit(segment, ((batchesIn(disk, segment)[5] ?? 0) + 200) * 8);
+const damages = {
+  'a flipped bit': flipBit,
+  'an emptied segment': (disk: MemoryFs) => rewrite(disk, () => new Uint8Array(0)),
+  'a segment cut between two batches': (disk: MemoryFs) =>
+    rewrite(disk, (bytes) => bytes.subarray(0, batchesIn(disk, segment)[9])),
+  'a zeroed last sector': (disk: MemoryFs) => rewrite(disk, (bytes) => bytes.fill(0, (bytes.length - 1) & ~511)),
+};
+
+function withCluster(minIsr: number, work: (sweep: SweepCluster) => void): Promise<void> {
+  return inOwnTurn(() => {
+    const sweep = new SweepCluster({ replicas: 3, seed: 1, wallOffsetMs: 0, minIsr });
+    try {
+      for (const node of sweep.cluster.nodes) node.start();
+      sweep.until('the brokers start', () => sweep.cluster.nodes.every(({ broker }) => broker !== null));
+      sweep.withClient('create', (connection) => createTopics(connection, [{ name: target.topic, assignments: [[1, 2, 3]] }]));
+      sweep.until('broker 1 leads', () => sweep.isLedByVictim);
+      produce(sweep, values(10));
+      work(sweep);
+      assert.deepEqual(sweep.cluster.fatals, []);
+    } finally {
+      sweep.close();
+    }
+  });
+}
+
+function produce(sweep: SweepCluster, batch: string[]): void {
+  sweep.withClient('produce', async (connection) => {
+    const producer = new Producer(connection);
+    for (const value of batch) await producer.send({ ...target, key: null, value });
+  });
+}
+
+/** Appends one more record, and returns everything before it. */
+function readAll(sweep: SweepCluster): string[] {
+  produce(sweep, ['end']);
+  return sweep.withClient('consume', async (connection) => {
+    const consumer = new Consumer(connection, { maxWaitMs: 100 });
+    consumer.assign([{ ...target, start: 'earliest' }]);
+    const found: string[] = [];
+    while (found.at(-1) !== 'end')
+      for (const { value } of await consumer.poll(200)) found.push(Buffer.from(value ?? []).toString());
+    return found.slice(0, -1);
+  });
+}
+
+function crashAll({ cluster }: SweepCluster): void {
+  for (const node of cluster.nodes) if (node.isRunning) node.kill('killed', 'processOnly');
+}
+
+/** Node 4 is the controller. */
+function startInOrder(sweep: SweepCluster, ids: number[]): void {
+  for (const id of ids) {
+    sweep.cluster.node(id).start();
+    sweep.run(700);
+  }
+}
+
+const partitionOf = ({ cluster }: SweepCluster) => cluster.image?.topicByName(target.topic)?.partitions.get(0);
+
+for (const [name, damage] of Object.entries(damages)) {
+  test(`A30: ${name} on one broker loses nothing, in whatever order the brokers return`, async () => {
+    for (const minIsr of [1, 2]) {
+      for (const order of ['4123', '4213', '4231', '1234']) {
+        await withCluster(minIsr, (sweep) => {
+          crashAll(sweep);
+          damage(sweep.victim.disk);
+          startInOrder(sweep, Array.from(order, Number));
+          sweep.until('the damaged broker has caught up and leads again', () => sweep.isLedByVictim);
+          assert.deepEqual(readAll(sweep), values(10), `min ISR ${minIsr}, order ${order}`);
+        });
+      }
+    }
+  });
+}
+
+/** Leaves broker 1 as the last known leader, with a corrupt log, and the only broker that runs. */
+function leaveCorruptBrokerAlone(sweep: SweepCluster): void {
+  sweep.cluster.node(2).kill('killed', 'processOnly');
+  sweep.cluster.node(3).kill('killed', 'processOnly');
+  sweep.until('the ISR shrinks', () => partitionOf(sweep)?.isr.length === 1);
+  crashAll(sweep);
+  flipBit(sweep.victim.disk);
+  startInOrder(sweep, [4, 1]);
+  sweep.run(15_000);
+  assert.equal(partitionOf(sweep)?.leader, -1);
+}
+
+test('A30: a corrupt replica waits for the others, also across its own restart and a controller failover', () =>
+  withCluster(1, (sweep) => {
+    leaveCorruptBrokerAlone(sweep);
+    assert.ok(sweep.lines.some((line) => line.includes('start the other replicas')));
+    crashAll(sweep);
+    startInOrder(sweep, [4, 1]);
+    sweep.run(15_000);
+    assert.equal(partitionOf(sweep)?.leader, -1);
+    startInOrder(sweep, [2]);
+    assert.deepEqual(readAll(sweep), values(10));
+  }));
+
+test('A30: a forced unclean election salvages a corrupt replica, which loses only the damaged batch', () =>
+  withCluster(1, (sweep) => {
+    leaveCorruptBrokerAlone(sweep);
+    sweep.withClient('elect', (connection) => electLeaders(connection, 'unclean', [target]));
+    assert.deepEqual(readAll(sweep), values(10).toSpliced(5, 1));
+  }));
+
+test('A30: a corrupt replica is salvaged rather than replaced by replicas that had fallen behind', () =>
+  withCluster(1, (sweep) => {
+    sweep.cluster.node(2).kill('killed', 'processOnly');
+    sweep.cluster.node(3).kill('killed', 'processOnly');
+    produce(sweep, values(10, 10));
+    // Long enough for a high watermark checkpoint.
+    sweep.run(1_500);
+    crashAll(sweep);
+    flipBit(sweep.victim.disk);
+    startInOrder(sweep, [4, 1, 2, 3]);
+    sweep.until('broker 1 leads', () => sweep.isLedByVictim);
+    assert.deepEqual(readAll(sweep).slice(-10), values(10, 10));
+  }));
+
+test('A30: an intact replica is elected after a session timeout if the others stay down', () =>
+  withCluster(1, (sweep) => {
+    sweep.cluster.node(2).kill('killed', 'processOnly');
+    sweep.cluster.node(3).kill('killed', 'processOnly');
+    sweep.until('the ISR shrinks', () => partitionOf(sweep)?.isr.length === 1);
+    crashAll(sweep);
+    startInOrder(sweep, [4, 1]);
+    assert.deepEqual(readAll(sweep), values(10));
+  }));
