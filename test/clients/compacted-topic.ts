@@ -1,36 +1,36 @@
 /**
- * A topic that has been compacted, for the suites of the clients: most of its offsets have no record any more, and where whole
- * batches are gone an empty one covers them. A client must get past those, also when a fetch brings nothing else.
+ * A compacted topic for the client test suites. Most of its offsets no longer have a record, and empty batches cover the ranges
+ * where whole batches were removed. A client must skip those, even when a fetch returns nothing else.
  */
 import { Cluster, Consumer, listOffsets, Producer } from '@jackdaw/client';
 import type { TestCluster } from '@jackdaw/testing';
 
-/** For `startCluster`: Kafka's default is to look every 15 s. */
+/** A broker config that makes the log cleaner run often. The default backoff is 15 s. */
 export const quickCleaner = { 'log.cleaner.backoff.ms': '100' };
-/** With these a fetch brings one batch. */
+/** A fetch size so small that each fetch returns a single batch. */
 export const smallFetchBytes = 70;
 
 const written = 60;
 const keys = 5;
-/** Those of each key, and what is in the segment that is being written. */
+/** An upper bound on the records left after compaction: one per key, plus those in the active segment. */
 export const mostLeft = 2 * keys;
 const configs = {
   'cleanup.policy': 'compact',
   'min.cleanable.dirty.ratio': '0',
-  // A segment holds two batches.
+  // These index settings limit each segment to two batches.
   'index.interval.bytes': '0',
   'segment.index.bytes': '16',
 };
 
-/** The newest value of each key, which any reader ends with. */
+/** The latest value of each key, which every consumer must end up with. */
 export const newestValues: ReadonlyMap<string, string> = new Map(
   Array.from({ length: keys }, (_, i) => [`k${i}`, `v${written - keys + i}`]),
 );
 
-/** Of the last record. */
+/** The value of the topic's last record. */
 export const lastValue = `v${written - 1}`;
 
-/** Creates it, writes to it and waits for its compaction. */
+/** Creates the topic, produces to it and waits until it has been compacted. */
 export async function createCompacted(cluster: TestCluster, topic: string): Promise<void> {
   await cluster.createTopic(topic, { configs });
   const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers });

@@ -1,6 +1,6 @@
 /**
- * An order in each format, for the tests of registry clients: the first schema, the same with an optional note, and one whose id
- * is a text, which cannot follow them.
+ * An order schema in each format, for the registry client tests. Each has three versions: the original, a compatible one that
+ * adds an optional note, and an incompatible one whose id is a string.
  */
 
 export type Versions = readonly [old: string, withNote: string, incompatible: string];
@@ -11,7 +11,7 @@ export const evolvingSchemas: ReadonlyMap<string, Versions> = new Map([
   ['PROTOBUF', [protobuf('int32'), protobuf('int32', 'string note = 2;'), protobuf('string')]],
 ] as const);
 
-/** An order of the first schema and one of the second. */
+/** One order written with each of the first two schemas, as a reader with the second schema sees them. */
 export const readWithNewSchema = [
   { id: 7, note: '' },
   { id: 8, note: 'two pieces' },
@@ -21,7 +21,7 @@ function avro(id: string, ...more: readonly object[]): string {
   return JSON.stringify({ type: 'record', name: 'Order', namespace: 'shop', fields: [{ name: 'id', type: id }, ...more] });
 }
 
-/** Closed: only then may a property be added. */
+/** Returns a JSON Schema with a closed content model, which is what makes adding a property backward compatible. */
 function json(id: string, more: object = {}): string {
   return JSON.stringify({ type: 'object', properties: { id: { type: id }, ...more }, additionalProperties: false });
 }

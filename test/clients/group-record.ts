@@ -1,17 +1,17 @@
 /**
- * What the members of one group were given and have read, as their own callbacks tell it.
+ * Tracks the assignments and consumed records of a consumer group's members, as reported by their callbacks.
  *
- * The client suites wait until it says that the partitions are shared out, each to one member, and that every record was
- * read. Callbacks of different members come in no order, so two of them may seem to hold a partition while they change
- * hands; a group in which that stays so never becomes balanced. Where the client tells the generation, two owners of one
- * partition in the same generation are noted for good.
+ * The client suites wait until each partition has exactly one owner and every record has been read. Callbacks of different
+ * members are not ordered, so two members may briefly appear to own a partition during a rebalance. If that persists, the group
+ * never counts as balanced. If the client exposes the generation, two owners in the same generation are recorded as a
+ * violation.
  */
 export class GroupRecord {
-  /** Each case of a partition given to two members in one generation. */
+  /** One entry for each partition that was assigned to two members in the same generation. */
   readonly violations: string[] = [];
   readonly #partitions: number;
   readonly #assigned = new Map<string, readonly number[]>();
-  /** Who was given what, by generation and partition. */
+  /** The owning member, keyed by partition and generation. */
   readonly #owners = new Map<string, string>();
   readonly #read = new Set<string>();
 
@@ -38,7 +38,7 @@ export class GroupRecord {
     this.#read.add(value);
   }
 
-  /** Whether so many members hold every partition between them, and none is held twice. */
+  /** Whether exactly `members` members have assignments, and each partition has exactly one owner. */
   isBalancedOver(members: number): boolean {
     const holders = [...this.#assigned.values()].filter(({ length }) => length > 0);
     const held = holders.flat();

@@ -1,8 +1,8 @@
 /**
- * A partition directory that Apache Kafka 4.3.1 wrote is opened by our log, as it is and after a crash.
+ * Tests that Jackdaw can open a partition directory written by Apache Kafka 4.3.1, after both a clean and an unclean shutdown.
  *
- * The directory under testdata was copied from a broker that was stopped with SIGTERM: 40 records of kafka-python with each
- * codec, the last of each 40 a tombstone, keys, one header, time stamps from 1700000000000 on.
+ * The directory in testdata was copied from a broker stopped with SIGTERM. It has 40 records per codec, produced by
+ * kafka-python, and the last of each 40 is a tombstone. Records have keys, one header and timestamps starting at 1700000000000.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -1,5 +1,5 @@
 /**
- * The payment that the manual tries again, as its program for kafkajs stands there: each one is paid once, or a dead letter.
+ * Runs the kafkajs retry example from docs/schedules.md. Each payment must be paid once or end up in the dead-letter topic.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -12,7 +12,7 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 const manual = readFileSync(`${root}docs/schedules.md`, 'utf8');
 const programOfManual = /```js\n([\s\S]*?)```/.exec(manual)?.[1] ?? '';
 
-/** The bank answers each payment at its third try, and one of them never. */
+/** A fake bank that accepts each payment on the third attempt, except for one that always fails. */
 const bank = `
 const tries = new Map();
 async function bankAnswers(payment) {
@@ -55,6 +55,6 @@ test('payments that fail are tried again after each delay, by the program of the
     paid.toSorted((a, b) => (a < b ? -1 : 1)),
     payments.map((payment) => `paid ${payment}`),
   );
-  // The first try, and one after each of the delays that it took.
+  // Five payments needed three attempts each, and the failing one used all four.
   assert.equal((await cluster.values('payments')).length, 5 * 3 + 4);
 });

@@ -1,4 +1,4 @@
-/** The registry client of kafkajs, as its users write it: records in Avro, JSON Schema and Protobuf through a topic. */
+/** Tests the kafkajs schema registry client by sending Avro, JSON Schema and Protobuf records through a topic. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
@@ -30,7 +30,7 @@ for (const [type, [old, withNote, incompatible]] of evolvingSchemas) {
       values.map((value) => ({ partition: 0, value })),
     );
     assert.equal(await reader.getLatestSchemaId(subject), second);
-    // This client reads with another schema than the writer's only in Avro.
+    // This client supports a separate reader schema only for Avro.
     const options = type === 'AVRO' ? { AVRO: { readerSchema: JSON.parse(withNote) as never } } : {};
     const decoded: object[] = [];
     for (const { value } of await cluster.messages(type)) {

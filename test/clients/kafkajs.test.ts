@@ -1,8 +1,8 @@
 /**
- * kafkajs, as its users write it, against three brokers: admin, records with every codec, groups, fail-over.
+ * Tests typical kafkajs usage against three brokers: admin, all compression codecs, consumer groups and failover.
  *
- * The codecs that kafkajs lets its users register are the broker's own; gzip is kafkajs's. Behaviour that a test expects
- * was compared with Kafka's; topics and groups are named per test, so that the tests do not depend on each other.
+ * kafkajs has gzip built in; for the other codecs, the broker's implementations are registered. The expected behavior was
+ * compared with Kafka's. Each test uses separate topics and groups, so the tests are independent.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -46,7 +46,7 @@ after(async () => {
 
 test('topics are created, described, extended and deleted', async () => {
   const topic = 'admin-topics';
-  // On a busy machine kafkajs may ask again while it waits for leaders, and then says false: the topic was there already.
+  // Ignore the result: on a busy machine kafkajs may retry, and then returns false because the topic exists.
   await admin.createTopics({ topics: [{ topic, numPartitions: 2, replicationFactor: 3 }], waitForLeaders: true });
   assert.equal((await admin.fetchTopicMetadata({ topics: [topic] })).topics[0]?.partitions.length, 2);
   assert.equal(await admin.createTopics({ topics: [{ topic, numPartitions: 2, replicationFactor: 3 }] }), false);
@@ -221,7 +221,7 @@ test('D5: a group of two, three and one members reads every record and no partit
   const removeLast = async (): Promise<void> => {
     const name = `member ${members.length - 1}`;
     await members.pop()?.disconnect();
-    // Until its end it may have joined once more.
+    // The member may have rejoined while it was closing.
     group.onRevoked(name);
   };
   for (const size of [2, 3, 1]) {
@@ -363,7 +363,7 @@ async function connected<T extends { connect(): Promise<void> }>(client: T): Pro
 
 type ReadMessage = kafkajs.KafkaMessage & { readonly partition: number };
 
-/** The first `count` records of a topic, in the order of each partition, by a consumer of its own. */
+/** Reads the first `count` records of a topic with a new consumer, preserving the order within each partition. */
 function readAll(topic: string, count: number): Promise<ReadMessage[]> {
   return readUntil(topic, ({ length }) => length >= count);
 }
@@ -406,7 +406,7 @@ async function startMember({ topic, groupId, group, name }: MemberOptions): Prom
   return consumer;
 }
 
-/** kafkajs wraps what the broker said once or twice, depending on how often it tried again. */
+/** Matches a broker error anywhere in the cause chain. kafkajs wraps it once or twice, depending on how often it retried. */
 function errorOfType(type: string): (error: unknown) => boolean {
   return (error) => {
     for (let at: unknown = error; at instanceof Error; at = at.cause) {

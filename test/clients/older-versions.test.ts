@@ -1,6 +1,6 @@
 /**
- * What librdkafka 1.0 asks when it begins to read a topic and commits, byte for byte in its versions: of ListOffsets and
- * OffsetCommit it knows none that Kafka 4 still has.
+ * Tests the requests that librdkafka 1.0 sends to start consuming and to commit. It only supports versions of ListOffsets and
+ * OffsetCommit that Kafka 4 has removed.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,6 +1,6 @@
 /**
- * @platformatic/kafka, as its users write it, against three brokers: admin, records with every codec that it has on this
- * Node, groups (static members too), fail-over.
+ * Tests typical @platformatic/kafka usage against three brokers: admin, every codec available on this Node version, consumer
+ * groups (including static members) and failover.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -57,7 +57,7 @@ test('topics are created, extended, emptied and deleted', async () => {
     const metadata = await admin.metadata({ topics: [name], forceUpdate: true });
     return metadata.topics.get(name)?.partitions.length === 5;
   });
-  // This client's default is acks=1, with which the high watermark may be below what was acknowledged.
+  // This client defaults to acks=1, with which the high watermark may lag behind acknowledged records.
   const acks = ProduceAcks.ALL;
   const producer = newProducer();
   for (let i = 0; i < 10; i++) await producer.send({ acks, messages: [{ topic: name, partition: 0, value: `${i}` }] });
@@ -170,7 +170,7 @@ test('tombstones, an idempotent producer and every level of acknowledgement', as
 test('the same key goes to the same partition, and offsets are found by time', async () => {
   const topic = 'keys';
   await cluster.createTopic(topic, { partitions: 6 });
-  // Idempotent, as this client sends everything again when one partition of several has refused.
+  // Use idempotence, because this client resends the whole request if any of its partitions fails.
   const producer = newProducer({ idempotent: true });
   const messages = Array.from({ length: 120 }, (_, i) => ({
     topic,
@@ -203,7 +203,7 @@ test('D5: a group of two, three and one members reads every record and no partit
     const name = `member ${members.length - 1}`;
     const last = members.pop();
     if (last !== undefined) await closed(last);
-    // Until its end it may have joined once more.
+    // The member may have rejoined while it was closing.
     group.onRevoked(name);
   };
 
@@ -269,7 +269,7 @@ test('topics come to be when a producer or a consumer names them', async () => {
 test('A21: a leader killed under traffic loses nothing that was acknowledged', async () => {
   const topic = 'failover';
   await cluster.createTopic(topic, { configs: { 'min.insync.replicas': '2' } });
-  // This client tries one send again at the same broker only: its users send again, after newer metadata.
+  // This client retries only against the same broker, so the application must resend after a metadata refresh.
   const options = { ...connection(), serializers: stringSerializers, idempotent: true };
   const producer = new Producer({ ...options, retries: 2, metadataMaxAge: 100 });
   const acknowledged: string[] = [];
@@ -317,14 +317,14 @@ function newConsumer(groupId: string, groupInstanceId?: string): TextConsumer {
   });
 }
 
-/** Forced: it does not wait for its streams to be read to their end. */
+/** Force-closes the consumer, without waiting for its streams to drain. */
 function closed(consumer: TextConsumer): Promise<void> {
   return new Promise((resolve, reject) => {
     consumer.close(true, (error) => (error instanceof Error ? reject(error) : resolve()));
   });
 }
 
-/** The next `count` messages of a stream. */
+/** Returns the next `count` messages of a stream. */
 async function take(stream: TextStream, count: number): Promise<Text[]> {
   return (await takeUntil(stream, ({ length }) => length >= count)).slice(0, count);
 }
@@ -336,7 +336,7 @@ async function takeUntil(stream: TextStream, isEnough: (messages: readonly Text[
   return messages;
 }
 
-/** The first `count` records of a topic, in the order of each partition, by a consumer of its own. */
+/** Reads the first `count` records of a topic with a new consumer, preserving the order within each partition. */
 async function readAll(topic: string, count: number): Promise<Text[]> {
   return (await readUntil(topic, ({ length }) => length >= count)).slice(0, count);
 }
@@ -372,7 +372,7 @@ async function startMember({ topic, group, name }: MemberOptions): Promise<TextC
   return consumer;
 }
 
-/** The broker's error is somewhere within what the client throws. */
+/** Matches a broker error code nested anywhere in the error that the client throws. */
 function saying(code: string): (error: unknown) => boolean {
   return (error) => {
     if (!(error instanceof Error)) return false;

@@ -1,8 +1,8 @@
 /**
- * The Python suites (test/clients/python/run.sh) as part of `npm test`, where there are Python and a package index.
+ * Runs the Python client suites (test/clients/python/run.sh) as part of `npm test`. They need Python and a package index.
  *
- * The virtual environment is kept beside npm's own caches, so only the first run fetches the clients. Where they cannot be
- * had the test is skipped, and says so.
+ * The virtual environment is cached under node_modules, so only the first run downloads the clients. If they cannot be
+ * installed, the test is skipped with a message.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

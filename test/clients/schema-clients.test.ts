@@ -1,10 +1,10 @@
 /**
- * Confluent's serializers for Node.js and franz-go's registry client, with all three formats and two versions of each schema.
+ * Tests Confluent's Node.js serializers and franz-go's registry client, with all three formats and two versions of each schema.
  *
- * A driver has two commands, and prints JSON. `write URL TOPIC FORMAT` registers the three schemas one after another, and prints
- * a record of each of the first two in base64, and the status with which the third was refused. `read URL TOPIC FORMAT RECORD…`
- * prints the records as a consumer with the second schema sees them. `SCHEMAS` has the texts, for the driver in Go.
- * The clients are installed once, into the cache of the matrix.
+ * A driver has two commands, both of which print JSON. `write URL TOPIC FORMAT` registers the three schemas in order. It prints
+ * a base64 record for each of the first two, and the HTTP status with which the third was rejected. `read URL TOPIC FORMAT
+ * RECORD…` prints the records as a consumer with the second schema sees them. The Go driver reads the schemas from `SCHEMAS`.
+ * The clients are installed once, into the client matrix's cache.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -23,7 +23,7 @@ interface Written {
 }
 
 const silenceMs = 180_000;
-/** Both are fetched at the same time. */
+/** Both clients are installed concurrently. */
 const clients = [
   { name: 'confluent', title: '@confluentinc/schemaregistry', installed: orError(installConfluentRegistry('1.10.1')) },
   { name: 'franz', title: 'franz-go pkg/sr', installed: orError(installFranzRegistry('1.9.0')) },

@@ -1,6 +1,6 @@
 /**
- * kafkajs at a cluster with logins and access control: who gets in, and what those are told who do not. For each of them the
- * broker's log has one line that says who, from where and why.
+ * Tests kafkajs against a cluster with authentication and ACLs: which clients are accepted, and which errors the others get.
+ * For each rejection, the broker logs one line with the user, the address and the reason.
  */
 import assert from 'node:assert/strict';
 import { after, before, test, type TestContext } from 'node:test';
@@ -20,7 +20,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-/** Into the cluster's metadata, as kafka-configs does. */
+/** Stores SCRAM credentials in the cluster metadata, as kafka-configs does. */
 async function addUser(name: string, password: string): Promise<void> {
   const salt = Buffer.from('salt of a test');
   const salted = await saltedPassword('SCRAM-SHA-512', password, { salt, iterations: 4_096 });
@@ -36,11 +36,11 @@ interface Attempt {
   readonly password?: string;
   readonly mechanism?: 'plain' | 'scram-sha-512';
   readonly certificate?: IssuedCertificate;
-  /** Of the authority that the client trusts. */
+  /** The certificate of the CA that the client trusts. */
   readonly ca?: string;
 }
 
-/** Logs in and writes a record. */
+/** Authenticates and produces one record. */
 async function write(context: TestContext, attempt: Attempt): Promise<void> {
   const { at = cluster, username = 'alice', password = 'her-secret', mechanism = 'scram-sha-512', certificate } = attempt;
   const { ca = at.login?.ca ?? '' } = attempt;

@@ -1,4 +1,4 @@
-/** A console of a cluster with users: who gets in, and that everybody sees and does only what they may. */
+/** Tests authentication and authorization in the console of a cluster with users. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { alterConfigs, createAcls, setPassword, type Acl } from '@jackdaw/client';

@@ -1,5 +1,5 @@
 /**
- * The console's API as its tests use it: requests like those of a page, and an event stream that is read as it comes.
+ * A test client for the console's API. It sends requests as a page would, and reads event streams incrementally.
  */
 import { request } from 'node:http';
 import type { TestCluster } from '@jackdaw/testing';
@@ -29,12 +29,12 @@ export class ApiClient {
     return new ApiClient(cluster.broker(brokerId).broker?.adminPort ?? 0);
   }
 
-  /** Any path of the admin port. */
+  /** Sends a request to any path on the admin port. */
   ask<Body>(path: string, { method = 'GET', body, headers = {} }: ApiRequest = {}): Promise<ApiAnswer<Body>> {
     const write = method === 'GET' || method === 'HEAD' ? {} : { 'x-jackdaw-console': '1' };
     const cookie = this.cookie === '' ? {} : { cookie: this.cookie };
     const sentText = typeof body === 'string' ? body : JSON.stringify(body);
-    // For DELETE, Node says by itself neither that there is a body nor how long it is.
+    // Node sets neither Content-Length nor Transfer-Encoding for a DELETE body.
     const length = sentText === undefined ? {} : { 'content-length': String(Buffer.byteLength(sentText)) };
     return new Promise((resolve, reject) => {
       const options = {
@@ -60,7 +60,7 @@ export class ApiClient {
     });
   }
 
-  /** The body of what must succeed. */
+  /** Sends a GET request that must succeed, and returns its body. */
   async get<Body>(path: string): Promise<Body> {
     return expectOk(path, await this.ask<Body>(`/api/v1${path}`));
   }
@@ -69,7 +69,7 @@ export class ApiClient {
     return expectOk(path, await this.ask<Body>(`/api/v1${path}`, { method, body }));
   }
 
-  /** `403 READ_ONLY` of what must fail. */
+  /** Sends a request that is expected to fail, and returns its status and error code, such as `403 READ_ONLY`. */
   async refusal(method: string, path: string, body?: unknown): Promise<string> {
     const { status, body: answer } = await this.ask<{ error?: { code: string } }>(`/api/v1${path}`, { method, body });
     return `${status} ${answer.error?.code}`;
@@ -81,7 +81,7 @@ export class ApiClient {
     return status;
   }
 
-  /** Events as they come, until `close`. */
+  /** Opens an event stream and collects its events until it is closed. */
   events(path: string): Promise<EventReader> {
     return new Promise((resolve, reject) => {
       const headers = this.cookie === '' ? {} : { cookie: this.cookie };
@@ -102,7 +102,7 @@ export class ApiClient {
 export class EventReader {
   readonly events: { readonly event: string; readonly data: unknown }[] = [];
   readonly close: () => void;
-  /** The broker has ended the stream, or `close` has. */
+  /** True once either side has closed the stream. */
   isOver = false;
   #text = '';
 

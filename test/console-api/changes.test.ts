@@ -1,4 +1,4 @@
-/** Configurations, moves, the balancer and transactions in the console. */
+/** Tests configs, reassignments, the balancer and transactions in the console API. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { alterConfigs, createTopics, TransactionalProducer } from '@jackdaw/client';

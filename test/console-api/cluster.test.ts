@@ -1,4 +1,4 @@
-/** The console of a cluster of three: its pages of state, and what it tells of a broker that is killed. */
+/** Tests the console's status endpoints on a three-broker cluster, including what they show when a broker is killed. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Overview, Page, PartitionMap, TimelineEvent, TopicDetail, TopicRow } from '@jackdaw/console';

@@ -1,4 +1,4 @@
-/** Consumer groups in the console: lag without asking anybody, members, and offsets that are reset after a preview. */
+/** Tests consumer and share groups in the console API: lag, members, and offset resets with a preview. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { alterConfigs, commitOffsets, GroupConsumer, ShareConsumer } from '@jackdaw/client';
@@ -97,7 +97,7 @@ test('partitions without a commit count, in the list, in the group, and in the m
   const metrics = await Promise.all([1, 2, 3].map((id) => ApiClient.of(cluster, id).ask('/metrics')));
   assert.equal(metrics.flatMap(({ text }) => text.match(lagSeries) ?? []).length, 3);
 
-  // It has stopped, and committed one partition: nobody says any more that it reads the others.
+  // The consumer stops with only one partition committed, so no assignment covers the other two.
   await consumer.close();
   await commitOffsets(await cluster.client(), groupId, { offsets: [{ topic: 'orders', partition: 1, offset: 90 }] });
   await cluster.waitFor('two partitions without a commit', () => rowIs(210, 2));

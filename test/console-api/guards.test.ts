@@ -1,4 +1,4 @@
-/** Whom the admin port listens to: machines as before, people's own pages, and no page of anybody else. */
+/** Tests the admin port's request checks. It serves monitoring clients and the console's own pages, but no other origins. */
 import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import { after, before, test } from 'node:test';

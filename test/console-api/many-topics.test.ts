@@ -1,4 +1,4 @@
-/** A list of thousands of topics comes from the broker's memory: it costs the cluster no request. */
+/** Tests that the console serves a list of thousands of topics from memory, without any Kafka requests. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createTopics } from '@jackdaw/client';
@@ -24,16 +24,16 @@ test(`pages of ${topics} topics ask nothing of the cluster`, async () => {
     const { items } = await api.get<Page<TopicRow>>(`/topics?offset=${page * 100}&limit=100&sort=bytes`);
     assert.equal(items.length, 100);
   }
-  // One that is known to count: with it the scrape is newer than all pages.
+  // Send one request that is counted. A scrape that includes it was taken after all page loads.
   await client.fetchMetadata([]);
   let after = before;
   await cluster.waitFor('a later scrape', async () => (after = await requestsOf(api)) > before);
   assert.equal(after, before + 1);
 });
 
-/** Kafka requests of all kinds that the broker has answered. */
+/** Returns the total number of Kafka requests that the broker has handled. */
 async function requestsOf(api: ApiClient): Promise<number> {
-  // A scrape within a second gives the text of the one before.
+  // The metrics text is cached for one second.
   const { text } = await api.ask('/metrics');
   const lines = text.split('\n').filter((line) => line.startsWith('kafka_network_requestmetrics_requests_total'));
   return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);

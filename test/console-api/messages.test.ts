@@ -1,4 +1,4 @@
-/** Messages in the console: pages from every place, filters, the live tail, downloads, and a record that is produced. */
+/** Tests messages in the console API: paging from any position, filters, live tail, downloads and producing. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Producer } from '@jackdaw/client';

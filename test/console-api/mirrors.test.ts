@@ -1,4 +1,4 @@
-/** Mirrors in the console: what is copied and how far, pause, resume and promote. */
+/** Tests mirrors in the console API: replication progress, pause, resume and promotion. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { alterConfigs } from '@jackdaw/client';

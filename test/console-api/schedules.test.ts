@@ -1,4 +1,4 @@
-/** Records that wait in a schedule topic, in the console: only there, the soonest first, and for those who may know of them. */
+/** Tests the pending records of schedule topics in the console API: listing by due time, early delivery and dropping. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { TopicDetail, WaitingRecord } from '@jackdaw/console';

@@ -1,4 +1,4 @@
-/** The schema registry in the console: records as JSON, subjects with their versions, and new ones that are checked first. */
+/** Tests the schema registry in the console API: records decoded as JSON, subjects and versions, and compatibility checks. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { MessagePage, Page, SchemaCheck, Session, SubjectDetail, SubjectRow } from '@jackdaw/console';

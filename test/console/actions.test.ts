@@ -1,5 +1,5 @@
 /**
- * What people do in the console, in a real browser against the mock server.
+ * Tests user actions in the console, in a real browser against the mock server.
  */
 import assert from 'node:assert/strict';
 import { browserTest, withPage } from './browser-test.ts';
@@ -58,7 +58,7 @@ browserTest('a filter looks through the whole topic, and numbers keep all their 
 
 browserTest('a long search is stopped, and goes on from there', async () => {
   await withPage({ topics: 3, place: 'topics/orders?from=start&partition=0' }, async (page) => {
-    // The second part of the search is not answered.
+    // Leave the request for the second part of the search hanging.
     await page.route(/cursor=/, () => undefined);
     await page.getByRole('searchbox', { name: 'Contains', exact: true }).fill('"id":9001,');
     await page.getByText('0 found in 2,000 records…').waitFor();

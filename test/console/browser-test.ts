@@ -1,5 +1,5 @@
 /**
- * Tests that need a browser: one for the tests of a file, and for each test a mock server with a page of its own.
+ * Helpers for browser tests. The tests of a file share one browser, and each test gets a new mock server and page.
  */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
@@ -23,12 +23,12 @@ export function sharedBrowser(): Promise<Browser> {
 }
 
 export interface PageOptions extends MockOptions {
-  /** What stands behind `#/`. */
+  /** The route to open, which is the part of the URL after `#/`. */
   readonly place?: string;
   readonly context?: BrowserContextOptions;
 }
 
-/** The page must not complain about anything meanwhile: no error, no refused script, no request to another host. */
+/** Runs `use` with a new page. Fails if the page has an error, a blocked script or a request to another host. */
 export async function withPage(options: PageOptions, use: (page: Page, server: MockServer) => Promise<void>): Promise<void> {
   const server = await new MockServer(options).start();
   const { page, faults } = await openPage(await sharedBrowser(), `${server.url}#/${options.place ?? ''}`, options.context);

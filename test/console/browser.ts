@@ -1,6 +1,6 @@
 /**
- * The browser of the tests: Debian's `chromium`, or the one that CHROMIUM_PATH names. Where there is none, the tests say so
- * and skip.
+ * Starts the browser for the tests: Debian's `chromium`, or the binary in CHROMIUM_PATH. If there is none, the tests are
+ * skipped.
  */
 import { existsSync } from 'node:fs';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
@@ -8,7 +8,7 @@ import { chromium, type Browser, type BrowserContextOptions, type Page } from 'p
 const places = [process.env['CHROMIUM_PATH'], '/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
 const path = places.find((place) => place !== undefined && existsSync(place));
 
-/** For the `skip` of a test: false, or the reason. */
+/** The value for a test's `skip` option: the reason if no browser is installed, and otherwise false. */
 export const noBrowser = path === undefined ? 'there is no Chromium here: apt-get install chromium, or set CHROMIUM_PATH' : false;
 
 export async function startBrowser(): Promise<Browser> {
@@ -18,7 +18,7 @@ export async function startBrowser(): Promise<Browser> {
 
 export interface OpenPage {
   readonly page: Page;
-  /** What the page complained about: errors, refused scripts, requests to other hosts. */
+  /** Problems seen in the page: errors, blocked scripts and requests to other hosts. */
   readonly faults: string[];
 }
 
@@ -29,7 +29,7 @@ export async function openPage(browser: Browser, url: string, options: BrowserCo
   const { host } = new URL(url);
   page.on('pageerror', (error) => faults.push(String(error.stack)));
   page.on('console', (message) => {
-    // Chromium reports every answer that is not 2xx and every lost connection here; the tests look at the page for those.
+    // Chromium logs every non-2xx response and lost connection as an error. The tests check the page for those instead.
     if (message.type() === 'error' && !message.text().startsWith('Failed to load resource')) faults.push(message.text());
   });
   page.on('request', (request) => {

@@ -1,6 +1,6 @@
 /**
- * The built pages: small, whole, and made of every file that is there. What the tidy tests see of other packages, the bundler
- * sees here.
+ * Tests the console's bundle: it is small and self-contained, and it uses every source file. The last check replaces the
+ * unused-code checks that test/tidy runs on other packages.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';

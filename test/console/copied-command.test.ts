@@ -1,5 +1,5 @@
 /**
- * "Copy as command" on every kind of page of messages: the copied line is run in a shell, and prints what the page shows.
+ * Tests "Copy as command" on every kind of message view. The copied line is run in a shell and must print what the page shows.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -12,7 +12,7 @@ import { noBrowser, openPage, startBrowser } from './browser.ts';
 
 const program = fileURLToPath(new URL('../../../packages/cli/bin/jackdaw.js', import.meta.url));
 const firstTime = Date.parse('2026-01-31T12:00:00Z');
-/** What the page shows first. */
+/** The number of messages that a page shows initially. */
 const pageLength = 50;
 
 const pages = [
@@ -50,12 +50,12 @@ test('the copied command prints the messages of the page', { skip: noBrowser }, 
       await page.goto(`${url}#/topics/orders?${query}`);
       await page.getByText(/^\d+ (messages|found in [\d,]+ records(, which is all)?)$/).waitFor();
       await page.locator('.message-line').first().waitFor();
-      // While this page is open, more is written: the command is about what it shows.
+      // Records produced after the page has loaded must not appear in the command's output.
       await cluster.produce('orders', [{ partition: 1, value: '{"order":{"country":"DE"}}' }]);
       const shown = await page.locator('.message-line .place').allInnerTexts();
       assert.ok(shown.length > 0 && shown.length <= pageLength);
       const printed = await printedBy(page, 'Copy as command for these messages');
-      // A page begins with the newest unless it has a place to begin at.
+      // Without a start position, the page lists the newest message first.
       assert.deepEqual(query.includes('from=') ? printed : printed.toReversed(), shown);
     });
   }
@@ -67,7 +67,7 @@ test('the copied command prints the messages of the page', { skip: noBrowser }, 
   });
 });
 
-/** `partition:offset` of each record that the copied line prints. */
+/** Runs the copied command and returns `partition:offset` for each record that it prints. */
 async function printedBy(page: Page, button: string): Promise<string[]> {
   await page.getByRole('button', { name: button, exact: true }).click();
   const line = await page.evaluate(() => navigator.clipboard.readText());

@@ -1,6 +1,6 @@
 /**
- * The page of docs/http-gateway.md in a real browser, opened from a file: it follows a topic by server-sent events, and goes on
- * at another broker when its own is killed, or says nothing any more. Only the ports differ from the manual's.
+ * Runs the example page from docs/http-gateway.md in a real browser, opened from a file. The page follows a topic with
+ * server-sent events, and fails over when its broker is killed or stops responding. Only the ports differ from the manual.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -33,7 +33,7 @@ after(async () => {
 
 const portOf = (id: number): number => cluster.broker(id).broker?.registryPort ?? 0;
 
-/** The manual's page, which asks these ports instead of 8081, 8082 and 8083. */
+/** Opens the manual's example page with these ports substituted for 8081, 8082 and 8083. */
 async function openManualPage(context: TestContext, ports: readonly number[]): Promise<Page> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-page-'));
   context.after(() => rmSync(directory, { recursive: true }));
@@ -51,7 +51,7 @@ async function openManualPage(context: TestContext, ports: readonly number[]): P
 
 const shownOn = (page: Page): Promise<string[]> => page.locator('li').allTextContents();
 
-/** Each once, and those with the same key, which are in one partition, in order. */
+/** Asserts that each record is shown once, and that records with the same key, which share a partition, are in order. */
 function expectAll(shown: readonly string[], count: number): void {
   const all = Array.from({ length: count }, (_, i) => `k${i % keys}: ${i}`);
   for (let key = 0; key < keys; key++) {
@@ -68,7 +68,7 @@ test(
     await cluster.createTopic('orders', { partitions: 3 });
     const page = await openManualPage(context, [1, 2, 3].map(portOf));
     await page.waitForFunction('last !== ""');
-    // Before the page has seen a record.
+    // Kill the broker before the page has received any record.
     await cluster.broker(1).kill();
     let isOver = false;
     let written = 0;
@@ -76,7 +76,7 @@ test(
       for (; !isOver; written += 20) {
         const batch = Array.from({ length: 20 }, (_, i) => ({ key: `k${(written + i) % keys}`, value: String(written + i) }));
         await cluster.produce('orders', batch);
-        // A browser shows records more slowly than brokers take them.
+        // Throttle the producer, because the browser renders records more slowly than the brokers accept them.
         await cluster.waitFor('the page to follow', async () => (await page.locator('li').count()) > written - 500);
       }
     })();

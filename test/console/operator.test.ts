@@ -1,6 +1,6 @@
 /**
- * What operators do in the console, on three real brokers with users: every change is made in the browser, and seen in the
- * cluster.
+ * Tests operator actions in the console on three real brokers with users. Each change is made in the browser and verified in
+ * the cluster.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -13,7 +13,7 @@ const config = {
   ...{ 'admin.port': 0, 'admin.host': '127.0.0.1' },
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'super.users': 'User:ANONYMOUS;User:boss',
-  // Broker 2 is drained: two others must be able to take all it has.
+  // Broker 2 will be drained, so the other two must be able to hold all of its replicas.
   'offsets.topic.replication.factor': 2,
   'transaction.state.log.replication.factor': 2,
 };
@@ -192,7 +192,7 @@ async function goTo(page: Page, title: string): Promise<void> {
   await page.getByRole('navigation', { name: 'Pages', exact: true }).getByRole('link', { name: title, exact: true }).click();
 }
 
-/** Presses the button that a dialog asks with, and sees it close. */
+/** Clicks a dialog's confirmation button and waits for the dialog to close. */
 async function confirm(page: Page, action: string): Promise<void> {
   const dialog = page.getByRole('dialog');
   await dialog.getByRole('button', { name: action, exact: true }).click();

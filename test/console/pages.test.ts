@@ -1,6 +1,6 @@
 /**
- * Every page of the console in a real browser, against a mock server with 10,000 partitions and hostile text in every field:
- * who can read it, and what a fail-over looks like.
+ * Tests every console page in a real browser, against a mock server with 10,000 partitions and hostile text in every field.
+ * Covers accessibility and the display of a failover.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -223,7 +223,7 @@ browserTest('where a login is needed, the link leads to the same place behind it
   }
 });
 
-/** What axe calls serious or critical, with the place. */
+/** Returns the accessibility violations that axe rates as serious or critical, with the offending elements. */
 async function seriousFaults(page: Page): Promise<string[]> {
   await page.evaluate(axe);
   return await page.evaluate(async () => {

@@ -1,6 +1,6 @@
 /**
- * The console of three real brokers: what somebody does who tries it for the first time. Create a topic, write a record and
- * find it, kill a broker and watch the others take over.
+ * Tests a first-time user's session in the console of three real brokers: creating a topic, producing and finding a record, and
+ * watching the failover after a broker is killed.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -11,7 +11,7 @@ import type { Page } from 'playwright-core';
 import { noBrowser, openPage, startBrowser } from './browser.ts';
 
 const partitions = 6;
-/** Ways to move offsets, each with its field and what is typed there. */
+/** The offset reset modes, each with its input field and the value to type. */
 const resets = [
   ['offset', 'Offset', '0'],
   ['time', 'Time', '2026-01-01T00:00:00'],
@@ -105,7 +105,7 @@ async function schemaSteps(context: TestContext, page: Page, cluster: TestCluste
     const answer = await fetch(url, { method: 'POST', headers, body: JSON.stringify({ schema: JSON.stringify(schema) }) });
     assert.equal(answer.status, 200, await answer.text());
     await cluster.createTopic('refunds');
-    // Schema 1, and 300 in Avro.
+    // Schema id 1, followed by the Avro encoding of 300.
     await cluster.produce('refunds', [{ value: Buffer.from([0, 0, 0, 0, 1, 0xd8, 0x04]) }]);
     await page.goto(page.url().replace(/#.*/, '#/topics/refunds'));
     await page.locator('.message-line').getByText('{"cents":300}').click();

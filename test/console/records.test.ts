@@ -1,5 +1,5 @@
 /**
- * Records of a real broker in the console: every way to write one, to find some among many, and to take them along.
+ * Tests producing, searching and downloading records in the console, against a real broker.
  */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';

@@ -1,6 +1,7 @@
 /**
- * Takes the picture of docs/console.md again: three real brokers with some traffic, one of which is killed.
- * `npm run screenshot -- FILE`
+ * Regenerates the screenshot in docs/console.md from three real brokers under load, one of which is killed.
+ *
+ *   npm run screenshot -- FILE
  */
 import { fileURLToPath } from 'node:url';
 import { startCluster } from '@jackdaw/testing';
@@ -21,7 +22,7 @@ try {
   await cluster.broker(2).kill();
   await page.getByText('until its partitions had leaders again').waitFor();
   await page.getByRole('img', { name: /^Broker 2, offline/ }).waitFor();
-  // The glow of the cells that changed.
+  // Wait for the highlight on the changed cells to fade.
   await page.waitForTimeout(2500);
   await page.screenshot({ path: file });
   process.stdout.write(`${file}\n`);

@@ -1,6 +1,5 @@
 /**
- * docs/api-support.md says which Kafka APIs are served, in which versions and where. This holds it to the code: the list
- * of served APIs, the versions of their tables, and the handler's file.
+ * Checks docs/api-support.md against the code: the supported Kafka APIs, their versions and their handler files.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -10,11 +9,11 @@ import { root, sourceFiles } from '../tidy/source-tree.ts';
 
 const document = readFileSync(`${root}docs/api-support.md`, 'utf8');
 
-/** Handlers of what is not served yet stand in lists of their own. */
+/** Only the `handlers` list counts. Handlers for APIs that are not enabled yet are in other lists. */
 const handlersText = sourceFiles.find(({ path }) => path === 'packages/broker/src/api/handlers.ts')?.text ?? '';
 const servedHandlers = /export const handlers\b[^]*?\n\];/.exec(handlersText)?.[0] ?? '';
 
-/** Key, name, versions and handler's file of each API that is served. */
+/** Returns the expected table row for each supported API: key, name, versions and handler file. */
 function servedRows(): string[] {
   return [...apiDefinitions.values()]
     .filter(({ name }) => handlerOf(name) !== undefined)

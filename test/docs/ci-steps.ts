@@ -9,7 +9,7 @@ const variables = new Map([...table.matchAll(/^(\w+)=(\S+)$/gm)].map(([, name = 
 
 export const suiteNames: readonly string[] = [...table.matchAll(/^suite (\w+)/gm)].map(([, name = '']) => name);
 
-/** Step name → its command, with variables expanded. */
+/** Maps each step's name to its command, with variables expanded. */
 export const steps: ReadonlyMap<string, string> = new Map(
   [...table.matchAll(/^step "(.+?)" \d+ (.+)$/gm)].map(([, name = '', command = '']) => [
     name,

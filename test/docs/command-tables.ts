@@ -1,8 +1,11 @@
 /**
- * What the test of the manual's commands has to know of single ones. All others run as they stand.
+ * Special cases for the test of the manual's commands. Any command that is not listed here is run verbatim.
  */
 
-/** Needs Java, containers, a registry or minutes: this step of `.ci/run` does the same, by these words in one of its files. */
+/**
+ * A command that needs Java, containers, a registry or several minutes, and is covered by a CI step instead. The step's `file`
+ * must contain the text in `words`.
+ */
 export interface Elsewhere {
   readonly command: RegExp;
   readonly step: string;
@@ -13,7 +16,7 @@ export interface Elsewhere {
 export const elsewhere: readonly Elsewhere[] = [
   { command: /^npm ci$/, step: 'npm ci', file: '.ci/steps.sh', words: 'npm ci --no-audit' },
   { command: /^npm test( --.*)?$/, step: 'tests', file: '.ci/steps.sh', words: 'npm test' },
-  // Between the two, somebody stops the broker: packages/cli/test/broker-leaves.test.ts.
+  // The broker must be stopped between these two commands. packages/cli/test/broker-leaves.test.ts covers that.
   { command: /^jackdaw broker (drain 4 --watch|remove 4)$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: '--slow' },
   { command: /^npm run test:slow$/, step: 'tests: the slow ones', file: '.ci/steps.sh', words: 'run-tests.mjs --slow' },
   { command: /^npm run lint$/, step: 'lint and format', file: '.ci/steps.sh', words: 'npm run --silent lint' },
@@ -59,7 +62,10 @@ export const elsewhere: readonly Elsewhere[] = [
   },
 ];
 
-/** Commands that end with Ctrl-C, and what they print once they work. Those that others need stay until the end of the page. */
+/**
+ * Commands that run until Ctrl-C, with the output that shows that they work. Those marked `stays` keep running until the end of
+ * the page.
+ */
 export const endless: readonly { readonly command: RegExp; readonly prints?: RegExp; readonly stays?: boolean }[] = [
   { command: /^npm start/, prints: /3 broker\(s\) serve/, stays: true },
   { command: /^jackdaw server start -c broker-/, prints: /unfenced: clients are served/, stays: true },

@@ -1,6 +1,6 @@
 /**
- * Every command in the manual is run by a test: here, or in a step of `.ci/run` that has what it needs. A command that is in
- * none of the tables of command-tables.ts runs as it stands, so that a new one is tested as soon as it is written.
+ * Ensures that every command in the manual is run, either here or by a CI step that has its prerequisites. A command that is
+ * not listed in command-tables.ts is run verbatim, so new commands are tested automatically.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -11,10 +11,10 @@ import { longPrograms, type LongProgram } from './long-programs.ts';
 import { blocksOf, commandsOf, pages, root, type Command } from './manual.ts';
 import { Reader } from './reader.ts';
 
-/** Pages that start their own cluster. Others find one with a topic `orders`, if they speak to any. */
+/** Pages that start their own cluster. Other pages that need one are given a cluster with an `orders` topic. */
 const fromNothing: readonly string[] = ['README.md', 'docs/cli.md'];
 
-/** Where a cluster has an authorizer, the console and the registry ask for a login; all other pages are read with one. */
+/** Pages that are tested without an authorizer, because it would make the console and the registry require a login. */
 const withoutUsers: readonly string[] = ['docs/http-api.md', 'docs/schema-registry.md', 'docs/http-gateway.md'];
 
 const all = pages.map((page) => ({ path: page.path, commands: blocksOf(page).flatMap(commandsOf) }));
@@ -25,7 +25,10 @@ interface Call {
   readonly program: LongProgram;
 }
 
-/** Of `npm run faults -- --cycles 3`; undefined for a command that is run as it stands. */
+/**
+ * Parses a call of a long-running program, such as `npm run faults -- --cycles 3`. Undefined for a command that is run
+ * verbatim.
+ */
 function longCall({ text }: Command): Call | undefined {
   const [, name = '', args = ''] = /^(?:\w+=\S+ )?npm run (\w+)(?: -- (.*))?$/.exec(text) ?? [];
   const program = longPrograms.get(name);

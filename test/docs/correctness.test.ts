@@ -1,4 +1,4 @@
-/** Statements of correctness are cited by number all over the tree: each is defined in docs/internals/correctness.md, once. */
+/** Checks that every invariant cited by number in the repository is defined exactly once in docs/internals/correctness.md. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -6,7 +6,7 @@ import { root, sourceFiles } from '../tidy/source-tree.ts';
 
 const label = '[A-F]\\d{1,2}';
 const list = `${label}(?:(?:, | and )${label})*`;
-/** As comments and documents cite, "(A14, B3)", and as names of tests do, "'A14: …". */
+/** Matches citations in comments and documents, such as "(A14, B3)", and in test titles, such as "'A14: …". */
 const citations = new RegExp(`\\((${list})[);,:]|['"\`](${list}): `, 'g');
 
 const defined = [

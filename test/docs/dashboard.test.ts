@@ -1,4 +1,4 @@
-/** The Grafana board asks for metrics that brokers have. */
+/** Checks that the Grafana dashboard queries only metrics that brokers expose. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -11,7 +11,7 @@ test('each metric of the Grafana board is in the manual', () => {
   const manual = readFileSync(join(root, 'docs/metrics.md'), 'utf8');
   const names = new Set(board.match(/\b(?:kafka|jackdaw|process)_[a-z_]+/g));
   assert.ok(names.size > 15);
-  // Those of the process come from Prometheus' own client.
+  // The process metrics come from the Prometheus client library.
   const unknown = [...names].filter((name) => !name.startsWith('process_') && !manual.includes(`\`${name}\``));
   assert.deepEqual(unknown, []);
 });

@@ -1,4 +1,4 @@
-/** docs/upgrades.md lists the feature levels that a broker supports. */
+/** Checks that docs/upgrades.md lists the feature levels that a broker supports. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

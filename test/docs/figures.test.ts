@@ -1,4 +1,4 @@
-/** The README's headline figures are those of bench/results.md, rounded. */
+/** Checks that the README's headline results match bench/results.md, allowing for rounding. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -7,7 +7,7 @@ import { root } from './manual.ts';
 const synced = /^Jackdaw, fsync$/;
 const shipped = /^Kafka [\d.]+$/;
 
-/** Rows of the README's table: the figure that each shows, and the heads of its two columns in the results. */
+/** Maps each row of the README's table to its metric and its two column headings in bench/results.md. */
 const figures: ReadonlyMap<string, readonly [string, RegExp, RegExp]> = new Map([
   ['large batches of 1 KiB records, on three disks before they are acknowledged', ['produce 1 KiB', synced, /^Kafka .*fsync$/]],
   ['the same, in the memory of three brokers', ['produce 1 KiB', /^Jackdaw, page cache$/, shipped]],
@@ -19,7 +19,7 @@ const figures: ReadonlyMap<string, readonly [string, RegExp, RegExp]> = new Map(
   ['memory of a broker under load', ['produce 1 KiB: memory of a node, peak', synced, shipped]],
 ]);
 
-/** Of rounding, and of a last digit. */
+/** The relative difference that is allowed for rounding. */
 const tolerance = 0.05;
 
 function rowsOf(path: string): string[][] {

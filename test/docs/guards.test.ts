@@ -1,4 +1,4 @@
-/** docs/internals/guards.md names a test for each guard: the file is there, and has it. */
+/** Checks that every test that docs/internals/guards.md cites for a guard exists in the named file. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -16,7 +16,7 @@ const rows = readFileSync(`${root}docs/internals/guards.md`, 'utf8')
     return guard === '' || guard === 'guard' ? [] : [{ guard, tests: citationsOf(tests) }];
   });
 
-/** `file: name; name; file: name` */
+/** Parses a list of citations in the form `file: title; title; file: title`. */
 function citationsOf(text: string): Citation[] {
   let file = '';
   return text.split('; ').map((part) => {
@@ -26,7 +26,7 @@ function citationsOf(text: string): Citation[] {
   });
 }
 
-/** Names of tests as they are written; what varies is left out of the page. */
+/** Whether a test title in the source contains `name`. The page omits the variable parts of titles. */
 function hasTest(text: string, name: string): boolean {
   return [...text.matchAll(/^ *test\(\s*(['"`])(.*)\1,/gm)].some(([, , found = '']) => found.includes(name));
 }

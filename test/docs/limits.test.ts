@@ -1,5 +1,5 @@
 /**
- * docs/limits.md says what the code does: a limit with a key has that key's default, every other one the value of a constant.
+ * Checks docs/limits.md against the code. A configurable limit must match its key's default, and a fixed limit its constant.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { root, sourceFiles } from '../tidy/source-tree.ts';
 interface Row {
   readonly limit: string;
   readonly value: string;
-  /** Empty for a limit that is fixed. */
+  /** The config key, or an empty string for a fixed limit. */
   readonly key: string;
 }
 
@@ -20,7 +20,7 @@ const rows: readonly Row[] = readFileSync(`${root}docs/limits.md`, 'utf8')
   .map((line) => line.split('|').map((cell) => cell.trim()))
   .map(([, limit = '', value = '', key = '']) => ({ limit, value, key: key.replaceAll('`', '') }));
 
-/** Fixed limits by the constants that hold them, `package/constant`, optionally followed by the end of the file's path. */
+/** Maps each fixed limit to its constant, as `package/constant`, optionally followed by the end of the file's path. */
 const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^idempotent producers that a partition remembers/, 'log/maxProducersPerLog'],
   [/^records and headers in one batch/, 'protocol/maxRecordsAndHeaders'],
@@ -134,7 +134,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^contexts that users/, 'registry/maxContexts'],
 ];
 
-/** Said in words, or the smaller of two: what they mean is tested with the code. */
+/** Limits that are described in prose or as the minimum of two values. The code's own tests cover them. */
 const inWords: readonly RegExp[] = [
   /^batches of an idempotent producer/,
   /^voters$/,
@@ -157,7 +157,7 @@ const units: ReadonlyMap<string, number> = new Map([
   ['days', 86_400_000],
 ]);
 
-/** `55 MiB` in bytes, `6 s` in milliseconds, `1,000 characters` as a number. */
+/** Parses a documented value: `55 MiB` as bytes, `6 s` as milliseconds, and `1,000 characters` as a count. */
 function numberOf(text: string): number {
   const [, digits = '', unit = ''] = /^([\d,]+) ?(\w*)/.exec(text) ?? [];
   return Number(digits.replaceAll(',', '')) * (units.get(unit) ?? 1);
@@ -167,7 +167,7 @@ function defaultOf(key: ConfigKey): number {
   return Number(key.defaultValue) * (key.unit === 'minutes' ? 60_000 : 1);
 }
 
-/** Of `const name = 64 * 1024 * 1024`, or of a number alone. */
+/** Reads a constant's value from the source. It must be a number or a product such as `64 * 1024 * 1024`. */
 function valueOf(constant: string): number {
   const [name = '', variable = '', ...path] = constant.split('/');
   const declaration = new RegExp(`const ${variable} = ([\\d_* ]+);`);

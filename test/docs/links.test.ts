@@ -1,4 +1,4 @@
-/** The manual leads somewhere: every link has its file and its heading, and every page is in the README's table or linked. */
+/** Checks the manual's links: every target file and heading exists, and every page is reachable. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
@@ -7,7 +7,7 @@ import { pages, root, type Page } from './manual.ts';
 
 interface Link {
   readonly from: string;
-  /** From the top of the tree. */
+  /** The target's path, relative to the repository root. */
   readonly path: string;
   readonly heading: string;
 }
@@ -21,7 +21,7 @@ function linksOf({ path: from, text }: Page): Link[] {
   });
 }
 
-/** As GitHub makes them of headings. */
+/** Returns the anchors that GitHub generates from the page's headings. */
 function anchorsOf({ text }: Page): string[] {
   return [...text.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
     heading

@@ -1,6 +1,6 @@
 /**
- * Programs of the manual that take minutes or hours. Their arguments are read here as they read them themselves, so that a wrong
- * option or name in the manual is found; a step of `.ci/run` runs them for real.
+ * The manual's programs that run for minutes or hours. Their arguments are only parsed here, with each program's real parser,
+ * to catch wrong options or names. CI steps run the programs themselves.
  */
 import { choose as chooseClients } from '../clients/matrix/table.ts';
 import { readOptions as readClients } from '../clients/matrix/options.ts';
@@ -12,13 +12,13 @@ import { root } from './manual.ts';
 
 export interface LongProgram {
   readonly step: string;
-  /** Arguments with which it takes a second, and is run as it stands. */
+  /** Matches the arguments with which the program finishes in about a second and is run verbatim. */
   readonly short?: RegExp;
-  /** Throws for what the program does not know. */
+  /** Parses the arguments, and throws if the program would reject them. */
   readonly read: (args: readonly string[]) => unknown;
 }
 
-/** Of the trees whose sources these tests do not compile. */
+/** Imports a compiled module whose sources are not part of this TypeScript project. */
 async function compiled<Module>(path: string): Promise<Module> {
   return (await import(root + path)) as Module;
 }
@@ -29,7 +29,7 @@ type Simulator = { readCommand(args: readonly string[], cores: number): { readon
 const bench = await compiled<Bench>('dist/bench/run/command-line.js');
 const simulator = await compiled<Simulator>('packages/sim/dist/src/batch/command-line.js');
 
-/** By their names in package.json. */
+/** The long-running programs, keyed by their script names in package.json. */
 export const longPrograms: ReadonlyMap<string, LongProgram> = new Map<string, LongProgram>([
   ['faults', { step: 'faults: killed brokers', read: (args) => chooseRows(readFaults(args).only) }],
   ['clients', { step: 'client matrix: a slice', read: (args) => chooseClients(readClients(args)) }],

@@ -1,14 +1,14 @@
 /**
- * The manual as its tests see it: the pages, their blocks of code, and the commands in those blocks.
+ * Parses the manual into pages, code blocks and commands for the documentation tests.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-/** Top of the tree: this file runs from dist/test/docs. */
+/** The repository root. This file runs from dist/test/docs. */
 export const root = fileURLToPath(new URL('../../../', import.meta.url));
 
 export interface Page {
-  /** From the top of the tree. */
+  /** The page's path, relative to the repository root. */
   readonly path: string;
   readonly text: string;
 }
@@ -16,7 +16,7 @@ export interface Page {
 const besides = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'test/faults/README.md'];
 const inDocs = readdirSync(`${root}docs`, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.md'));
 
-/** Everything that readers find by links from the README. */
+/** All pages that are reachable from the README. */
 export const pages: readonly Page[] = [...besides, ...inDocs.map((name) => `docs/${name.replaceAll('\\', '/')}`)].map((path) => ({
   path,
   text: readFileSync(root + path, 'utf8'),
@@ -24,19 +24,19 @@ export const pages: readonly Page[] = [...besides, ...inDocs.map((name) => `docs
 
 export interface Block {
   readonly page: string;
-  /** Of its first line of code. */
+  /** The line number of the block's first line of code. */
   readonly line: number;
   readonly language: string;
-  /** Without the indentation of a list that it stands in. */
+  /** The code, without the indentation of any enclosing list. */
   readonly text: string;
 }
 
 export interface Command {
-  /** `docs/cli.md:12`. */
+  /** The command's location, such as `docs/cli.md:12`. */
   readonly place: string;
-  /** Lines that end in a backslash are one command; its comment is gone. */
+  /** The command, with continuation lines joined and its comment removed. */
   readonly text: string;
-  /** What the page shows of the output; null where it shows none. */
+  /** The output that the page shows for the command, or null if it shows none. */
   readonly shown: string | null;
 }
 
@@ -48,7 +48,7 @@ export function blocksOf({ path, text }: Page): Block[] {
   });
 }
 
-/** Of `sh` each line, of `console` those with a prompt. */
+/** Returns a block's commands: every line of an `sh` block, or the lines with a prompt in a `console` block. */
 export function commandsOf(block: Block): Command[] {
   if (block.language === 'console') return commandsWithOutput(block);
   if (block.language !== 'sh') return [];
@@ -73,7 +73,7 @@ function commandsWithOutput(block: Block): Command[] {
   });
 }
 
-/** A line of shell without what follows an unquoted `#`. */
+/** Strips the comment after an unquoted `#` from a shell line. */
 export function withoutComment(line: string): string {
   let quote = '';
   for (const [index, letter] of line.split('').entries()) {

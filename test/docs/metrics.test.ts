@@ -1,5 +1,5 @@
 /**
- * docs/metrics.md has every metric that brokers serve, with its labels, and no other; its queries ask for metrics that exist.
+ * Checks that docs/metrics.md lists exactly the metrics and labels that brokers expose, and that its queries use only those.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -9,18 +9,18 @@ import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { root } from './manual.ts';
 
 const page = readFileSync(`${root}docs/metrics.md`, 'utf8');
-/** Name and labels of each row of the reference. */
+/** The labels of each documented metric, keyed by metric name. */
 const described = new Map(
   [...page.matchAll(/^\| `([a-z_]+)` \|([^|]*)\|/gm)].map(([, name = '', labels = '']) => [name, labels.match(/\w+/g) ?? []]),
 );
 
 let cluster: TestCluster;
 let source: TestCluster;
-/** Labels of each metric that some broker serves, but for those of the process. */
+/** The labels of each metric that any broker exposes, excluding process metrics. */
 const served = new Map<string, Set<string>>();
 
 before(async () => {
-  // Two nodes at least, so that there is a follower.
+  // Follower metrics need at least two nodes.
   const config = { 'admin.port': 0, 'schema.registry.port': 0, 'authorizer.class.name': 'StandardAuthorizer' };
   const topics = { orders: {}, later: { configs: { 'jackdaw.schedule.enable': 'true' } } };
   cluster = await startCluster({ brokers: 3, secure: true, topics, config });
@@ -29,7 +29,7 @@ before(async () => {
   await commitOffsets(await cluster.client(), 'billing', { offsets: [{ topic: 'orders', partition: 0, offset: 1 }] });
   await copyTopics();
   await fetchAsShareMember();
-  // So that the API port has counted a request.
+  // Send a request, so that the API port exposes its request metrics.
   await (await fetch(`http://127.0.0.1:${cluster.broker(1).broker?.registryPort}/subjects`)).text();
   const waiting = waitForRecords();
   await cluster.waitFor('a request that waits', async () => {
@@ -45,7 +45,7 @@ before(async () => {
 
 after(() => Promise.all([cluster?.stop(), source?.stop()]));
 
-/** So that there are figures of a mirror. */
+/** Starts a mirror, so that mirror metrics are exposed. */
 async function copyTopics(): Promise<void> {
   source = await startCluster({ brokers: 1, topics: ['payments'] });
   await source.produce('payments', ['one']);
@@ -56,7 +56,7 @@ async function copyTopics(): Promise<void> {
   await cluster.waitFor('the copy', async () => (await mirroredPartitions(client))[0]?.logEndOffset === 1);
 }
 
-/** So that there is a request that waits. */
+/** Sends a Fetch that waits for records, so that the metric for waiting requests is exposed. */
 async function waitForRecords(): Promise<void> {
   const client = await cluster.client();
   const { topicId } = await client.topic('orders');
@@ -65,7 +65,7 @@ async function waitForRecords(): Promise<void> {
   await client.callNode(await client.leaderOf('orders', 0), apis.fetch, request, { lane: 'waiting' });
 }
 
-/** So that the partition has figures of a share group. */
+/** Sends a ShareFetch, so that share group metrics are exposed. */
 async function fetchAsShareMember(): Promise<void> {
   const client = await cluster.client();
   const { topicId } = await client.topic('orders');
@@ -85,7 +85,7 @@ function note(line: string): void {
   served.set(name, known);
 }
 
-/** Kafka's second name of a counter is said of all of them at once. */
+/** Whether this is Kafka's `persec` alias of a counter. The page describes these aliases once rather than listing each. */
 const isSecondName = (name: string): boolean => name.endsWith('persec') && served.has(name.replace(/persec$/, '_total'));
 
 test('every metric that a broker serves is described with its labels, and no other', () => {

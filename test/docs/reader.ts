@@ -1,7 +1,8 @@
 /**
- * A reader of one page of the manual: has what the page expects (a clone, a cluster, some files), and types its commands.
+ * Simulates a reader who follows one page of the manual. Sets up what the page expects (a clone, a cluster and some files) and
+ * runs its commands.
  *
- * Ports and addresses are those of this run; `replacements` is the whole difference to what the page says.
+ * Ports and addresses are specific to this run. `replacements` lists every difference from the page's text.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -11,9 +12,12 @@ import { endless } from './command-tables.ts';
 import { blocksOf, pages, root, type Command } from './manual.ts';
 import { Terminal, type Finished } from './terminal.ts';
 
-/** Not those of the tree: a cluster may run from its ./data, and the clone is no worktree. */
+/**
+ * Repository entries that are not linked into the fake clone: a real cluster may be using ./data, and the clone is not a
+ * worktree.
+ */
 const ownNames: ReadonlySet<string> = new Set(['.git', 'data']);
-/** Kafka, gRPC, admin and registry ports of three brokers; the rest is for brokers that the page starts by itself. */
+/** The Kafka, gRPC, admin and registry ports of three brokers, plus ports for brokers that the page starts itself. */
 const portCount = 18;
 
 export class Reader {
@@ -23,7 +27,7 @@ export class Reader {
   private constructor(port: number) {
     this.#port = port;
     const directory = mkdtempSync(join(tmpdir(), 'jackdaw-manual-'));
-    // A clone, as far as programs can tell, but for what is written beside it: ./data is that of this reader.
+    // Fake a clone with symlinks. New entries such as ./data stay private to this reader.
     for (const name of readdirSync(root)) if (!ownNames.has(name)) symlinkSync(root + name, join(directory, name));
     this.#terminal = new Terminal(directory, {
       JACKDAW_BOOTSTRAP_SERVER: `127.0.0.1:${port},127.0.0.1:${port + 1},127.0.0.1:${port + 2}`,
@@ -36,14 +40,14 @@ export class Reader {
     return new Reader(await consecutivePorts(portCount));
   }
 
-  /** What the page expects to be there. */
+  /** Starts the cluster and creates the topic that the page expects. */
   async startCluster({ hasUsers }: { readonly hasUsers: boolean }): Promise<void> {
     await this.type(hasUsers ? 'jackdaw dev up --detach' : withoutUsers);
     await this.type('jackdaw topic create orders --partitions 3 --replication-factor 3');
     await this.type('seq 20 | jackdaw produce orders');
   }
 
-  /** Throws unless the command works and prints what the page shows. */
+  /** Runs a command, and throws unless it succeeds and prints what the page shows. */
   async follow({ text, shown }: Command): Promise<void> {
     const kind = endless.find(({ command }) => command.test(text));
     if (kind === undefined) {
@@ -71,7 +75,7 @@ export class Reader {
     return replacements(this.#port).reduce((changed, [theirs, ours]) => changed.replaceAll(theirs, ours), text);
   }
 
-  /** Of the topic that the page has written to, from any broker: each has a replica. */
+  /** Links a segment of the `orders` topic into the working directory. Every broker has a replica, so any one will do. */
   #provideSegment(): void {
     const { directory } = this.#terminal;
     if (!existsSync(join(directory, segment))) {
@@ -81,14 +85,14 @@ export class Reader {
 }
 
 const segment = '00000000000000000000.log';
-/** Stands for a start without an authorizer. */
+/** A placeholder command that starts a cluster without an authorizer. */
 const withoutUsers = 'jackdaw dev up, without users';
 
 function replacements(port: number): readonly (readonly [string, string])[] {
   const ports = `--port ${port} --grpc-port ${port + 3} --admin-port ${port + 6} --registry-port ${port + 15}`;
-  // So that access control lists can be set; whoever has not logged in may do everything.
+  // Enable the authorizer so that ACLs can be created, and make unauthenticated clients super users.
   const authorizer = '--set authorizer.class.name=StandardAuthorizer --set super.users=User:ANONYMOUS';
-  // Beside the cluster of this reader, on ports and with a directory of its own.
+  // The joining broker runs next to this reader's cluster, with separate ports and a separate data directory.
   const joining =
     `jackdaw server start --join localhost:${port + 3},localhost:${port + 4} --data-dir ./joined ` +
     `--set admin.port=-1 --listeners PLAINTEXT://localhost:${port + 13},CONTROLLER://localhost:${port + 14}`;
@@ -105,7 +109,7 @@ function replacements(port: number): readonly (readonly [string, string])[] {
   ];
 }
 
-/** Files that commands name. The configuration is that of docs/operations.md, with addresses of this machine. */
+/** Returns the files that commands refer to. The broker config is from docs/operations.md, with local addresses. */
 function files(port: number): readonly (readonly [string, string])[] {
   const operations = pages.filter(({ path }) => path === 'docs/operations.md');
   const shown = operations.flatMap(blocksOf).find(({ text }) => text.startsWith('# server.properties'))?.text ?? '';
@@ -132,7 +136,7 @@ function expectDone(text: string, { code, output }: Finished): void {
   if (code !== 0 && code !== 130) throw new Error(`${text}: exit code ${code}, and it printed\n${output}`);
 }
 
-/** Every word of the page's output is in the real one, in its order; numbers and ids may differ. */
+/** Checks that the words of the documented output appear in the actual output, in order. Numbers and ids may differ. */
 function expectShown(text: string, shown: string, { output }: Finished): void {
   let position = 0;
   for (const [word] of shown.matchAll(/[A-Za-z_]{3,}/g)) {
@@ -142,7 +146,7 @@ function expectShown(text: string, shown: string, { output }: Finished): void {
   }
 }
 
-/** The first of so many free ports in a row, below those that the system gives out by itself. */
+/** Finds `count` consecutive free ports below the ephemeral range, and returns the first. */
 async function consecutivePorts(count: number): Promise<number> {
   for (let tries = 0; tries < 100; tries++) {
     const first = 20_000 + count * Math.floor((Math.random() * 6_000) / count);

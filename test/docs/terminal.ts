@@ -1,5 +1,5 @@
 /**
- * Runs the manual's commands as a reader would type them: in one directory, with the `jackdaw` command on the path.
+ * Runs the manual's commands as a user would type them: in one directory, with `jackdaw` on the PATH.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,10 +7,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { root } from './manual.ts';
 
-/** On a busy machine; alone, each takes less than a second. */
+/** The timeout per command, sized for a busy machine. Each normally takes less than a second. */
 const patienceMs = 40_000;
 const lookMs = 20;
-/** How long a command that prints nothing must go on. */
+/** How long a command without output must keep running to count as working. */
 const silentMs = 500;
 
 export interface Finished {
@@ -40,7 +40,7 @@ export class Terminal {
     this.#env = { ...Object.fromEntries(inherited), PATH: path, HOME: directory, NO_COLOR: '1', NO_UPDATE_NOTIFIER: '1', ...env };
   }
 
-  /** To its end. */
+  /** Runs a command to completion. */
   async run(text: string): Promise<Finished> {
     const running = this.#start(text);
     const timer = setTimeout(() => signal(running, 'SIGKILL'), patienceMs);
@@ -49,7 +49,7 @@ export class Terminal {
     return finished(running);
   }
 
-  /** Until it has printed what shows that it works; without such a pattern, until it has gone on for a moment. */
+  /** Starts a command and waits until its output matches `prints`. Without a pattern, waits until it has run briefly. */
   async watch(text: string, prints: RegExp | undefined): Promise<Running> {
     const running = this.#start(text);
     const beganMs = performance.now();
@@ -62,7 +62,7 @@ export class Terminal {
     return running;
   }
 
-  /** Ctrl-C. */
+  /** Interrupts a command as Ctrl-C would, and waits for it to exit. */
   async interrupt(running: Running): Promise<Finished> {
     signal(running, 'SIGINT');
     const timer = setTimeout(() => signal(running, 'SIGKILL'), patienceMs);
@@ -71,13 +71,13 @@ export class Terminal {
     return finished(running);
   }
 
-  /** Ends what still runs, the newest first. */
+  /** Interrupts all running commands, newest first. */
   async close(): Promise<void> {
     for (const running of [...this.#open].toReversed()) await this.interrupt(running);
   }
 
   #start(text: string): Running {
-    // A process group of its own, which gets Ctrl-C as a whole.
+    // Use a separate process group, so that the whole pipeline receives Ctrl-C.
     const child = spawn('bash', ['-o', 'pipefail', '-c', text], {
       cwd: this.directory,
       env: this.#env,
@@ -96,7 +96,7 @@ export class Terminal {
   }
 }
 
-/** As the shell tells it: 130 after Ctrl-C. */
+/** Returns the output and the exit code as a shell reports it, which is 130 after Ctrl-C. */
 function finished({ child, output }: Running): Finished {
   return { code: child.signalCode === 'SIGINT' ? 130 : child.exitCode, output: output() };
 }

@@ -1,9 +1,9 @@
 /**
- * A cluster of real broker processes in a directory of its own, to be killed at will; on free ports of this machine, or each
- * in a network namespace of its own, where links can be cut as well.
+ * A cluster of real broker processes for fault injection. The brokers run either on free local ports or in separate network
+ * namespaces, where links can also be cut.
  *
- * Whose brokers they are is the side's business; `launch` puts a shim under them. A broker that ends without having been
- * asked to is a crash, which fails the run like a broken promise, unless the fault may end it (`allowEnd`).
+ * The `side` option chooses the broker implementation, and `launch` can wrap its command with a shim. An unexpected broker exit
+ * counts as a crash and fails the run, unless the fault is allowed to cause it (`allowEnd`).
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,22 +27,22 @@ export interface BrokerLayout {
 }
 
 export interface ClusterOptions {
-  /** Default 3. */
+  /** The number of brokers. Defaults to 3. */
   readonly brokers?: number;
-  /** Default Jackdaw's. */
+  /** The broker implementation. Defaults to Jackdaw. */
   readonly side?: Side;
-  /** Default loopback. */
+  /** The kind of network between the brokers. Defaults to loopback. */
   readonly network?: NetworkKind;
-  /** "key=value", for every broker. */
+  /** Settings for every broker, as "key=value". */
   readonly settings?: readonly string[];
-  /** How clients get in, when `settings` ask them to log in. */
+  /** The clients' TLS and SASL options, if `settings` require authentication. */
   readonly login?: Pick<ClientOptions, 'tls' | 'sasl'>;
-  /** What the cluster keeps its files in; default a new directory under the system's temporary one. */
+  /** The directory for the cluster's files. Defaults to a new temporary directory. */
   readonly directory?: string;
   readonly launch?: (broker: BrokerLayout, command: LaunchCommand) => LaunchCommand;
-  /** Where a broker keeps its data, when it is on a disk of its own; whoever made the disk removes it. */
+  /** Returns a broker's data directory if it is on a separate disk. The caller must remove that disk. */
   readonly placeData?: (nodeId: number) => string;
-  /** Of the topic that the load is on; `min.insync.replicas` is 2 without it. */
+  /** The configs of the workload's topic. The default sets `min.insync.replicas` to 2. */
   readonly topicConfigs?: Readonly<Record<string, string>>;
 }
 
@@ -54,15 +54,15 @@ export class FaultCluster {
   readonly network: ClusterNetwork;
   readonly #options: ClusterOptions;
   readonly #side: Side;
-  /** Brokers that may end by themselves, as their fault intends. */
+  /** The brokers that the current fault is allowed to terminate. */
   readonly #mayEnd = new Set<number>();
   readonly #processes = new Map<number, NodeProcess>();
-  /** Those that the cluster was formed of. */
+  /** The initial brokers, which formed the cluster. */
   readonly #founders: readonly BrokerLayout[];
-  /** A broker that came later → those that it was told of, for all its starts. */
+  /** For each broker that joined later, the bootstrap brokers that it uses on every start. */
   readonly #hosts = new Map<number, readonly BrokerLayout[]>();
   #brokers: readonly BrokerLayout[];
-  /** Of every broker that has ever been here: a new one gets an id of its own. */
+  /** The highest node id used so far. Ids are never reused. */
   #newestId: number;
   #client: Cluster | undefined;
 
@@ -77,7 +77,7 @@ export class FaultCluster {
     for (const broker of layout.brokers) this.#processes.set(broker.nodeId, this.#newProcess(broker));
   }
 
-  /** Starts the brokers and waits until all of them serve. */
+  /** Starts the brokers and waits until all of them are serving. */
   static async start(options: ClusterOptions = {}): Promise<FaultCluster> {
     const count = options.brokers ?? 3;
     const directory = options.directory ?? mkdtempSync(join(tmpdir(), 'jackdaw-faults-'));
@@ -103,7 +103,7 @@ export class FaultCluster {
     }
   }
 
-  /** Those that belong to the cluster now. */
+  /** The current members of the cluster. */
   get brokers(): readonly BrokerLayout[] {
     return this.#brokers;
   }
@@ -120,7 +120,7 @@ export class FaultCluster {
     return this.brokers.map(({ nodeId }) => nodeId);
   }
 
-  /** Does nothing when it runs already. */
+  /** Starts a broker unless it is already running. */
   start(nodeId: number): void {
     const broker = this.#layout(nodeId);
     const one = this.#process(nodeId);
@@ -130,7 +130,7 @@ export class FaultCluster {
     one.start(this.network.enter(nodeId, launched));
   }
 
-  /** Starts another broker, which knows nothing but the addresses of those that are here, and waits until it serves. */
+  /** Adds a broker that knows only the addresses of the current ones, and waits until it is serving. */
   async join(): Promise<number> {
     const [port = 0, controllerPort = 0] = await freePorts(2);
     const nodeId = ++this.#newestId;
@@ -146,7 +146,7 @@ export class FaultCluster {
     return nodeId;
   }
 
-  /** Stops a broker that the cluster has been told to forget. */
+  /** Stops a broker that has been removed from the cluster. */
   async leave(nodeId: number): Promise<void> {
     await this.terminate(nodeId);
     this.#brokers = this.#brokers.filter((broker) => broker.nodeId !== nodeId);
@@ -164,18 +164,18 @@ export class FaultCluster {
     return this.#layout(nodeId);
   }
 
-  /** Whether the broker may end by itself from now on: some faults are answered by that. */
+  /** Sets whether the broker may exit on its own, which is the correct reaction to some faults. */
   allowEnd(nodeId: number, isAllowed: boolean): void {
     if (isAllowed) this.#mayEnd.add(nodeId);
     else this.#mayEnd.delete(nodeId);
   }
 
-  /** SIGKILL, and waits until the process is gone. */
+  /** Kills the brokers with SIGKILL and waits for them to exit. */
   async kill(...nodeIds: readonly number[]): Promise<void> {
     await Promise.all(nodeIds.map((nodeId) => this.#process(nodeId).stop('SIGKILL')));
   }
 
-  /** SIGTERM, and waits until the process has ended by itself. */
+  /** Sends SIGTERM and waits for the broker to shut down. */
   async terminate(nodeId: number): Promise<void> {
     await this.#process(nodeId).stop('SIGTERM');
   }
@@ -188,7 +188,7 @@ export class FaultCluster {
     this.#process(nodeId).signal('SIGCONT');
   }
 
-  /** A client of the harness's own, made at first use. */
+  /** Returns the harness's client, connecting on first use. */
   async client(): Promise<Cluster> {
     this.#client ??= await Cluster.connect({
       bootstrapServers: this.bootstrap,
@@ -201,7 +201,7 @@ export class FaultCluster {
     return this.#client;
   }
 
-  /** Waits until the cluster's metadata names every broker. */
+  /** Waits until the cluster metadata lists every broker. */
   async waitForBrokers(timeoutMs = startTimeoutMs): Promise<void> {
     const ask = async (): Promise<true | undefined> => {
       this.#expectNoCrash();
@@ -223,8 +223,8 @@ export class FaultCluster {
   }
 
   /**
-   * Waits until every broker, asked for its own view, says that all brokers are there and that every partition of the topic has
-   * a leader and all its replicas in sync, and all say the same: one that was cut off still has the view from before.
+   * Waits until every broker reports the same healthy state: all brokers are present, and every partition of the topic has a
+   * leader and a full ISR. Each broker is queried, because one that was partitioned may still have stale metadata.
    */
   async waitForIsrFull(topic: string, timeoutMs = startTimeoutMs): Promise<void> {
     await this.waitForBrokers(timeoutMs);
@@ -242,7 +242,7 @@ export class FaultCluster {
     }
   }
 
-  /** What one broker believes of the topic, as text. */
+  /** Returns one broker's view of the topic as a string, for comparison with the others. */
   async #viewOf(nodeId: number, topic: string): Promise<string> {
     const draft = { topics: [{ name: topic }], allowAutoTopicCreation: false };
     const { brokers, topics } = await (await this.client()).callNode(nodeId, apis.metadata, draft);
@@ -264,7 +264,7 @@ export class FaultCluster {
     return waitFor(`${topic}-${partition} has a leader`, ask, startTimeoutMs);
   }
 
-  /** The active controller: the leader of the metadata quorum. */
+  /** Returns the id of the active controller, which is the leader of the metadata quorum. */
   async controllerId(): Promise<number> {
     const ask = async (): Promise<number | undefined> => {
       const { leaderId } = await describeQuorum(await this.client());
@@ -280,7 +280,7 @@ export class FaultCluster {
     this.network.close();
   }
 
-  /** Brings what is on disks that will be removed to the other files, for somebody to look at. */
+  /** Copies data from temporary disks into the cluster's directory, so that it can be inspected later. */
   keepFiles(): void {
     for (const { nodeId, dataDir } of this.brokers) {
       const kept = join(this.directory, `broker-${nodeId}`, 'data');

@@ -1,9 +1,11 @@
 /**
- * Program: holds idle connections to a broker, each of which has asked for the API versions once, until it is told to go.
+ * A program that holds idle connections to a broker until its parent disconnects. Each connection sends one ApiVersions
+ * request.
  *
  *   node connection-holder.js HOST PORT COUNT SOURCE-ADDRESS
  *
- * A process of its own, because one process has not descriptors enough for all of them. Tells its parent how many there are.
+ * It is a separate process because one process does not have enough file descriptors for all connections. It reports the
+ * connection count to its parent.
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';

@@ -1,8 +1,10 @@
 /**
- * The frame of every fault program: start a cluster and its load, let the program break things, then judge.
+ * The common harness of the fault tests: starts a cluster and a workload, lets the test inject faults, and then checks the
+ * result.
  *
- * The judgement is the same everywhere: ISR full, no stuck consumer, a final read, the checker, equal replicas, no broker that
- * ended by itself. On a failure the brokers' files, their output and the history are kept and named.
+ * The checks are always the same: a full ISR, no stuck consumer, a final read, the history checker, identical replicas and no
+ * unexpected broker exit. On failure, the brokers' files, their output and the history are kept, and their location is
+ * reported.
  */
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
@@ -19,9 +21,9 @@ export interface FaultRunOptions {
   readonly cluster?: ClusterOptions;
   readonly seed: number;
   readonly partitions?: number;
-  /** A sender's pause between its bursts; default 20 ms. */
+  /** Each producer's pause between bursts. Defaults to 20 ms. */
   readonly senderPauseMs?: number;
-  /** The brokers' files, their output and the history are kept although the run passes. */
+  /** Keeps the brokers' files, their output and the history even if the run passes. */
   readonly keepsFiles?: boolean;
 }
 
@@ -34,21 +36,21 @@ export interface FaultRun {
 }
 
 export interface Judgement {
-  /** Empty when every promise was kept. */
+  /** Descriptions of all failures. Empty if the run passed. */
   readonly complaints: readonly string[];
-  /** Promises that the history shows broken; complaints can have other reasons. */
+  /** The number of guarantee violations in the history. A run can also fail for other reasons. */
   readonly violations: number;
   readonly counts: Counts;
-  /** How many records, as far as the history tells them apart. */
+  /** The number of affected records for each kind of violation, as far as the history can distinguish them. */
   readonly broken: { readonly lost: number; readonly duplicated: number; readonly moved: number; readonly reordered: number };
 }
 
 const topic = 'faults';
 const recoveryTimeoutMs = 60_000;
-/** How long the segment files of all replicas may take to become equal once the ISR is full. */
+/** How long the replicas' segment files may take to become identical once the ISR is full. */
 const filesTimeoutMs = 10_000;
 
-/** Runs `breakThings` under load and judges. What it throws is a complaint, not an exception. */
+/** Runs `breakThings` under load and checks the result. An error that it throws is reported as a failure rather than rethrown. */
 export async function runFaults(options: FaultRunOptions, breakThings: (run: FaultRun) => Promise<void>): Promise<Judgement> {
   const partitions = options.partitions ?? 6;
   const cluster = await FaultCluster.start(options.cluster);
@@ -68,7 +70,7 @@ export async function runFaults(options: FaultRunOptions, breakThings: (run: Fau
       await settle(run);
     });
     await workload.close();
-    // Stopped with SIGKILL on purpose: what was acknowledged must not need a clean end.
+    // SIGKILL is deliberate: acknowledged records must survive without a clean shutdown.
     await cluster.stopAll('SIGKILL');
     if (complaints.length === 0) complaints.push(...compareReplicas(cluster.brokers, topic, partitions));
     complaints.push(...cluster.crashes.map(({ name, reason }) => `${name} ended by itself: ${reason}`));
@@ -86,7 +88,7 @@ export async function runFaults(options: FaultRunOptions, breakThings: (run: Fau
   }
 }
 
-/** Waits until every partition has acknowledged a few records that are sent from now on: what was under way is no progress. */
+/** Waits until every partition has acknowledged a few newly sent records. Records already in flight do not count as progress. */
 export async function steadyLoad({ recorder, workload }: FaultRun, timeoutMs = recoveryTimeoutMs): Promise<void> {
   const meter = recorder.startMeter(workload.keys);
   try {
@@ -96,7 +98,7 @@ export async function steadyLoad({ recorder, workload }: FaultRun, timeoutMs = r
   }
 }
 
-/** The ISR of every partition is full again. */
+/** Waits until every partition has a full ISR again. */
 export async function waitForIsrFull({ cluster }: FaultRun, timeoutMs = recoveryTimeoutMs): Promise<void> {
   await cluster.waitForIsrFull(topic, timeoutMs);
 }
@@ -107,7 +109,7 @@ async function settle(run: FaultRun): Promise<void> {
   await cluster.waitForIsrFull(topic, recoveryTimeoutMs);
   await workload.stop(recoveryTimeoutMs);
   await workload.readFinally(recoveryTimeoutMs);
-  // A follower may be a batch behind in its files. Where they never become equal, the comparison after the end says how.
+  // A follower's files may lag by a batch. If they never converge, the comparison after shutdown reports the difference.
   const { brokers } = cluster;
   const isEqual = async (): Promise<true | undefined> =>
     compareReplicas(brokers, topic, workload.keys.length).length === 0 ? true : undefined;

@@ -1,11 +1,11 @@
 /**
- * Program: breaks real brokers, row by row of the table of faults, or all rows mixed for as long as one likes.
+ * Injects faults into real brokers, either one row of the fault table at a time or in a random mix for a given duration.
  *
  *   npm run faults -- --only power-cut --cycles 20 --seed 1
  *   npm run faults -- --schedule 60m
  *
- * Prints what it does and a table of what was measured; exits 1 when a promise was broken, a limit passed, or an expectation
- * not met, and 77 when nothing at all could be done on this machine. `--help` lists the options.
+ * Prints its progress and a table of measurements. Exits with 1 if a guarantee was violated, a limit was exceeded or an
+ * expectation failed, and with 77 if no row can run on this machine. `--help` lists the options.
  */
 import { writeFileSync } from 'node:fs';
 import { readOptions, usage, type ProgramOptions } from './program-options.ts';
@@ -16,7 +16,7 @@ import { kafka } from './sides/kafka.ts';
 import { jackdaw } from './sides/jackdaw.ts';
 import { chooseRows } from './table.ts';
 
-// Whatever a fault that went wrong still holds must not keep the program from its end.
+// Exit explicitly, because a failed row may have left handles open.
 process.exit(await main(process.argv.slice(2)));
 
 async function main(args: readonly string[]): Promise<number> {

@@ -1,6 +1,6 @@
 /**
- * Two members of a group that read along while something is done to the brokers: whoever expels one of them makes both join
- * again, which is counted.
+ * A two-member consumer group that keeps reading while faults are injected. If either member is evicted, both rejoin, and that
+ * is counted.
  */
 import { Cluster, GroupConsumer } from '@jackdaw/client';
 import type { FaultRun } from './fault-run.ts';
@@ -15,7 +15,7 @@ export class Members {
   readonly #clusters: Cluster[] = [];
   readonly #consumers: GroupConsumer[] = [];
   readonly #polling: Promise<void>[] = [];
-  /** Generations when the group was last seen settled. */
+  /** Each member's id and generation when the group was last stable. */
   #settled: readonly string[] = [];
   #isLeaving = false;
 
@@ -42,7 +42,7 @@ export class Members {
     return members;
   }
 
-  /** Waits until all are members of one generation and every partition is given out. */
+  /** Waits until all members have an assignment in the same generation. */
   async settle(): Promise<void> {
     const ask = async (): Promise<true | undefined> => {
       const isComplete = this.#consumers.every(({ assignment }) => assignment.length > 0);
@@ -53,7 +53,7 @@ export class Members {
     this.#settled = this.#identities();
   }
 
-  /** Members that are not who they were when the group was settled. */
+  /** Returns the number of members whose id or generation has changed since the group was last stable. */
   rejoined(): number {
     return this.#identities().filter((identity, i) => identity !== this.#settled[i]).length;
   }
@@ -61,7 +61,7 @@ export class Members {
   async leave(): Promise<void> {
     this.#isLeaving = true;
     for (const consumer of this.#consumers) consumer.interrupt();
-    // The brokers may be gone by now: what still asks them must not try again until its deadline.
+    // The brokers may be gone by now, so close the clients to stop pending requests from retrying until their deadline.
     for (const client of this.#clusters) await client.close();
     await Promise.all(this.#polling);
   }

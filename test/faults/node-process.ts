@@ -1,7 +1,7 @@
 /**
- * One broker as a process of its own, which can be killed and started again; its output goes to a file.
+ * Runs one broker as a child process that can be killed and restarted. Its output goes to a file.
  *
- * Every process started here is killed when this program ends, however it ends.
+ * All processes started here are killed when this program exits.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ export interface LaunchCommand {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** An end that nobody asked for. */
+/** An unexpected process exit. */
 export interface Crash {
   readonly name: string;
   readonly reason: string;
@@ -56,7 +56,7 @@ export class NodeProcess {
     child.on('exit', (code, signal) => this.#onEnd(child, signal ?? `exit code ${code}`));
   }
 
-  /** Sends the signal and waits for the end; does nothing when the process does not run. */
+  /** Sends the signal and waits for the process to exit. Does nothing if it is not running. */
   async stop(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     const child = this.#child;
     if (child === undefined) return;
@@ -66,7 +66,7 @@ export class NodeProcess {
     await ended;
   }
 
-  /** SIGSTOP or SIGCONT. */
+  /** Suspends or resumes the process. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#child?.kill(signal);
   }

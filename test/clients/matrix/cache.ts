@@ -1,8 +1,8 @@
 /**
- * Where installed clients are kept between runs: `$XDG_CACHE_HOME/jackdaw/clients`, a directory for each thing made.
+ * Caches installed clients between runs in `$XDG_CACHE_HOME/jackdaw/clients`, with one directory per artifact.
  *
- * A thing is made under a temporary name and renamed when it is whole, so an interrupted run leaves nothing that looks
- * finished, and runs beside each other do not meet.
+ * An artifact is built under a temporary name and renamed when complete. An interrupted run therefore leaves no partial entry,
+ * and concurrent runs do not conflict.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
@@ -12,10 +12,10 @@ import { fileURLToPath } from 'node:url';
 
 const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'jackdaw', 'clients');
 
-/** Sources of drivers that are not TypeScript: they stay where they are, this file is compiled. */
+/** The source directory of the non-TypeScript drivers, which are not copied to dist. */
 export const driverSources = fileURLToPath(new URL('../../../../test/clients/matrix/drivers/', import.meta.url));
 
-/** The directory of that name, which `make` fills when it is not there yet. */
+/** Returns the named cache directory, calling `make` to populate it if it does not exist. */
 export async function cached(name: string, make: (directory: string) => Promise<unknown>): Promise<string> {
   const directory = join(cache, name);
   if (existsSync(directory)) return directory;
@@ -30,7 +30,7 @@ export async function cached(name: string, make: (directory: string) => Promise<
   return directory;
 }
 
-/** Changes when one of the files does: part of the name of what is built from them. */
+/** Returns a hash of the files' contents, for use in the cache key of what is built from them. */
 export function fingerprint(...files: readonly string[]): string {
   const hash = createHash('sha256');
   for (const file of files) hash.update(readFileSync(join(driverSources, file)));

@@ -1,67 +1,67 @@
 /**
- * The words of the matrix: a client has versions, a version is installed into a cache and gives a command, the command
- * tries features and prints an outcome for each.
+ * Types of the client compatibility matrix. A client has versions. Installing a version yields a driver command, which tests
+ * features and prints an outcome for each.
  */
 
 export interface Feature {
-  /** What drivers and `--features` call it. */
+  /** The identifier used by drivers and by `--features`. */
   readonly name: string;
-  /** What the page calls it. */
+  /** The name shown in docs/clients.md. */
   readonly title: string;
-  /** What a driver does to find out, so that all drivers do the same. */
+  /** Describes how to test the feature, so that all drivers do it in the same way. */
   readonly meaning: string;
 }
 
 export interface Client {
-  /** What `--only` takes. */
+  /** The identifier used by `--only`. */
   readonly name: string;
-  /** What the page calls it. */
+  /** The name shown in docs/clients.md. */
   readonly title: string;
-  /** Oldest first. */
+  /** The tested versions, oldest first. */
   readonly versions: readonly Version[];
   readonly features: readonly Feature[];
-  /** Fetches and builds what is not in the cache yet. Throws a MissingProgramError where this machine cannot. */
+  /** Downloads and builds a version unless it is cached. Throws a MissingProgramError if this machine cannot. */
   readonly install: (version: string) => Promise<Command>;
-  /** How long one of its drivers may say nothing, milliseconds. */
+  /** How long a driver may run without printing a line before it is killed. */
   readonly patienceMs?: number;
 }
 
 export interface Version {
   readonly version: string;
-  /** In which its series began: 2018 for 2.1.1, of 2019. */
+  /** The year in which the release series began. For example, 2018 for 2.1.1, which was released in 2019. */
   readonly year: number;
-  /** Is it part of the slice that CI runs? */
+  /** Whether this version is in the subset that CI runs. */
   readonly isInSlice?: boolean;
-  /** Features that are not tried, and why: faults of the client itself, which no broker can help. */
+  /** Features to skip because of bugs or gaps in the client itself, with the reason for each. */
   readonly lacks?: Readonly<Record<string, string>>;
 }
 
-/** A driver, to which the bootstrap servers, a prefix for names and the features are appended. */
+/** The command that runs a driver. The bootstrap servers, a name prefix and the features are appended as arguments. */
 export interface Command {
   readonly file: string;
   readonly args: readonly string[];
   readonly cwd?: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** `Java 17`, `Python 3.7`: what it ran on. */
+  /** The runtime that the driver uses, such as `Java 17` or `Python 3.7`. */
   readonly runtime: string;
 }
 
-/** `absent`: this version has no such feature. */
+/** The result of testing a feature. `absent` means that this client version does not have the feature. */
 export type Outcome = 'works' | { readonly absent: string } | { readonly fails: string };
 
-/** Why a version lacks what fails in the same way with Apache Kafka. */
+/** The `lacks` reason for a feature that also fails against Apache Kafka. */
 export const failsWithKafkaToo = 'fails in the same way with Apache Kafka';
 
 export function isFailure(outcome: Outcome): outcome is { readonly fails: string } {
   return outcome !== 'works' && 'fails' in outcome;
 }
 
-/** One version of one client, as it was last tried. */
+/** The latest results for one version of one client. */
 export interface Row {
   readonly client: string;
   readonly version: string;
   readonly runtime: string;
-  /** The day of the run, as 2026-12-21. */
+  /** The date of the run, such as 2026-12-21. */
   readonly ranOn: string;
   readonly features: Readonly<Record<string, Outcome>>;
 }

@@ -1,6 +1,6 @@
 /**
- * What is tried with every plain client, and what a driver does for it: each driver follows these sentences, so that a
- * row of the matrix means the same in every language. Topics have three replicas.
+ * The features tested with every client library. Each driver implements these descriptions, so that a matrix row means the same
+ * in every language. Topics have three replicas.
  */
 import type { Feature } from './client.ts';
 
@@ -53,12 +53,12 @@ export const plainFeatures: readonly Feature[] = [
   },
 ];
 
-/** Of clients that can leave the assignment to the coordinator. */
+/** Tested only with clients that support server-side assignment (KIP-848). */
 export const assignedGroups: Feature = {
   name: 'assigned-groups',
   title: 'consumer groups of the new protocol',
   meaning: 'the same as “consumer groups”, with `group.protocol=consumer` (KIP-848)',
 };
 
-/** What `--quick` tries. */
+/** The features that `--quick` tests. */
 export const quickFeatures: ReadonlySet<string> = new Set(['records', 'headers', 'groups']);

@@ -1,10 +1,10 @@
 /**
- * Program: tries clients of every age against a cluster of three brokers, and writes docs/clients.md.
+ * Tests old and new Kafka clients against a three-broker cluster, and writes docs/clients.md.
  *
  *   npm run clients
  *   npm run clients -- --only java --versions 3.7.2 --quick
  *
- * What runs here and what it means: table.ts and features.ts. `--help` lists the options.
+ * table.ts lists the clients and features.ts the features. `--help` lists the options.
  */
 import { writeFileSync } from 'node:fs';
 import { MissingProgramError } from '../../peer/missing-program.ts';
@@ -22,7 +22,7 @@ const skippedCode = 77;
 interface Summary {
   readonly rows: Row[];
   readonly skipped: string[];
-  /** Clients whose driver does not build. */
+  /** The clients whose driver failed to build. */
   readonly broken: string[];
 }
 

@@ -1,4 +1,4 @@
-/** The command line of `npm run clients`. */
+/** Parses the command line of `npm run clients`. */
 import { parseArgs } from 'node:util';
 
 export interface ProgramOptions {
@@ -11,10 +11,10 @@ export interface ProgramOptions {
   readonly isQuick: boolean;
   readonly isSlice: boolean;
   readonly isSecure: boolean;
-  /** After so many milliseconds no further client is begun. */
+  /** No further client is started after this much time. */
   readonly budgetMs: number;
   readonly jobs: number;
-  /** Does the page learn of it? Not of a quick look, and not of another cluster. */
+  /** Whether the results are saved to docs/clients.md. False for quick runs and for other clusters. */
   readonly isSaved: boolean;
 }
 

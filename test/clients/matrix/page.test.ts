@@ -1,4 +1,4 @@
-/** The page about clients is what the generator makes of the results, and the results are of clients in the table. */
+/** Tests that docs/clients.md matches the stored results, and that the results match the client table. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

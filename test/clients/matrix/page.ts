@@ -1,9 +1,9 @@
-/** docs/clients.md, made from the results and the table of clients. */
+/** Generates docs/clients.md from the stored results and the client table. */
 import type { Client, Outcome, Row, Version } from './client.ts';
 import { assignedGroups, plainFeatures } from './features.ts';
 import { clients } from './table.ts';
 
-/** Versions next to each other with the same outcomes: one line of the page. */
+/** A line of the page, which groups consecutive versions with identical outcomes. */
 interface Line {
   readonly versions: Version[];
   readonly rows: Row[];
@@ -87,7 +87,7 @@ function worksOf(outcomes: readonly Titled[]): string {
   return `${working.length === 0 ? 'nothing' : 'everything except'} ${reasonsOf(outcomes)}`;
 }
 
-/** Features with the same reason stand together. */
+/** Formats the features that do not work, grouped by reason. */
 function reasonsOf(outcomes: readonly Titled[]): string {
   const byReason = new Map<string, string[]>();
   for (const { title, outcome } of outcomes) {
@@ -99,7 +99,7 @@ function reasonsOf(outcomes: readonly Titled[]): string {
   return texts.join('; ').replaceAll('|', '\\|').replaceAll('\n', ' ');
 }
 
-/** The oldest of the days counts. */
+/** Returns the oldest run date among the rows. */
 function daysOf(rows: readonly Row[]): string {
   return rows.map(({ ranOn }) => ranOn).toSorted()[0] ?? '';
 }

@@ -1,4 +1,4 @@
-/** The results in the repository (results.json): one row for each version of each client, as it was last tried. */
+/** Reads and writes results.json, which has the latest results for each version of each client. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Row } from './client.ts';
@@ -16,7 +16,10 @@ export function writeResults(rows: readonly Row[]): void {
   writeFileSync(file, `[\n${rows.map((row) => `  ${JSON.stringify(row)}`).join(',\n')}\n]\n`);
 }
 
-/** New rows take the place of older ones of the same version. In the order of the table; what it no longer has is dropped. */
+/**
+ * Merges new rows over older ones for the same version. The result is in table order, without versions that were removed from
+ * the table.
+ */
 export function merge(before: readonly Row[], news: readonly Row[]): Row[] {
   const byVersion = new Map<string, Row>();
   for (const row of [...before, ...news]) {
@@ -31,7 +34,7 @@ export function merge(before: readonly Row[], news: readonly Row[]): Row[] {
   );
 }
 
-/** A row of some features only leaves the others as they were, and the day as well: the oldest counts. */
+/** Merges two rows. A partial run updates only the features that it tested, and keeps the older date. */
 function together(before: Row | undefined, row: Row): Row {
   const isWhole = Object.keys(before?.features ?? {}).every((name) => name in row.features);
   if (before === undefined || isWhole) return row;

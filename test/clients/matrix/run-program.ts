@@ -1,7 +1,7 @@
 /**
- * Runs a program of somebody else's with a deadline, and lets nothing of it live longer than this process.
+ * Runs an external program with a timeout, and ensures that it does not outlive this process.
  *
- * Each has a process group of its own, because Maven, npm and Go start others that must end with them.
+ * Each program gets a separate process group, because Maven, npm and Go start subprocesses that must be killed too.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,13 +10,13 @@ import { MissingProgramError } from '../../peer/missing-program.ts';
 export interface ProgramOptions {
   readonly cwd?: string | undefined;
   readonly env?: Readonly<Record<string, string>> | undefined;
-  /** It is ended when it has printed no line of output for so long. */
+  /** The program is killed if it prints no line for this long. */
   readonly silenceMs: number;
   readonly onLine?: (line: string) => void;
 }
 
 export interface Ended {
-  /** Null: a signal ended it, or it was never started. */
+  /** The exit code, or null if the program was killed by a signal or failed to start. */
   readonly code: number | null;
   readonly isSilent: boolean;
   readonly output: string;
@@ -62,14 +62,14 @@ export async function runProgram(file: string, args: readonly string[], options:
 
 const installMs = 1_200_000;
 
-/** Fetches a client; where that is not possible the client is skipped. */
+/** Runs a command that downloads a client. On failure it throws a MissingProgramError, so that the client is skipped. */
 export async function install(what: string, [file, ...args]: readonly [string, ...string[]], cwd?: string): Promise<void> {
   if (!isProgram(file)) throw new MissingProgramError(`there is no ${file} to get ${what} with`, `install ${file}`);
   const { code, output, errors } = await runProgram(file, args, { cwd, silenceMs: installMs });
   if (code !== 0) throw new MissingProgramError(`${file} cannot get ${what}: ${mainLine(errors + output)}`, errors + output);
 }
 
-/** Builds a driver of this repository; it must. */
+/** Runs a command that builds one of this repository's drivers. A build failure is an error, not a skip. */
 export async function build(what: string, [file, ...args]: readonly [string, ...string[]], cwd?: string): Promise<void> {
   if (!isProgram(file)) throw new MissingProgramError(`there is no ${file} to build ${what} with`, `install ${file}`);
   const { code, output, errors } = await runProgram(file, args, { cwd, silenceMs: installMs });
@@ -81,7 +81,7 @@ function mainLine(text: string): string {
   return (lines.find((line) => /error|fatal|no matching/i.test(line)) ?? lines.at(-1) ?? '').trim();
 }
 
-/** What a quick question to a program prints. */
+/** Runs a short command and returns its standard output. */
 export async function outputOf(file: string, args: readonly string[]): Promise<string> {
   return (await runProgram(file, args, { silenceMs: 60_000 })).output;
 }
@@ -94,6 +94,6 @@ function endGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {
-    // All of it has ended.
+    // The process group has already exited.
   }
 }

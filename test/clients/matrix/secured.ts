@@ -1,8 +1,8 @@
 /**
- * `--secure`: the same features at a cluster whose clients log in over TLS.
+ * Implements `--secure`, which tests the same features against a cluster that requires SASL over TLS.
  *
- * Drivers learn of it from their environment: MATRIX_CA and MATRIX_PROPERTIES are files, MATRIX_USER and MATRIX_PASSWORD log in
- * with SCRAM-SHA-512, MATRIX_PLAIN_USER and MATRIX_PLAIN_PASSWORD with PLAIN.
+ * Drivers get the settings from the environment. MATRIX_CA and MATRIX_PROPERTIES are file paths, MATRIX_USER and
+ * MATRIX_PASSWORD are the SCRAM-SHA-512 credentials, and MATRIX_PLAIN_USER and MATRIX_PLAIN_PASSWORD are those for PLAIN.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,12 +12,12 @@ import type { Chosen } from './table.ts';
 
 export interface ClusterToTry {
   readonly bootstrapServers: string;
-  /** For the drivers. */
+  /** The environment variables to pass to the drivers. */
   readonly env: Readonly<Record<string, string>>;
   readonly stop: () => Promise<void>;
 }
 
-/** Clients whose drivers log in, from the first version that knows the mechanism and certificates as text or PEM file. */
+/** The clients whose drivers can authenticate, each with the first version that supports the mechanism and PEM certificates. */
 const firstVersions: ReadonlyMap<string, string> = new Map([
   ['java', '2.8'],
   ['confluent-kafka', '0.11'],
@@ -70,7 +70,7 @@ export async function startSecured(): Promise<ClusterToTry> {
   };
 }
 
-/** Open, as most of the table is tried; or what BOOTSTRAP names. */
+/** Starts a cluster without authentication, or uses the existing cluster in the BOOTSTRAP environment variable. */
 export async function startOpen(): Promise<ClusterToTry> {
   const given = process.env['BOOTSTRAP'];
   if (given !== undefined) return { bootstrapServers: given, env: {}, stop: () => Promise.resolve() };

@@ -1,4 +1,4 @@
-/** The table of clients: names that can be typed, versions in order, and what the command line leaves of them. */
+/** Tests the client table: unique names, ordered versions, and selection from the command line. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readOptions } from './options.ts';

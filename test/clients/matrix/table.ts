@@ -1,4 +1,4 @@
-/** Every client that the matrix knows, in the order of the page. */
+/** All clients in the compatibility matrix, in the order of docs/clients.md. */
 import type { Client } from './client.ts';
 import { connect, flink, mirrorMaker, spark, spring, streams } from './clients/applications.ts';
 import { franz, kafkaGo, sarama } from './clients/go.ts';
@@ -35,7 +35,7 @@ export interface Chosen {
 
 export type Choice = Pick<ProgramOptions, 'only' | 'versions' | 'isSlice'>;
 
-/** What `--only`, `--versions` and `--slice` leave; a word that fits nothing is refused. */
+/** Returns the versions selected by `--only`, `--versions` and `--slice`. Throws if an argument matches nothing. */
 export function choose({ only, versions, isSlice }: Choice): Chosen[] {
   const names = clients.map(({ name }) => name);
   const unknown = only.find((word) => !names.includes(word));
@@ -53,7 +53,7 @@ export function choose({ only, versions, isSlice }: Choice): Chosen[] {
   }));
 }
 
-/** The newest of every client, then the next: where time runs out, no client is left out whole. */
+/** Puts the newest version of every client first, so that a run that times out still covers every client. */
 function newestFirst<T extends Chosen>(chosen: readonly T[]): T[] {
   const rank = (one: T): number =>
     chosen

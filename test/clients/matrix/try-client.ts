@@ -1,7 +1,7 @@
 /**
- * One version of one client: installed, and its driver run until every feature has an outcome.
+ * Installs one version of a client and runs its driver until every feature has an outcome.
  *
- * A driver that hangs or dies takes only the feature it was at with it: it is started again for the rest.
+ * If a driver hangs or crashes, only its current feature fails. It is restarted for the remaining features.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,12 +15,12 @@ export interface Trial {
   readonly client: Client;
   readonly version: string;
   readonly bootstrapServers: string;
-  /** How the driver logs in, where it must (secured.ts). */
+  /** The environment variables with the driver's credentials, if the cluster needs any (see secured.ts). */
   readonly env: Readonly<Record<string, string>>;
   readonly features: readonly Feature[];
 }
 
-/** Rejects with a MissingProgramError when the client cannot be had on this machine. */
+/** Tests one client version. Rejects with a MissingProgramError if it cannot be installed on this machine. */
 export async function tryClient(trial: Trial): Promise<Row> {
   const { client, version, features } = trial;
   const command = await client.install(version);
@@ -49,7 +49,7 @@ async function runDriver(
 ): Promise<Ended> {
   const prefix = `matrix-${Date.now().toString(36)}${Math.random().toString(36).slice(2, 6)}`;
   const names = left.map(({ name }) => name);
-  // Libraries that clients unpack, and what programs write, would stay when one of them is killed.
+  // Use a private temporary directory, because a killed driver leaves unpacked libraries and other files behind.
   const place = mkdtempSync(join(tmpdir(), 'jackdaw-client-'));
   try {
     return await runProgram(file, [...args, bootstrapServers, prefix, ...names], {
@@ -66,7 +66,7 @@ async function runDriver(
   }
 }
 
-/** Clients log to standard output as well: only lines of the driver's form count. */
+/** Parses a driver's result line. Returns null for other lines, because clients also log to standard output. */
 function reportOf(line: string): { feature: string; outcome: Outcome } | null {
   if (!line.startsWith('{"feature":')) return null;
   try {

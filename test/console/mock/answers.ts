@@ -1,5 +1,5 @@
 /**
- * The answers of the mock server, one for each place of the API. What pages change stays changed, so a test can look at it.
+ * The mock server's API handlers, one per route. Changes made by a page persist, so that tests can inspect them.
  */
 import type { AclRow, ConfigEntry, GroupRow, Message, OffsetChange, QuotaRow, TopicRow, UserRow } from '@jackdaw/console';
 import type { MockCluster, MockTopic } from './cluster.ts';
@@ -91,7 +91,7 @@ function subjectRows(): { name: string; version: number; id: number; type: strin
   return [{ name: subject.name, version: latest?.version ?? 0, id: latest?.id ?? 0, type: 'AVRO' }];
 }
 
-/** A field without a default breaks those who read old records. */
+/** Simulates a compatibility check: a new field without a default cannot read old records. */
 function checkSchema(text: string): { isCompatible: boolean; problems: readonly string[] } {
   const isCompatible = !text.includes('"colour"') || text.includes('"default"');
   return { isCompatible, problems: isCompatible ? [] : ['the reader needs colour, which has no default'] };
@@ -118,7 +118,7 @@ function history(cluster: MockCluster): unknown {
   return { stepMs, points: Array.from({ length }, (_none, index) => cluster.historyPoint(now - (length - index) * stepMs)) };
 }
 
-/** Those of a broker, of all lists. */
+/** The sort keys that a real broker accepts, across all lists. */
 const sorts: ReadonlySet<string> = new Set([
   ...[
     'name',

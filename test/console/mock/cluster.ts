@@ -1,6 +1,6 @@
 /**
- * A made-up cluster for the tests of the console's pages: 5,000 topics with 10,000 partitions and 1,000 groups from a seed, and
- * brokers that can be killed. It answers as the contract says and knows nothing of HTTP.
+ * A fake cluster for the console's page tests, generated from a seed: 5,000 topics, 10,000 partitions and 1,000 groups, with
+ * brokers that can be killed. It returns data in the API's format and is independent of HTTP.
  */
 import type {
   BrokerRow,
@@ -30,12 +30,11 @@ export interface ClusterOptions {
   readonly topics?: number;
   readonly groups?: number;
   readonly brokers?: number;
-  /** Where the console of broker 2 is. */
+  /** The console URL of broker 2. */
   readonly secondConsole?: string;
 }
 
 const gibibyte = 2 ** 30;
-/** All times are counted from here, so that pictures look the same every time. */
 const replicationFactor = 3;
 
 export class MockCluster {
@@ -46,7 +45,7 @@ export class MockCluster {
   readonly events: TimelineEvent[] = [];
   readonly brokerIds: readonly number[];
   readonly startedAt = Date.now() - 3 * 3_600_000;
-  /** Called with each new event of the timeline. */
+  /** Called for each new timeline event. */
   onEvent: (event: TimelineEvent) => void = () => undefined;
   controllerId = 1;
   term = 7;
@@ -94,7 +93,7 @@ export class MockCluster {
     this.topics.set(name, { name, partitions: cells, records: Math.floor(random() ** 3 * 5_000_000) });
   }
 
-  /** What happens when a broker dies: everything within a second, as one story. */
+  /** Simulates a broker failure. The resulting timeline events fall within one second and belong to one incident. */
   kill(id: number): void {
     this.gone.add(id);
     const isController = this.controllerId === id;

@@ -1,6 +1,6 @@
 /**
- * Text that a careless page would run, hide or lose: markup, control characters, changes of direction. The mock server puts
- * it into every field that clients fill.
+ * Text that a careless page would execute, hide or corrupt: markup, control characters and bidirectional overrides. The mock
+ * server puts it into every client-controlled field.
  */
 export const hostileMark = 'window.hasRun=1';
 

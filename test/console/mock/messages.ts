@@ -1,5 +1,5 @@
 /**
- * Records of the made-up topics: JSON, text, bytes and tombstones, with hostile text among them.
+ * Generates the mock topics' records: JSON, text, binary values and tombstones, some with hostile text.
  */
 import type { Bytes, Message } from '@jackdaw/console';
 import { hostile } from './hostile.ts';
@@ -28,7 +28,7 @@ function valueOf(partition: number, offset: number): Bytes | null {
     ...{ order: { id: offset, country: ['DE', 'FR', 'PL', 'IN'][offset % 4], total: (offset % 9000) / 100 }, partition },
     ...{ items: [{ sku: `A-${offset % 99}`, count: 1 + (offset % 3) }], note: hostile(offset), paid: offset % 2 === 0 },
   };
-  // More digits than JavaScript's numbers have.
+  // This integer is too large for a JavaScript number.
   return text(JSON.stringify(order).replace('{', '{"trace":12345678901234567890,'));
 }
 

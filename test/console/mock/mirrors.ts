@@ -1,4 +1,4 @@
-/** What the mock cluster copies from another one. */
+/** The mock cluster's mirrors and mirrored topics. */
 import { hostile } from './hostile.ts';
 
 export const mirrors = [{ name: 'old', source: `kafka-1:9092,${hostile(0)}`, isPaused: false, topics: 3 }];

@@ -1,4 +1,4 @@
-/** Names of the topics of a made-up cluster. */
+/** Generates the mock cluster's topic names. */
 export const nouns = ['orders', 'payments', 'shipments', 'invoices', 'clicks', 'sensors', 'emails', 'logins', 'prices', 'stock'];
 export const areas = ['shop', 'billing', 'warehouse', 'search', 'iot', 'audit'];
 

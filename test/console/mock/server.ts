@@ -1,6 +1,6 @@
 /**
- * The console's HTTP API over a made-up cluster, on a free port of the loopback address. It serves the built pages with the
- * same strict policy as a broker, below any path, and says what was asked of it.
+ * Serves the console's HTTP API for the mock cluster on a free loopback port. It serves the built pages under any path prefix,
+ * with the same strict content security policy as a broker, and records the requests that it receives.
  */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -14,10 +14,10 @@ import { answer, MockProblem, type Asked } from './answers.ts';
 import { messageAt } from './messages.ts';
 
 export interface MockOptions extends ClusterOptions {
-  /** Path of a proxy, with slashes around it. */
+  /** A reverse proxy's path prefix, with leading and trailing slashes. */
   readonly prefix?: string;
   readonly session?: Partial<Session>;
-  /** User and password; without it nobody has to log in. */
+  /** The credentials that the server accepts. If omitted, no login is required. */
   readonly login?: { readonly user: string; readonly password: string };
 }
 
@@ -37,11 +37,11 @@ const overviewMs = 1000;
 
 export class MockServer {
   readonly cluster: MockCluster;
-  /** Every request but those for pages: `POST /topics`. */
+  /** All API requests received so far, in the form `POST /topics`. */
   readonly asked: string[] = [];
   readonly #options: MockOptions;
   readonly #streams = new Set<ServerResponse>();
-  /** Those of tails, too. */
+  /** All open event streams, including live tails. */
   readonly #listening = new Set<ServerResponse>();
   readonly #server = createServer((request, response) => void this.#handle(request, response));
   #timer: ReturnType<typeof setInterval> | undefined;
@@ -58,7 +58,7 @@ export class MockServer {
     return `http://127.0.0.1:${this.#port}${this.#options.prefix ?? '/'}`;
   }
 
-  /** Again on the same port after a stop: the broker is back. */
+  /** Starts the server. After a stop it reuses the same port, like a restarted broker. */
   async start(): Promise<this> {
     await new Promise<void>((resolve) => this.#server.listen(this.#port, '127.0.0.1', resolve));
     this.#port = (this.#server.address() as AddressInfo).port;
@@ -77,12 +77,12 @@ export class MockServer {
     });
   }
 
-  /** Resolves when no page listens to an event stream. */
+  /** Resolves once all event streams are closed. */
   async whenLeft(): Promise<void> {
     await Promise.all([...this.#listening].map((response) => once(response, 'close')));
   }
 
-  /** A broker is killed: its overview follows at once, as from a real broker. */
+  /** Kills a mock broker and immediately pushes a new overview, as a real broker would. */
   kill(id: number): void {
     this.cluster.kill(id);
     this.send({ type: 'overview', data: this.cluster.overview() });
@@ -188,7 +188,7 @@ function openStream(response: ServerResponse): void {
 
 const tailMs = 40;
 
-/** Messages without end, 25 a second. */
+/** Streams messages indefinitely, at 25 per second. */
 function tail(response: ServerResponse): void {
   openStream(response);
   let offset = 10_000;

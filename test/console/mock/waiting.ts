@@ -1,4 +1,4 @@
-/** What waits in the schedule topic of the mock cluster. */
+/** The pending records of the mock cluster's schedule topic. */
 import type { WaitingRecord } from '@jackdaw/console';
 import { hostile } from './hostile.ts';
 
@@ -12,7 +12,7 @@ export const waitingAnswers = [
   ['POST topics/*/waiting', decide],
 ] as const;
 
-/** Delivered or dropped, it does not wait any more. */
+/** Handles a deliver or drop request by removing the record from the pending list. */
 function decide(_cluster: unknown, { body }: { readonly body: Readonly<Record<string, unknown>> | null }): { offset: number } {
   const offset = Number(body?.['offset']);
   const index = waiting.findIndex((record) => record.offset === offset);

@@ -1,9 +1,9 @@
 /**
- * The copying programs of the row `exactly-once`, and the look at what they wrote.
+ * Runs the copier programs of the `exactly-once` row and verifies their output.
  *
- * Two programs share the partitions. One that ends is started again, as whatever runs services does. The check goes on from cycle
- * to cycle: the copies of a partition must be those of its records 0, 1, 2 and so on, without a gap, a repetition or a change of
- * order. The topic that is copied has no control batches, so its records have every offset.
+ * Two copiers share the partitions. One that exits is restarted, as a service manager would do. The check continues across
+ * cycles: the copies in each partition must be those of source records 0, 1, 2 and so on, without gaps, duplicates or
+ * reordering. The source topic has no control batches, so its offsets are contiguous.
  */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -27,7 +27,7 @@ export class Copiers {
   readonly #topic: CopiedTopic;
   readonly #reader: Consumer;
   readonly #client: Cluster;
-  /** Of each partition, how many of its records have been seen copied. */
+  /** The number of verified copies in each partition. */
   readonly #seen: number[];
   #isStopped = false;
 
@@ -66,12 +66,12 @@ export class Copiers {
     one.start({ file: process.execPath, args, env: process.env });
   }
 
-  /** SIGKILL; it stays dead until `start`. */
+  /** Kills a copier with SIGKILL. It is not restarted until `start` is called. */
   async kill(i: number): Promise<void> {
     await this.#processes[i]?.stop('SIGKILL');
   }
 
-  /** Waits until all that is in the source by now is copied. Throws for the first copy that is not the next one. */
+  /** Waits until all records currently in the source have been copied. Throws at the first copy that is out of sequence. */
   async expectCopies(timeoutMs: number): Promise<number> {
     const { source, target, partitions } = this.#topic;
     const queries = Array.from({ length: partitions }, (_, partition) => ({ topic: source, partition, at: 'latest' as const }));

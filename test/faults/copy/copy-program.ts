@@ -1,11 +1,11 @@
 /**
- * Program: copies one topic into another exactly once, to be killed at any moment (row `exactly-once`).
+ * A program that copies one topic to another exactly once. The `exactly-once` row kills it at arbitrary moments.
  *
  *   node copy-program.js BOOTSTRAP SOURCE TARGET INSTANCE
  *
- * A member of a group reads, and what it makes of the records goes with its positions into one transaction. It is written as
- * such programs are: whatever goes wrong, it ends, and whoever started it starts it again. Each copy is `PARTITION:OFFSET` of its
- * original, in the partition of the same number. Now and then a transaction is aborted although all went well.
+ * It consumes as a group member, and commits its output and its offsets in one transaction. Like a typical application, it
+ * exits on any error and relies on being restarted. Each copy holds its original's `PARTITION:OFFSET` and goes to the partition
+ * with the same number. Some transactions are aborted on purpose.
  */
 import { Cluster, GroupConsumer, TransactionalProducer, type ConsumedRecord } from '@jackdaw/client';
 

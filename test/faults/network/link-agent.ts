@@ -1,12 +1,12 @@
 /**
- * Program: the proxies at one broker's door. link-agents.ts starts it in the broker's namespace and tells it, over the pipe
- * between parent and child, whose connections to disturb and how.
+ * A program that runs the proxies in front of one broker. link-agents.ts starts it in the broker's network namespace, and sends
+ * it IPC messages that say which connections to disturb and how.
  *
  *   link-agent.js ADDRESS PORT:PROXYPORT…
  */
 import { TcpProxy, type LinkFault } from './tcp-proxy.ts';
 
-/** What the parent says: a fault for the connections from an address, or (without a source) that all is well again. */
+/** A command from the parent: sets the fault for connections from `source`, or clears all faults if `source` is omitted. */
 export interface LinkOrder {
   readonly source?: string;
   readonly fault?: LinkFault;
@@ -25,6 +25,6 @@ process.on('message', ({ source, fault }: LinkOrder) => {
     else proxy.setFault(source, fault);
   }
 });
-// The parent is gone: so is the reason to be here.
+// Exit when the parent does.
 process.on('disconnect', () => process.exit());
 process.send?.('ready');

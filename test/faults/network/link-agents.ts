@@ -1,6 +1,6 @@
 /**
- * Namespaces with a proxy at every broker's door: what comes from outside for one of its ports is redirected to the proxy
- * beside it, which still sees where it comes from. So a link can be cut by packet filters and disturbed by the proxy.
+ * Network namespaces with a proxy in front of each broker. Incoming connections are redirected to the proxy, which still sees
+ * their source address. A link can then be both cut by packet filters and disturbed by the proxy.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,7 +12,7 @@ import type { ClusterNetwork, Party } from './network.ts';
 import type { LinkFault } from './tcp-proxy.ts';
 
 const program = fileURLToPath(new URL('link-agent.js', import.meta.url));
-/** From a broker's port to its proxy's, out of the range that outgoing connections take theirs from. */
+/** Added to a broker's port to get its proxy's port, which puts that outside the ephemeral port range. */
 const proxyPortOffset = -12_000;
 
 export class LinkAgents implements ClusterNetwork {
@@ -30,7 +30,7 @@ export class LinkAgents implements ClusterNetwork {
     const network = new LinkAgents(namespaces);
     try {
       for (let nodeId = 1; nodeId <= brokers; nodeId++) {
-        // Ports of other brokers are redirected, too: nobody asks for them there.
+        // Redirecting the other brokers' ports too is harmless, because nothing connects to them in this namespace.
         for (const port of ports) network.#redirect(nodeId, port);
         await network.#startAgent(nodeId, ports);
       }

@@ -1,12 +1,13 @@
 /**
- * A network namespace for each broker, joined by a bridge in one of its own; clients stay where they are, on one more wire.
+ * Creates a network namespace for each broker, connected by a bridge in a separate namespace. Clients stay in the host's
+ * namespace and reach the bridge through another veth pair.
  *
  *   clients ── veth ── [hub: bridge] ── veth ── [broker 1: 10.x.y.1]
  *                            └──────── veth ── [broker 2: 10.x.y.2] …
  *
- * Links are cut by packet filters in the namespace of a broker: what is dropped on arrival was sent in good faith, so that
- * one direction of a link can be cut alone, as no closed socket can do it. Everything is removed when the network is closed
- * or this program ends, Ctrl-C included; what a killed program left behind is removed by the next one.
+ * Links are cut by packet filters in a broker's namespace. The sender does not notice packets dropped on arrival, so one
+ * direction can be cut alone, which closing a socket cannot do. Everything is removed when the network is closed or the program
+ * exits, including on Ctrl-C. The next run cleans up after a program that was killed.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -17,7 +18,7 @@ const prefix = 'jdf';
 const clientsHost = 254;
 const maxTries = 50;
 
-/** Why there can be no namespaces here; undefined: there can. */
+/** Returns the reason why network namespaces are unavailable on this machine, or undefined if they are available. */
 export function whyNoNamespaces(): string | undefined {
   if (process.platform !== 'linux') return 'network namespaces need Linux';
   if (process.getuid?.() !== 0) return 'network namespaces need root';
@@ -34,7 +35,7 @@ export class Namespaces implements ClusterNetwork {
   readonly #names: ReadonlyMap<number, string>;
   readonly #hub: string;
   readonly #wire: string;
-  /** "10.77.3": the first three parts of every address. */
+  /** The first three octets of every address, such as "10.77.3". */
   readonly #subnet: string;
   readonly #onExit = (): void => this.close();
 
@@ -42,7 +43,7 @@ export class Namespaces implements ClusterNetwork {
     removeLeftovers();
     const tag = `${prefix}${process.pid}-${counter++}`;
     this.#hub = `${tag}-hub`;
-    // Names of interfaces have 15 characters at most.
+    // Interface names are limited to 15 characters.
     this.#wire = `${tag}c`;
     this.#subnet = freeSubnet();
     this.#names = new Map(Array.from({ length: brokers }, (_, i) => [i + 1, `${tag}-${i + 1}`]));
@@ -87,7 +88,7 @@ export class Namespaces implements ClusterNetwork {
     spawnSync('ip', ['link', 'delete', this.#wire]);
   }
 
-  /** Runs iptables in the namespace of a broker. */
+  /** Runs iptables in a broker's namespace. */
   filter(nodeId: number, args: readonly string[]): void {
     ip('netns', 'exec', this.#name(nodeId), 'iptables', '-w', ...args);
   }
@@ -126,7 +127,7 @@ function ip(...args: readonly string[]): string {
   return run.stdout;
 }
 
-/** A network of 256 addresses to which nothing here has a way. */
+/** Picks a /24 subnet that is not in the local routing table. */
 function freeSubnet(): string {
   const taken = ip('-4', 'route', 'show', 'table', 'all');
   for (let tries = 0; tries < maxTries; tries++) {
@@ -136,7 +137,7 @@ function freeSubnet(): string {
   throw new Error(`no free network among ${maxTries}`);
 }
 
-/** Namespaces of programs that are no more. */
+/** Deletes the namespaces of earlier runs whose process no longer exists. */
 function removeLeftovers(): void {
   const names = ip('netns', 'list')
     .split('\n')

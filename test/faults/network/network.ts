@@ -1,14 +1,14 @@
 /**
- * What lies between the brokers, and between them and the clients: where a broker has its address, and how a link is cut.
+ * Abstracts the network between brokers and clients: it assigns broker addresses and injects link faults.
  *
- * On loopback nothing can be cut. namespaces.ts gives every broker a network stack of its own, where any pair can be cut in
- * either direction, or lose packets; of kind 'links' there is a proxy at every broker's door besides, for connections that
- * are slow, sliced, reset or half-open.
+ * The 'loopback' kind supports no faults. With 'namespaces', each broker has a separate network stack, so any link can drop
+ * some or all packets in either direction. 'links' adds a proxy in front of each broker, for connections that are slow,
+ * fragmented, reset or half-open.
  */
 import type { LaunchCommand } from '../node-process.ts';
 import type { LinkFault } from './tcp-proxy.ts';
 
-/** One end of a link: a broker's node id, or all clients (this process). */
+/** One end of a link: a broker's node id, or all clients in this process. */
 export type Party = number | 'clients';
 
 export type NetworkKind = 'loopback' | 'namespaces' | 'links';
@@ -16,15 +16,15 @@ export type NetworkKind = 'loopback' | 'namespaces' | 'links';
 export interface ClusterNetwork {
   readonly kind: NetworkKind;
   addressOf(nodeId: number): string;
-  /** The broker's command, run where its address is. */
+  /** Wraps a broker's command so that it runs in the broker's network namespace. */
   enter(nodeId: number, command: LaunchCommand): LaunchCommand;
-  /** Packets from one to the other vanish from now on, or a share of them does; those that go back do not. */
+  /** Starts dropping all packets from `from` to `to`, or the given fraction of them. The reverse direction is unaffected. */
   drop(from: Party, to: Party, share?: number): void;
-  /** Connections that `from` makes to the broker are disturbed from now on, those that it has included. */
+  /** Applies the fault to all new and existing connections from `from` to the broker. */
   disturb(from: Party, to: number, fault: LinkFault): void;
-  /** Every link is whole again. */
+  /** Removes all link faults. */
   heal(): void;
-  /** Does nothing the second time. */
+  /** Tears down the network. Idempotent. */
   close(): void;
 }
 

@@ -1,4 +1,4 @@
-/** The proxy of bad links: what it does to a connection, and that it does no more than it was told. */
+/** Tests that the fault-injecting TCP proxy applies exactly the configured faults. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
@@ -8,7 +8,7 @@ import { TcpProxy, type LinkFault } from './tcp-proxy.ts';
 
 const source = '127.0.0.1';
 
-/** A server that sends back what it gets, a proxy before it, and a client's connection. */
+/** Sets up an echo server, a proxy in front of it and a client connection. */
 async function throughProxy(context: TestContext, fault?: LinkFault) {
   const sockets: Socket[] = [];
   const server = createServer({ allowHalfOpen: true }, (socket) => {
@@ -59,7 +59,7 @@ test('F2: a silent link passes nothing and tells nobody; healed, it resets what 
   proxy.setFault(source, { isSilent: true });
   client.write('lost');
   client.once('data', () => assert.fail('something passed'));
-  // A second connection opens, since the proxy takes it, and the first is not told anything.
+  // The proxy still accepts a second connection, and the first one sees no error.
   const other = connect({ host: source, port: proxy.port });
   await once(other, 'connect');
   assert.equal(client.destroyed, false);

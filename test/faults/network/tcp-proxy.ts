@@ -1,23 +1,23 @@
 /**
- * A TCP proxy that does to connections what networks do to them: holds bytes back, slices them, throttles them, resets the
- * connection, or falls silent (half-open: bytes are swallowed, and nobody is told).
+ * A TCP proxy that simulates network faults. It can delay, fragment or throttle data, reset the connection, or go silent
+ * (half-open: data is discarded without notifying either side).
  *
- * A fault is set by the address that a connection comes from, and holds for the connections that are there already. Bytes
- * keep their order; a direction that cannot be passed on is not read either, so that pressure goes back to the sender.
+ * Faults are set per source address and also apply to existing connections. Byte order is preserved. The proxy stops reading
+ * while it cannot forward, so backpressure reaches the sender.
  */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface LinkFault {
-  /** Every chunk is held back for a time between the two, milliseconds. */
+  /** Delays each chunk by a random time in this range. */
   readonly delayMs?: readonly [number, number];
-  /** Chunks are passed on in pieces of at most so many bytes. */
+  /** Forwards chunks in pieces of at most this size. */
   readonly sliceBytes?: number;
   readonly bytesPerSecond?: number;
-  /** Chance that a chunk is the connection's last: it is reset. */
+  /** The probability, per piece, that the connection is reset. */
   readonly resetChance?: number;
-  /** Bytes are swallowed, and the end of the connection is, too. */
+  /** Discards all data, and does not propagate a close. */
   readonly isSilent?: boolean;
 }
 
@@ -30,7 +30,7 @@ interface Pair {
   readonly source: string;
   readonly near: Socket;
   readonly far: Socket;
-  /** Bytes of it were swallowed: what came after them would be nonsense. */
+  /** True once data has been discarded. The stream is then corrupt and cannot resume. */
   hasHole: boolean;
 }
 
@@ -39,7 +39,7 @@ export class TcpProxy {
   readonly #random: () => number;
   readonly #server: Server;
   readonly #pairs = new Set<Pair>();
-  /** By the address that a connection comes from. */
+  /** The active faults, keyed by source address. */
   readonly #faults = new Map<string, LinkFault>();
 
   private constructor(target: ProxyTarget, random: () => number) {
@@ -48,7 +48,7 @@ export class TcpProxy {
     this.#server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => this.#accept(socket));
   }
 
-  /** Port 0 takes a free one. */
+  /** Starts a proxy. Port 0 selects a free port. */
   static async listen(
     listener: ProxyTarget,
     options: { readonly target: ProxyTarget; readonly random?: () => number },
@@ -62,12 +62,15 @@ export class TcpProxy {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Whether a silent link has swallowed anything of a connection that is still there. */
+  /** Whether any open connection has lost data to a silent fault. */
   get hasLostBytes(): boolean {
     return [...this.#pairs].some(({ hasHole }) => hasHole);
   }
 
-  /** undefined ends the fault; connections with a hole in them are then reset. */
+  /**
+   * Sets the fault for a source address, or clears it if undefined. Connections that lost data are reset once the link is no
+   * longer silent.
+   */
   setFault(source: string, fault: LinkFault | undefined): void {
     if (fault !== undefined) this.#faults.set(source, fault);
     else this.#faults.delete(source);
@@ -98,7 +101,7 @@ export class TcpProxy {
 
   async #carry(pair: Pair, from: Socket, to: Socket): Promise<void> {
     try {
-      // Its end must not take the other direction with it.
+      // Ending this direction must not close the other one.
       const chunks = from.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
       for await (const chunk of chunks) await this.#pass(pair, chunk, to);
       if (this.#faultOf(pair)?.isSilent === true) pair.hasHole = true;
@@ -112,7 +115,7 @@ export class TcpProxy {
     const { delayMs, sliceBytes = chunk.length } = this.#faultOf(pair) ?? {};
     if (delayMs !== undefined) await sleep(delayMs[0] + this.#random() * (delayMs[1] - delayMs[0]));
     for (let start = 0; start < chunk.length; start += sliceBytes) {
-      // Asked again for each piece: the link may have been healed, or broken further, meanwhile.
+      // Re-read the fault for each piece, because it may have changed in the meantime.
       const { isSilent = false, resetChance = 0, bytesPerSecond } = this.#faultOf(pair) ?? {};
       if (isSilent || pair.hasHole) {
         pair.hasHole = true;
@@ -129,7 +132,7 @@ export class TcpProxy {
     return this.#faults.get(source);
   }
 
-  /** One side is gone: the other learns of it, unless the link is silent. */
+  /** Propagates the close of one side to the other, unless the link is silent. */
   #onClosed(pair: Pair): void {
     if (this.#faultOf(pair)?.isSilent === true) {
       pair.hasHole = true;

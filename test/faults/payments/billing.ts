@@ -1,8 +1,8 @@
 /**
- * One of the manual's programs while it runs, with its bank and a reader of its three topics.
+ * Runs one of the manual's payment programs, with a fake bank and a consumer of its three topics.
  *
- * The bank refuses payment number n at its first n % 5 tries, so one in five ends in the dead letters. A program that ends is
- * started again, as whoever runs it would do.
+ * The bank rejects the first n % 5 attempts of payment n, so one payment in five ends up in the dead-letter topic. The program
+ * is restarted whenever it exits.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -41,7 +41,7 @@ export class Billing {
     process.on('exit', () => this.#child.kill('SIGKILL'));
   }
 
-  /** Of the reader. */
+  /** Returns the verifying consumer's position in the topic. */
   position(topic: string): number {
     return this.#consumer.position(topic, 0) ?? 0;
   }
@@ -57,7 +57,7 @@ export class Billing {
     const { file, args, env } = this.#command;
     const child = spawn(file, args, { env });
     child.stderr.on('data', (data: Buffer) => appendFileSync(this.#outputFile, data));
-    // It may end before it has its answer.
+    // The program may exit before it reads the bank's reply.
     child.stdin.on('error', () => undefined);
     createInterface(child.stdout).on('line', (line) => {
       appendFileSync(this.#outputFile, `${line}\n`);

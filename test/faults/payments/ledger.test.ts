@@ -1,11 +1,11 @@
-/** The check of the payments finds each kind of broken promise. */
+/** Tests that the payment checker detects each kind of violation. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { faultsOf, type Ledger, type Seen } from './ledger.ts';
 
 const seen = (payment: number, attempt: number, atMs: number): Seen => ({ payment, attempt, writtenMs: atMs, readMs: atMs + 5 });
 
-/** Payment 0 is paid at its second try, and payment 1 never. */
+/** Returns a valid ledger, in which payment 0 succeeds on its second attempt and payment 1 never does. */
 function kept(changes: Partial<Ledger> = {}): Ledger {
   return {
     ...{ delaysMs: [100], sent: 2, paid: [0], restarts: 0 },

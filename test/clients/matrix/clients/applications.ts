@@ -1,9 +1,9 @@
-/** Programs that use the clients on a large scale, each tried once for what its users have it for. */
+/** Applications built on Kafka clients, such as Streams and Connect. Each is tested with its typical use case. */
 import { fileURLToPath } from 'node:url';
 import type { Client, Command } from '../client.ts';
 import { javaDriver, javaRuntime, mavenLibraries } from './java.ts';
 
-/** They start JVMs, some of them twice, before the first feature works. */
+/** A long timeout, because these drivers start one or more JVMs before their first feature completes. */
 const patienceMs = 240_000;
 
 export const streams: Client = {
@@ -28,7 +28,7 @@ export const streams: Client = {
 export const connect: Client = {
   name: 'connect',
   title: 'Kafka Connect',
-  // Its exactly-once source starts a worker three times.
+  // The exactly-once source test starts a worker three times.
   patienceMs: 2 * patienceMs,
   features: [
     { name: 'source', title: 'file source', meaning: 'a distributed worker starts, and a file source is created over REST' },
@@ -90,7 +90,7 @@ export const spring: Client = {
   ],
 };
 
-/** What both of the following reach into, and Java 17 has closed. */
+/** The JDK internals that Spark and Flink access, which Java 17 encapsulates by default. */
 const opened = ['lang', 'lang.invoke', 'lang.reflect', 'io', 'net', 'nio', 'util', 'util.concurrent', 'util.concurrent.atomic']
   .map((name) => `java.${name}`)
   .concat('sun.nio.ch', 'sun.nio.cs', 'sun.security.action', 'sun.util.calendar')
@@ -116,7 +116,7 @@ export const spark: Client = {
   ],
 };
 
-/** Each release of the connector is for one series of Flink. */
+/** The Kafka connector version for each Flink version. Each connector release targets one Flink series. */
 const flinkConnectors = new Map([
   ['1.20.5', '3.4.0-1.20'],
   ['2.0.2', '4.0.1-2.0'],

@@ -1,4 +1,4 @@
-/** Clients in Go: each driver is built with one version of its client. */
+/** The Go clients in the matrix. A driver is built for each client version. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cached, driverSources, fingerprint } from '../cache.ts';
@@ -6,7 +6,7 @@ import { failsWithKafkaToo, type Client, type Command } from '../client.ts';
 import { assignedGroups, plainFeatures } from '../features.ts';
 import { build, install, outputOf } from '../run-program.ts';
 
-/** The module for administration is released by itself. */
+/** The kadm version for each franz-go version. The admin module is versioned separately. */
 const kadmOf = new Map([
   ['1.6.0', '1.2.0'],
   ['1.15.3', '1.10.0'],
@@ -56,18 +56,18 @@ export const kafkaGo: Client = {
   ],
 };
 
-/** Not in the matrix, because it speaks to the registry only. */
+/** Installs franz-go's schema registry client. It is not in the matrix, because it only talks to the registry. */
 export function installFranzRegistry(version: string): Promise<Command> {
   const encodings = ['github.com/hamba/avro/v2@v2.31.0', 'google.golang.org/protobuf@v1.36.12'];
   return buildDriver(['franz_registry.go'], version, [`github.com/twmb/franz-go/pkg/sr@v${version}`, ...encodings]);
 }
 
-/** It moved in 2023. */
+/** Sarama's module path moved from Shopify to IBM in 2023. */
 function saramaModule(version: string): string {
   return Number(version.split('.')[1]) < 40 ? 'github.com/Shopify/sarama' : 'github.com/IBM/sarama';
 }
 
-/** `kgo.ServerSideBalancer` is new there. */
+/** Whether this franz-go version has `kgo.ServerSideBalancer`. */
 function hasServerSide(version: string): boolean {
   return Number(version.split('.')[1]) >= 22;
 }

@@ -1,4 +1,4 @@
-/** Apache Kafka's own Java client, from the first version that Kafka 4 still serves. */
+/** Apache Kafka's Java client, starting from the oldest version that Kafka 4 supports. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { javaVersion } from '../../../peer/java.ts';
@@ -47,9 +47,9 @@ function installClient(version: string): Promise<Command> {
 
 export interface JavaDriver {
   readonly name: string;
-  /** As `group:name:version`. */
+  /** Maven coordinates, as `group:name:version`. */
   readonly artifacts: readonly string[];
-  /** The class with `main`, of a file of the same name. */
+  /** The driver's main class, which is also the name of its source file. */
   readonly driver: string;
   readonly flags?: readonly string[];
 }
@@ -70,7 +70,7 @@ export function javaRuntime(): string {
   return `Java ${javaVersion().replace(/\..*/, '')}`;
 }
 
-/** A directory with the jars of these artifacts and of all that they need. */
+/** Returns a directory with the jars of these artifacts and their transitive dependencies. */
 export function mavenLibraries(name: string, artifacts: readonly string[]): Promise<string> {
   return cached(`java/${name}/libs`, async (directory) => {
     const pom = join(directory, 'pom.xml');

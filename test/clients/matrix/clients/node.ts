@@ -1,4 +1,4 @@
-/** Clients in JavaScript, on the Node.js that runs this. */
+/** The JavaScript clients in the matrix. They run on the current Node.js. */
 import { fileURLToPath } from 'node:url';
 import { cached } from '../cache.ts';
 import { failsWithKafkaToo, type Client, type Command } from '../client.ts';
@@ -42,7 +42,7 @@ export const nodeRdkafka: Client = {
   versions: [{ version: '3.6.1', year: 2026, lacks: { zstd: 'only where it is compiled beside the headers of libzstd' } }],
 };
 
-/** Not in the matrix, because it speaks to the registry only. */
+/** Installs Confluent's schema registry client. It is not in the matrix, because it only talks to the registry. */
 export function installConfluentRegistry(version: string): Promise<Command> {
   return installPackages(`@confluentinc/schemaregistry@${version}`, '../drivers/confluent-registry.js');
 }

@@ -1,6 +1,6 @@
 /**
- * Clients in Python. Each version runs on a Python of its time, from the PATH or from pyenv, with its packages in a
- * directory of their own.
+ * The Python clients in the matrix. Each version runs on a contemporary Python, from PATH or pyenv, and has a separate package
+ * directory.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
@@ -12,7 +12,7 @@ import type { Client, Command } from '../client.ts';
 import { assignedGroups, plainFeatures } from '../features.ts';
 import { install } from '../run-program.ts';
 
-/** Pythons for which a version has wheels, best first. */
+/** The Python versions for which each client version has wheels, in order of preference. */
 const pythonsOf = new Map([
   ['confluent-kafka 0.11.6', ['3.7', '3.6']],
   ['confluent-kafka 1.0.1', ['3.7', '3.6']],
@@ -43,7 +43,7 @@ export const confluent: Client = {
   ],
 };
 
-/** What both of the following need for the codecs beside gzip, each in the newest version that their Python has. */
+/** The packages that kafka-python and aiokafka need for codecs other than gzip. The newest compatible version is installed. */
 const codecs = ['python-snappy', 'lz4', 'zstandard', 'cramjam'];
 
 export const kafkaPython: Client = {
@@ -73,7 +73,7 @@ export const aiokafka: Client = {
   ],
 };
 
-/** Up to 0.8 aiokafka used parts of kafka-python, as that was then. */
+/** Up to 0.8, aiokafka depended on the kafka-python of its time. */
 function kafkaPythonFor(version: string): string[] {
   return version === '0.7.2' ? ['kafka-python==2.0.2'] : [];
 }
@@ -104,7 +104,7 @@ function findPython(wanted: readonly string[]): { python: string; series: string
   throw new MissingProgramError(`no Python ${wanted.join(' or ')}`, 'have one in PATH, or install one with pyenv');
 }
 
-/** Looked at by its exit code, for a shim of pyenv's is there also when the version is not chosen. */
+/** Checks the exit code, because a pyenv shim exists even if its Python version is not selected. */
 function isRunning(python: string): boolean {
   return spawnSync(python, ['-c', 'import pip'], { stdio: 'ignore' }).status === 0;
 }

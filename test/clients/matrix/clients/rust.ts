@@ -1,4 +1,4 @@
-/** Clients in Rust: the driver is built with one version of its crate, which brings and compiles its own librdkafka. */
+/** The Rust clients in the matrix. The driver is built for each crate version, which bundles and compiles librdkafka. */
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cached, driverSources, fingerprint } from '../cache.ts';

@@ -1,4 +1,4 @@
-/** Writes and reads orders with Confluent's serializers for Node.js; schema-clients.test.ts describes the commands. */
+/** Writes and reads orders with Confluent's serializers for Node.js. The commands are described in schema-clients.test.ts. */
 import { evolvingSchemas, readWithNewSchema } from '../../evolving-schemas.ts';
 import { requireClient } from './trying.ts';
 
@@ -16,7 +16,7 @@ type Serializer = Serde<{ serialize(topic: string, order: object): Promise<Buffe
 type Deserializer = Serde<{ deserialize(topic: string, record: Buffer): Promise<Order> }>;
 type Prefix = 'Avro' | 'Json' | 'Protobuf';
 
-/** The packages are installed for this test only, so their own types are not at hand. */
+/** The packages are installed only when the test runs, so their type declarations are not available at compile time. */
 const confluent = requireClient('@confluentinc/schemaregistry') as {
   readonly SchemaRegistryClient: new (config: { readonly baseURLs: readonly string[] }) => RegistryClient;
   readonly SerdeType: { readonly VALUE: number };
@@ -53,7 +53,10 @@ async function serialize(version: number, order: Order): Promise<string> {
   return (await serializer.serialize(topic, order)).toString('base64');
 }
 
-/** Its users have generated code and no text: the serializer registers the descriptor by itself. */
+/**
+ * Serializes a Protobuf message. Applications use generated code rather than schema text, so the serializer registers the
+ * descriptor.
+ */
 async function serializeMessage(version: number, order: Order): Promise<string> {
   const [int32, string, optional] = [5, 9, 1];
   const field = [
@@ -69,6 +72,6 @@ async function serializeMessage(version: number, order: Order): Promise<string> 
 async function read(): Promise<Order[]> {
   const deserializer = new confluent[`${prefix}Deserializer`](client, VALUE, { useLatestVersion: true, validate: true });
   const orders = await Promise.all(given.map((record) => deserializer.deserialize(topic, Buffer.from(record, 'base64'))));
-  // Only Avro's deserializer fills in what the writer did not know.
+  // Only the Avro deserializer fills in defaults for fields that the writer's schema lacks.
   return orders.map(({ id, note }) => ({ id, ...(format === 'AVRO' ? note !== undefined && { note } : { note: note ?? '' }) }));
 }

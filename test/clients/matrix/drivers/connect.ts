@@ -1,4 +1,4 @@
-/** Tries Kafka Connect as it runs in production: a distributed worker, driven over its REST interface. */
+/** Tests Kafka Connect as it runs in production: a distributed worker, controlled through its REST API. */
 import { deepEqual } from 'node:assert/strict';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ const [port] = await freePorts(1);
 const address = `http://127.0.0.1:${port}`;
 const converter = 'org.apache.kafka.connect.storage.StringConverter';
 let worker = newWorker(prefix, {});
-/** That a worker copies before it is killed. */
+/** The number of lines that each worker copies before it is killed. */
 const linesEach = 50;
 const source = join(workPlace, 'source.txt');
 const sink = join(workPlace, 'sink.txt');
@@ -31,7 +31,7 @@ await tryFeatures({
     await until('the lines in the sink', () => linesOf(sink) === 'one\ntwo\n');
   },
   restart: async () => {
-    // Both offsets must be on their way to the cluster before the worker dies, or lines would rightly come twice.
+    // Wait for both offset commits before killing the worker. Otherwise duplicate lines would be legitimate.
     await untilCommitted('source');
     await untilCommitted('sink');
     await worker.kill();
@@ -54,9 +54,9 @@ function newWorker(name: string, settings: Readonly<Record<string, string>>): Wo
     'key.converter': converter,
     'value.converter': converter,
     'offset.flush.interval.ms': '500',
-    // Else it reads every class there is, which takes most of its start.
+    // Avoids scanning the whole classpath, which dominates the startup time.
     'plugin.discovery': 'service_load',
-    // So long is a worker missed that was killed.
+    // The time until a killed worker is removed from the group.
     'session.timeout.ms': '6000',
     'heartbeat.interval.ms': '2000',
     listeners: address,
@@ -65,15 +65,16 @@ function newWorker(name: string, settings: Readonly<Record<string, string>>): Wo
 }
 
 /**
- * Each line is a transaction, and lines come all the time while the worker is killed: each must be there once, in order.
+ * Tests the exactly-once source. Each line is one transaction, and lines are appended continuously while the worker is killed.
+ * Every line must arrive exactly once and in order.
  *
- * They come until the end, too: with a batch size of one, the source keeps the lines that it has read ahead until the file grows.
+ * Lines keep coming until the end, because with a batch size of one, the source holds back buffered lines until the file grows.
  */
 async function copyExactlyOnce(): Promise<void> {
   await worker.kill();
   worker = newWorker(`${prefix}-exact`, {
     'exactly.once.source.support': 'enabled',
-    // A worker serves once the transactions are over that were open when the last one was killed.
+    // A new worker starts serving only after the killed worker's open transactions have ended.
     'producer.transaction.timeout.ms': '10000',
   });
   worker.start();
@@ -105,7 +106,7 @@ async function copyExactlyOnce(): Promise<void> {
   for (let kills = 0; kills < 2; kills++) {
     await untilCopied(read.length + linesEach);
     await worker.kill();
-    // What it has committed; all that follows is the next worker's.
+    // Drain what the killed worker committed, so that all later records are from its successor.
     while ((await poll()) > 0);
     worker.start();
   }
@@ -119,7 +120,7 @@ async function copyExactlyOnce(): Promise<void> {
   await cluster.close();
 }
 
-/** JVMs start slowly, and members of a group that were killed are missed after their session's timeout. */
+/** Waits with a long timeout, because JVMs start slowly and killed group members expire only after the session timeout. */
 function until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
   return untilWithin(what, isDone, 120_000);
 }
@@ -146,7 +147,10 @@ async function create(name: string, config: Readonly<Record<string, string>>): P
   });
 }
 
-/** Connectors' offsets are there to be read since Kafka 3.5; before that the interval of their commits must have passed. */
+/**
+ * Waits until the connector has committed offsets. The offsets endpoint exists only since Kafka 3.5; older workers rely on the
+ * commit interval having passed.
+ */
 async function untilCommitted(name: string): Promise<void> {
   await until(`the offsets of the ${name}`, async () => {
     const answer = await fetch(`${address}/connectors/${name}/offsets`);

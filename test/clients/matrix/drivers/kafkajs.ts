@@ -1,4 +1,4 @@
-/** Tries features of one version of kafkajs. */
+/** The matrix driver for kafkajs. */
 import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import { nodeCodecs } from '@jackdaw/broker';
 import { codecLz4, codecZstd } from '@jackdaw/protocol';
@@ -40,7 +40,10 @@ await tryFeatures({
 await Promise.allSettled([...open].map((one) => one.disconnect()));
 process.exit(0);
 
-/** kafkajs leaves all but gzip to its users: here the package that its guide names for snappy, and the broker's own codecs. */
+/**
+ * Registers a codec and tests a round trip. kafkajs has only gzip built in, so snappy uses the package from its guide, and LZ4
+ * and zstd use the broker's implementations.
+ */
 async function withCodec(topic: string, type: OwnCodec): Promise<void> {
   const own = type === CompressionTypes.LZ4 ? codecLz4 : codecZstd;
   CompressionCodecs[type] =
@@ -90,7 +93,7 @@ async function transactions(topic: string): Promise<void> {
     (await readAll(topic, 2)).map(({ message }) => String(message.value)),
     ['committed', 'newer'],
   );
-  // Version 1 takes one topic, version 2 takes several.
+  // kafkajs 1.x takes `topic`, and 2.x takes `topics`.
   const both = { groupId: topic, topic, topics: [topic] };
   await until('the offset of the last commit', async () =>
     JSON.stringify(await admin.fetchOffsets(both)).includes('"offset":"4"'),
@@ -118,7 +121,7 @@ async function headers(topic: string): Promise<void> {
 interface Member {
   readonly consumer: kafkajs.Consumer;
   readonly read: Set<string>;
-  /** How many partitions it has. */
+  /** The number of partitions assigned to this member. */
   assigned: number;
 }
 
@@ -205,7 +208,7 @@ async function deleteRecords(topic: string): Promise<void> {
   if (admin.deleteTopicRecords === undefined) throw new AbsentError();
   await create(topic, 1);
   await produce(topic, [{ value: 'a' }, { value: 'b' }, { value: 'c' }]);
-  // It looks for the leader in metadata that only another call fetches.
+  // deleteTopicRecords looks up the leader in cached metadata, which this call loads.
   await admin.fetchTopicOffsets(topic);
   await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '2' }] });
   equal(String((await readAll(topic, 1))[0]?.message.value), 'c');

@@ -1,6 +1,6 @@
 /**
- * Tries MirrorMaker 2 from the cluster under test to a second one, which is started here: with the file that the manual gives to
- * those who move a cluster, in docs/coming-from-kafka.md.
+ * Tests MirrorMaker 2 from the cluster under test to a second cluster that this driver starts. It uses the properties file from
+ * the migration guide, docs/coming-from-kafka.md.
  */
 import { deepEqual } from 'node:assert/strict';
 import { nodeCodecs } from '@jackdaw/broker';
@@ -17,10 +17,10 @@ const mirror = new Worker('org.apache.kafka.connect.mirror.MirrorMaker', {
   ...propertiesOfTheManual(),
   'kafka.bootstrap.servers': bootstrap.join(','),
   'jackdaw.bootstrap.servers': target.bootstrapServers,
-  // Other tests use the cluster too.
+  // Mirror only this driver's topics and groups, because other tests share the cluster.
   'kafka->jackdaw.topics': `${prefix}.*`,
   'kafka->jackdaw.groups': `${prefix}.*`,
-  // No minutes between two looks.
+  // Shorten the sync intervals, which default to minutes.
   'kafka->jackdaw.offset.lag.max': '0',
   'sync.group.offsets.interval.seconds': '1',
   'emit.checkpoints.interval.seconds': '1',
@@ -59,7 +59,7 @@ function propertiesOfTheManual(): Record<string, string> {
   return Object.fromEntries([...text.matchAll(/^([^#\s]+) = (.*)$/gm)].map(([, name = '', value = '']) => [name, value]));
 }
 
-/** JVMs start slowly, and members of a group that were killed are missed after their session's timeout. */
+/** Waits with a long timeout, because JVMs start slowly and killed group members expire only after the session timeout. */
 function until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
   return untilWithin(what, isDone, 120_000);
 }
@@ -70,7 +70,7 @@ async function produce(values: readonly string[]): Promise<void> {
   await producer.close();
 }
 
-/** At least once is what MirrorMaker promises: after a kill, records may come again. */
+/** Waits until the values have been mirrored. Duplicates are allowed, because MirrorMaker delivers at least once. */
 async function untilMirrored(values: readonly string[]): Promise<void> {
   const read = new Set<string>();
   await until(`${values.join(', ')} on the other side`, async () => {
@@ -80,7 +80,7 @@ async function untilMirrored(values: readonly string[]): Promise<void> {
       consumer.assign([{ topic, partition: 0, start: 'earliest' }]);
       for (const { value } of await consumer.poll(1_000)) read.add(Buffer.from(value ?? []).toString());
     } catch (error) {
-      // Until the topic is there.
+      // The topic may not exist yet.
       if (!(error instanceof KafkaError)) throw error;
     } finally {
       await consumer.close();

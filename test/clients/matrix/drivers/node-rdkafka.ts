@@ -1,4 +1,4 @@
-/** Tries features of one version of node-rdkafka, through the part of its callback interface that is written down here. */
+/** The matrix driver for node-rdkafka. The part of its callback API that the driver uses is declared here. */
 import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { AbsentError, bootstrap, prefix, requireClient, tryFeatures, until } from './trying.ts';
 

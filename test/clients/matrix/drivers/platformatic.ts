@@ -1,4 +1,4 @@
-/** Tries features of one version of @platformatic/kafka. */
+/** The matrix driver for @platformatic/kafka. */
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import type * as platformatic from '@platformatic/kafka';
 import { AbsentError, bootstrap, requireClient, tryFeatures, until } from './trying.ts';
@@ -62,7 +62,7 @@ async function headers(topic: string): Promise<void> {
 interface Member {
   readonly consumer: TextConsumer;
   readonly read: Set<string>;
-  /** How many partitions it has. */
+  /** The number of partitions assigned to this member. */
   assigned: number;
 }
 
@@ -164,7 +164,7 @@ function newConsumer(groupId: string): TextConsumer {
   return new Consumer({ ...connection, groupId, deserializers: stringDeserializers, maxWaitTime: 100, heartbeatInterval: 300 });
 }
 
-/** Forced: it does not wait for its streams to be read to their end. */
+/** Force-closes the consumer, without waiting for its streams to drain. */
 function closed(consumer: TextConsumer): Promise<void> {
   return new Promise((resolve, reject) => {
     consumer.close(true, (error) => (error instanceof Error ? reject(error) : resolve()));

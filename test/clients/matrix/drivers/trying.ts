@@ -1,25 +1,25 @@
-/** What the drivers in TypeScript share: the arguments, one JSON line for each feature, waiting for a condition. */
+/** Shared code of the TypeScript drivers: argument parsing, one JSON result line per feature, and waiting for conditions. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Outcome } from '../client.ts';
 
 const [, , bootstrapServers = '', given = '', ...wanted] = process.argv;
 
-/** What names of topics and groups begin with. */
+/** The prefix for topic and group names. */
 export const prefix = given;
 export const bootstrap: readonly string[] = bootstrapServers.split(',');
 
-/** Of a cluster with logins (`--secure`), else null. */
+/** The credentials when running with `--secure`, and otherwise null. */
 export const login = loginOf(process.env);
 
 function loginOf({ MATRIX_CA: file, MATRIX_USER: username = '', MATRIX_PASSWORD: password = '' }: NodeJS.ProcessEnv) {
   return file === undefined ? null : { ca: readFileSync(file, 'utf8'), username, password };
 }
 
-/** From the directory in which the version under test is installed: the driver runs there. */
+/** Loads modules from the working directory, where the client version under test is installed. */
 export const requireClient = createRequire(`${process.cwd()}/`);
 
-/** This version of the client has no such feature. */
+/** Thrown by a driver if its client version does not have the feature. */
 export class AbsentError extends Error {
   constructor(why = 'not in this version') {
     super(why);

@@ -1,6 +1,6 @@
 /**
- * Programs that run for long and talk to the cluster, such as Kafka Connect's workers: started with a file of properties,
- * killed, and started again. They end with the driver, whose process group is theirs.
+ * Starts, kills and restarts long-running Java programs, such as Kafka Connect workers, from a properties file. They share the
+ * driver's process group, so they are killed with it.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,7 +8,7 @@ import { openSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Files of this driver: the runner gives each a directory for what is temporary, and removes it. */
+/** The driver's temporary directory, which the runner creates and removes. */
 export const workPlace = tmpdir();
 
 export class Worker {
@@ -17,7 +17,7 @@ export class Worker {
   readonly #log: string;
   #child: ChildProcess | null = null;
 
-  /** A class of the jars in `CLIENT_LIBS` that takes a file of properties. */
+  /** `className` is a main class in the `CLIENT_LIBS` jars that takes a properties file as its argument. */
   constructor(className: string, properties: Readonly<Record<string, string>>) {
     const name = className.split('.').at(-1);
     this.#className = className;
@@ -41,7 +41,7 @@ export class Worker {
     await once(child, 'exit');
   }
 
-  /** What it says of its end, if it has ended by itself. */
+  /** Throws if the worker has exited unexpectedly, with the last error from its log. */
   expectRunning(): void {
     if (this.#child?.exitCode === null) return;
     const errors = readFileSync(this.#log, 'utf8')
