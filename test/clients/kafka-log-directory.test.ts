@@ -21,7 +21,7 @@ const firstMs = 1_700_000_000_000;
 const perCodec = 40;
 
 for (const shutdown of ['a clean', 'an unclean'] as const) {
-  test(`a directory that Kafka wrote is read whole after ${shutdown} shutdown`, async () => {
+  test(`a partition directory written by Kafka is fully readable after ${shutdown} shutdown`, async () => {
     const directory = mkdtempSync(join(tmpdir(), 'jackdaw-kafka-log-'));
     try {
       cpSync(written, join(directory, 'made-by-kafka-0'), { recursive: true });

@@ -21,7 +21,7 @@ async function bankAnswers(payment) {
 }
 `;
 
-test('payments that fail are tried again after each delay, by the program of the manual', async (context) => {
+test('the documented example retries failed payments after each delay', async (context) => {
   const retries = {
     'jackdaw.retry.to': 'payments',
     'jackdaw.retry.delays': '100,200,300',

@@ -16,7 +16,7 @@ before(async () => {
 after(() => cluster.stop());
 
 for (const [type, [old, withNote, incompatible]] of evolvingSchemas) {
-  test(`${type}: records of two versions are written at one broker and read at another`, async () => {
+  test(`${type}: two schema versions are written through one broker and read through another`, async () => {
     const writer = new SchemaRegistry({ host: registryUrl(cluster, 1) });
     const reader = new SchemaRegistry({ host: registryUrl(cluster, 3) });
     const subject = `${type}-value`;

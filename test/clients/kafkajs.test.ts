@@ -68,7 +68,7 @@ test('topics are created, described, extended and deleted', async () => {
   await cluster.waitFor('the topic is gone', async () => !(await admin.listTopics()).includes(topic));
 });
 
-test('configs of a topic are altered and read back with their sources', async () => {
+test('topic configs are altered and read back with their sources', async () => {
   const topic = 'admin-configs';
   await cluster.createTopic(topic, { configs: { 'max.message.bytes': '2000000' } });
   const resource = { type: ConfigResourceTypes.TOPIC, name: topic };
@@ -92,7 +92,7 @@ test('the cluster is described with its brokers, controller and id', async () =>
   assert.ok(described.clusterId.length > 0);
 });
 
-test('every codec keeps keys, values, headers and timestamps', async () => {
+test('every codec preserves keys, values, headers and timestamps', async () => {
   const codecs = [
     CompressionTypes.None,
     CompressionTypes.GZIP,
@@ -128,7 +128,7 @@ test('every codec keeps keys, values, headers and timestamps', async () => {
   }
 });
 
-test('B15: a compacted topic is read past what is gone, in small fetches, too', async () => {
+test('B15: a consumer skips the gaps in a compacted topic, even with small fetches', async () => {
   await createCompacted(cluster, 'compacted');
   const isAtEnd = (read: readonly ReadMessage[]): boolean => read.at(-1)?.value?.toString() === lastValue;
   const messages = await readUntil('compacted', isAtEnd, smallFetchBytes);
@@ -136,7 +136,7 @@ test('B15: a compacted topic is read past what is gone, in small fetches, too', 
   assert.deepEqual(new Map(messages.map(({ key, value }) => [key?.toString(), value?.toString()])), newestValues);
 });
 
-test('tombstones and empty values are told apart', async () => {
+test('tombstones are distinguished from empty values', async () => {
   await cluster.createTopic('tombstones');
   const producer = await connected(kafka.producer());
   const messages = [
@@ -157,7 +157,7 @@ test('tombstones and empty values are told apart', async () => {
   );
 });
 
-test('900 KiB pass, and more than the limit is MESSAGE_TOO_LARGE', async () => {
+test('a 900 KiB record is accepted, and one above the limit fails with MESSAGE_TOO_LARGE', async () => {
   await cluster.createTopic('big');
   const producer = await connected(kafka.producer());
   const value = Buffer.from(Array.from({ length: 900 * 1024 }, (_, i) => (i * 31) & 0xff));
@@ -171,7 +171,7 @@ test('900 KiB pass, and more than the limit is MESSAGE_TOO_LARGE', async () => {
   assert.ok(message?.value?.equals(value));
 });
 
-test('an idempotent producer and every level of acknowledgement', async () => {
+test('records are produced with idempotence and with every acks setting', async () => {
   const topic = 'acks';
   await cluster.createTopic(topic);
   const idempotent = await connected(kafka.producer({ idempotent: true, maxInFlightRequests: 1 }));
@@ -200,7 +200,7 @@ test('the same key goes to the same partition', async () => {
   assert.ok([...partitionsOf.values()].every(({ size }) => size === 1));
 });
 
-test('offsets by time, deleted records and their new start', async () => {
+test('offsets are found by timestamp, and deleting records advances the log start offset', async () => {
   const topic = 'times';
   await cluster.createTopic(topic);
   const producer = await connected(kafka.producer());
@@ -212,7 +212,7 @@ test('offsets by time, deleted records and their new start', async () => {
   assert.deepEqual(await admin.fetchTopicOffsets(topic), [{ partition: 0, offset: '10', high: '10', low: '6' }]);
 });
 
-test('D5: a group of two, three and one members reads every record and no partition has two owners', async () => {
+test('D5: a group resized to two, three and one members reads every record, with one owner per partition', async () => {
   const [topic, groupId] = ['rebalance', 'rebalance'];
   await cluster.createTopic(topic, { partitions: 6 });
   const producer = await connected(kafka.producer());
@@ -241,7 +241,7 @@ test('D5: a group of two, three and one members reads every record and no partit
   assert.ok(!(await admin.listGroups()).groups.some((listed) => listed.groupId === groupId));
 });
 
-test('D2: commits are fetched again with their metadata, reset, and a seek goes where it says', async () => {
+test('D2: offsets are committed with metadata, fetched and reset, and seek moves the position', async () => {
   const [topic, groupId] = ['commits', 'commits'];
   await cluster.createTopic(topic);
   const producer = await connected(kafka.producer());
@@ -265,7 +265,7 @@ test('D2: commits are fetched again with their metadata, reset, and a seek goes 
   assert.equal(reset[0]?.partitions[0]?.offset, '0');
 });
 
-test('topics come to be when a producer or a consumer names them', async () => {
+test('topics are auto-created by producers and consumers', async () => {
   const producer = await connected(kafka.producer());
   await producer.send({ topic: 'named-by-a-producer', messages: [{ value: 'first' }] });
   assert.equal((await readAll('named-by-a-producer', 1))[0]?.value?.toString(), 'first');
@@ -276,7 +276,7 @@ test('topics come to be when a producer or a consumer names them', async () => {
   await producer.disconnect();
 });
 
-test('C8, C12: records and offsets of a transaction count once it is committed, and never when it is aborted', async () => {
+test('C8, C12: records and offsets of a transaction are visible after a commit and never after an abort', async () => {
   const [topic, copies, groupId] = ['originals', 'copies', 'copying'];
   for (const name of [topic, copies]) await cluster.createTopic(name, { partitions: 2 });
   const offset = async (): Promise<string | undefined> => {
@@ -300,7 +300,7 @@ test('C8, C12: records and offsets of a transaction count once it is committed, 
   assert.deepEqual(read.map(({ value }) => Number(value?.toString())).toSorted(ascending), [1, 1, 3, 3]);
 });
 
-test('C15: of two producers with one transactional id, the newer one goes on and the older one is fenced', async () => {
+test('C15: a new producer fences an older one with the same transactional id', async () => {
   const topic = 'one-id';
   await cluster.createTopic(topic);
   const [older, newer] = [await connected(transactional('twice')), await connected(transactional('twice'))];
@@ -317,7 +317,7 @@ test('C15: of two producers with one transactional id, the newer one goes on and
   await Promise.all([older.disconnect(), newer.disconnect()]);
 });
 
-test('A21: a leader killed under traffic loses nothing that was acknowledged', async () => {
+test('A21: no acknowledged record is lost when the leader is killed under load', async () => {
   const topic = 'failover';
   await cluster.createTopic(topic, { configs: { 'min.insync.replicas': '2' } });
   const producer = await connected(kafka.producer({ idempotent: true, maxInFlightRequests: 1 }));

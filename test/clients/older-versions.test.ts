@@ -53,7 +53,7 @@ async function committed(groupId: string, version: number): Promise<{ committedO
   return topics[0]?.partitions[0];
 }
 
-test('a consumer finds where the topic begins and ends, in a list of one', async () => {
+test('ListOffsets v0 returns the earliest and latest offsets as single-element lists', async () => {
   await cluster.produce(
     topic,
     ['a', 'b', 'c'].map((value) => ({ value })),
@@ -62,7 +62,7 @@ test('a consumer finds where the topic begins and ends, in a list of one', async
   assert.deepEqual(await oldOffsets(latest), [3]);
 });
 
-test('it commits, and finds its offset again; version 0 does so without members', async () => {
+test('offsets committed with OffsetCommit v0 and v1 can be fetched again', async () => {
   const coordinator = { request: findCoordinatorRequest, response: findCoordinatorResponse, version: 0, body: { key: 'g' } };
   await cluster.waitFor('a coordinator', async () => (await connection.request(coordinator)).errorCode === ErrorCode.NONE);
   for (const version of [0, 1]) {
@@ -80,7 +80,7 @@ test('it commits, and finds its offset again; version 0 does so without members'
   assert.equal((await committed('unseen', 1))?.errorCode, ErrorCode.NONE);
 });
 
-test('a client that is older than the record format has its connection closed', async () => {
+test('a Produce request that predates record format v2 closes the connection', async () => {
   const older = await RawConnection.open(Number(cluster.bootstrapServers.split(':')[1]));
   const body = { acks: 1, timeoutMs: 1_000, topicData: [] };
   const request = { ...produceRequest, versions: [0, 13] as const };

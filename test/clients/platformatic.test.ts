@@ -71,14 +71,14 @@ test('topics are created, extended, emptied and deleted', async () => {
   await cluster.waitFor('the topic is gone', async () => !(await admin.listTopics()).includes(name));
 });
 
-test('B15: a compacted topic is read past what is gone, in small fetches, too', async () => {
+test('B15: a consumer skips the gaps in a compacted topic, even with small fetches', async () => {
   await createCompacted(cluster, 'compacted');
   const messages = await readUntil('compacted', (read) => read.at(-1)?.value === lastValue, smallFetchBytes);
   assert.ok(messages.length <= mostLeft);
   assert.deepEqual(new Map(messages.map(({ key, value }) => [key, value])), newestValues);
 });
 
-test('configs are described and altered, whole and by the entry', async () => {
+test('configs are described, and altered both fully and incrementally', async () => {
   const resourceName = 'admin-configs';
   const resource = { resourceType: ConfigResourceTypes.TOPIC, resourceName };
   await admin.createTopics({ topics: [resourceName], configs: [{ name: 'max.message.bytes', value: '2000000' }] });
@@ -108,7 +108,7 @@ test('log directories and coordinators are found', async () => {
   assert.ok([1, 2, 3].includes(coordinator?.nodeId ?? -1));
 });
 
-test('every codec keeps keys, values, headers and timestamps', async () => {
+test('every codec preserves keys, values, headers and timestamps', async () => {
   const codecs = Object.entries(compressionsAlgorithms).flatMap(([name, { available }]) => (available ? [name] : []));
   assert.ok(codecs.length >= 4, codecs.join());
   await cluster.createTopic('codecs');
@@ -134,7 +134,7 @@ test('every codec keeps keys, values, headers and timestamps', async () => {
   }
 });
 
-test('900 KiB pass, and more than the limit is MESSAGE_TOO_LARGE', async () => {
+test('a 900 KiB record is accepted, and one above the limit fails with MESSAGE_TOO_LARGE', async () => {
   await cluster.createTopic('big');
   const producer = newProducer();
   const value = 'abcdefgh'.repeat((900 * 1024) / 8);
@@ -145,7 +145,7 @@ test('900 KiB pass, and more than the limit is MESSAGE_TOO_LARGE', async () => {
   assert.equal((await readAll('big', 1))[0]?.value, value);
 });
 
-test('tombstones, an idempotent producer and every level of acknowledgement', async () => {
+test('records and tombstones are produced with idempotence and with every acks setting', async () => {
   const topic = 'acks';
   await cluster.createTopic(topic);
   const producer = newProducer({ idempotent: true });
@@ -193,7 +193,7 @@ test('the same key goes to the same partition, and offsets are found by time', a
   await closed(consumer);
 });
 
-test('D5: a group of two, three and one members reads every record and no partition has two owners', async () => {
+test('D5: a group resized to two, three and one members reads every record, with one owner per partition', async () => {
   const topic = 'rebalance';
   await cluster.createTopic(topic, { partitions: 6 });
   const group = new GroupRecord(6);
@@ -224,7 +224,7 @@ test('D5: a group of two, three and one members reads every record and no partit
   assert.ok(!(await admin.listGroups()).has('rebalance'));
 });
 
-test('D2: commits are fetched again, altered and deleted by the admin, and the next member begins there', async () => {
+test('D2: committed offsets are fetched, altered and deleted, and the next member resumes from them', async () => {
   const [topic, groupId] = ['commits', 'commits'];
   await cluster.createTopic(topic);
   const producer = newProducer();
@@ -255,7 +255,7 @@ test('D2: commits are fetched again, altered and deleted by the admin, and the n
   await admin.deleteConsumerGroupOffsets({ groupId, topics: [{ name: topic, partitionIndexes: [0] }] });
 });
 
-test('topics come to be when a producer or a consumer names them', async () => {
+test('topics are auto-created by producers and consumers', async () => {
   const producer = newProducer({ autocreateTopics: true });
   await producer.send({ messages: [{ topic: 'named-by-a-producer', value: 'first' }] });
   assert.equal((await readAll('named-by-a-producer', 1))[0]?.value, 'first');
@@ -266,7 +266,7 @@ test('topics come to be when a producer or a consumer names them', async () => {
   await producer.close();
 });
 
-test('A21: a leader killed under traffic loses nothing that was acknowledged', async () => {
+test('A21: no acknowledged record is lost when the leader is killed under load', async () => {
   const topic = 'failover';
   await cluster.createTopic(topic, { configs: { 'min.insync.replicas': '2' } });
   // This client retries only against the same broker, so the application must resend after a metadata refresh.

@@ -39,7 +39,7 @@ after(() => cluster.stop());
 
 for (const { name, title, installed } of clients) {
   for (const [format, schemas] of evolvingSchemas) {
-    test(`${title}, ${format}: records of two versions are written at one broker and read at another`, async (context) => {
+    test(`${title}, ${format}: two schema versions are written via one broker and read via another`, async (context) => {
       const driver = await installed;
       if (driver instanceof MissingProgramError) {
         context.skip(`SKIPPED: ${driver.message}`);

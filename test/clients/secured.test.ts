@@ -67,18 +67,18 @@ async function expectLine(of: TestCluster, line: RegExp): Promise<void> {
   assert.equal(found.length, 1, found.join('\n'));
 }
 
-test('whoever has the password of the first user may do everything', async (context) => {
+test('the initial user is authorized for everything', async (context) => {
   const { username, password } = cluster.login ?? assert.fail('the cluster has logins');
   await write(context, { username, password });
   assert.deepEqual(await cluster.values('orders'), ['one']);
 });
 
-test('a user of the metadata without an entry is told TOPIC_AUTHORIZATION_FAILED', async (context) => {
+test('a SCRAM user without an ACL gets TOPIC_AUTHORIZATION_FAILED', async (context) => {
   await assert.rejects(write(context, {}), /Not authorized to access topics: \[Topic authorization failed\]/);
   await expectLine(cluster, /denied: User:alice from 127\.0\.0\.1: \w+ on TOPIC orders/);
 });
 
-test('a wrong password is an error of authentication, in the words of Kafka', async (context) => {
+test('a wrong password fails authentication with the same message as in Kafka', async (context) => {
   await assert.rejects(write(context, { password: 'a-guess' }), {
     name: 'KafkaJSSASLAuthenticationError',
     message: /Authentication failed during authentication due to invalid credentials with SASL mechanism SCRAM-SHA-512/,
@@ -86,7 +86,7 @@ test('a wrong password is an error of authentication, in the words of Kafka', as
   await expectLine(cluster, /login refused: alice from 127\.0\.0\.1: wrong password/);
 });
 
-test('a mechanism that is not offered is told together with those that are', async (context) => {
+test('an unsupported SASL mechanism is rejected, and the enabled ones are logged', async (context) => {
   await assert.rejects(write(context, { mechanism: 'plain' }), { type: 'UNSUPPORTED_SASL_MECHANISM' });
   await expectLine(
     cluster,
@@ -99,7 +99,7 @@ const dates = (from: number, to: number): { notBefore: Date; notAfter: Date } =>
 };
 const authority = issueCertificate({ commonName: 'another', usage: 'authority', ...dates(-9, 9) });
 
-test('a client whose certificate has expired is told that TLS has refused it', async (context) => {
+test('an expired client certificate is rejected with a TLS alert', async (context) => {
   const config = {
     'listener.name.sasl_ssl.ssl.client.auth': 'required',
     'listener.name.sasl_ssl.ssl.truststore.certificates': authority.certificate,
@@ -112,7 +112,7 @@ test('a client whose certificate has expired is told that TLS has refused it', a
   await expectLine(at, /login refused: CN=billing from 127\.0\.0\.1: the client's certificate is not accepted: it has expired/);
 });
 
-test('a client of a broker whose certificate has expired is told so, and so is whoever reads the log', async (context) => {
+test('an expired broker certificate is rejected by the client and logged by the broker', async (context) => {
   const own = issueCertificate({ commonName: 'late', hosts: ['127.0.0.1'], usage: 'both', ...dates(-8, -2) }, authority);
   const config = {
     'listener.name.sasl_ssl.ssl.keystore.key': own.key,

@@ -38,7 +38,7 @@ async function loggedIn(user: string, brokerId = 1): Promise<ApiClient> {
   return api;
 }
 
-test('without a login the console tells nothing but that one is needed', async () => {
+test('without a login, the console reveals only that a login is required', async () => {
   const api = ApiClient.of(cluster);
   const { isLoginRequired, principal, rights } = await api.get<Session>('/session');
   assert.deepEqual([isLoginRequired, principal, rights.describeCluster], [true, null, false]);
@@ -50,7 +50,7 @@ test('without a login the console tells nothing but that one is needed', async (
   assert.match(cluster.logs(), /login refused: nobody/);
 });
 
-test('the session is a cookie that no script and no other site gets, and ends with the logout', async () => {
+test('the session cookie is HttpOnly and SameSite=Strict, and logout ends the session', async () => {
   const api = await loggedIn('anna');
   const { headers } = await api.ask('/api/v1/session', { method: 'POST', body: { user: 'anna', password: 'anna-secret' } });
   assert.match(String(headers['set-cookie']), /HttpOnly; SameSite=Strict/);
@@ -59,7 +59,7 @@ test('the session is a cookie that no script and no other site gets, and ends wi
   assert.equal(await api.refusal('GET', '/topics'), '401 LOGIN_REQUIRED');
 });
 
-test('a user sees the topics that the access control lists allow, from memory as from the brokers', async () => {
+test('ACLs limit what a user sees, both in cached data and in broker requests', async () => {
   const api = await loggedIn('anna');
   assert.deepEqual(
     (await api.get<Page<TopicRow>>('/topics')).items.map(({ name }) => name),
@@ -78,7 +78,7 @@ test('a user sees the topics that the access control lists allow, from memory as
   assert.match(await api.refusal('GET', '/acls'), /^403 /);
 });
 
-test('mirrors are shown and changed with the rights of the user', async () => {
+test('listing and changing mirrors requires authorization', async () => {
   const settings = { 'bootstrap.servers': cluster.bootstrapServers, 'mirror.state': 'paused' };
   const changes = Object.entries(settings).map(([key, value]) => ({ key, value, operation: 'set' as const }));
   assert.equal((await alterConfigs(await cluster.client(), { type: 'mirror', name: 'old' }, changes)).error, undefined);
@@ -93,7 +93,7 @@ test('mirrors are shown and changed with the rights of the user', async () => {
   assert.deepEqual(await boss.send('PUT', '/mirrors/old', { isPaused: true }), { name: 'old', isPaused: true });
 });
 
-test('an administrator makes users, rights and quotas, and takes them away, by any broker', async () => {
+test('an administrator creates and deletes users, ACLs and quotas through any broker', async () => {
   const api = await loggedIn('boss', 2);
   const user = await api.send<UserRow>('POST', '/users', { name: 'carl', password: 'carls secret' });
   assert.deepEqual(user, { name: 'carl', mechanisms: ['SCRAM-SHA-512'] });
@@ -120,7 +120,7 @@ test('an administrator makes users, rights and quotas, and takes them away, by a
   await cluster.waitFor('no carl', async () => (await api.refusal('DELETE', '/users', { name: 'carl' })) === '404 NOT_FOUND');
 });
 
-test('a new password, or the end of a user, ends the sessions and event streams of that user on every broker', async () => {
+test('changing a password or deleting a user ends their sessions and event streams on every broker', async () => {
   const boss = await loggedIn('boss');
   await boss.send('POST', '/users', { name: 'dora', password: 'dora-secret' });
   const doras = [await loggedIn('dora', 1), await loggedIn('dora', 3)];

@@ -16,7 +16,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-test('a configuration says what is set, where, and what the default is; it is changed key by key', async () => {
+test('a config entry shows its value, source and default, and is changed incrementally', async () => {
   type Entries = { entries: ConfigEntry[] };
   const keyIn = ({ entries }: Entries, key: string): ConfigEntry | undefined => entries.find(({ name }) => name === key);
   const before_ = keyIn(await api.get<Entries>('/topics/orders/config'), 'retention.ms');
@@ -35,7 +35,7 @@ test('a configuration says what is set, where, and what the default is; it is ch
   assert.equal(await api.refusal('GET', '/brokers/9/config'), '404 NOT_FOUND');
 });
 
-test('partitions move to other brokers and are seen on their way or there', async () => {
+test('a partition is reassigned to another broker', async () => {
   const { partitionList } = await api.get<TopicDetail>('/topics/orders');
   const target = [1, 2, 3].find((id) => partitionList[0]?.leader !== id) ?? 1;
   await api.send('POST', '/moves', { topic: 'orders', partitions: [0], to: [target] });
@@ -48,7 +48,7 @@ test('partitions move to other brokers and are seen on their way or there', asyn
   assert.equal(await api.refusal('POST', '/moves', { topic: 'orders', to: [1, 1] }), '400 BAD_REQUEST');
 });
 
-test('the balancer is paused, and a broker is drained only when others can take what it has', async () => {
+test('the balancer can be paused, and draining a broker requires enough other brokers', async () => {
   await api.send('PUT', '/balance', { isPaused: true });
   await cluster.waitFor('the pause', async () => (await api.get<Moves>('/moves')).isPaused);
   assert.equal(await api.refusal('POST', '/brokers/2/drain'), '409 NOT_ENOUGH_BROKERS');
@@ -64,7 +64,7 @@ test('the balancer is paused, and a broker is drained only when others can take 
   await cluster.waitFor('its old state', async () => (await stateOf()) === 'online');
 });
 
-test('a broker is drained while a partition moves to it: old and new replicas do not count together', async () => {
+test('a reassignment target can be drained, because old and new replicas are not added up', async () => {
   const client = await cluster.client();
   await createTopics(client, [
     { name: 'slow', assignments: [[1, 3]], configs: { 'leader.replication.throttled.replicas': '*' } },
@@ -83,7 +83,7 @@ test('a broker is drained while a partition moves to it: old and new replicas do
     await alterConfigs(client, { type: 'broker', name }, [{ ...rate, operation: 'delete', value: null }]);
 });
 
-test('an open transaction is listed with its partitions, and can be ended', async () => {
+test('an open transaction is listed with its partitions and can be aborted', async () => {
   const producer = await TransactionalProducer.open(await cluster.client(), { transactionalId: 'job-1' });
   producer.begin();
   await producer.send({ topic: 'orders', partition: 1, value: 'never seen' });

@@ -14,7 +14,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-test('a healthy cluster has its brokers with their disks, and no reasons', async () => {
+test('a healthy cluster lists its brokers with disk statistics and reports no problems', async () => {
   await cluster.waitFor('stats of all brokers', async () => {
     const { brokers } = await api.get<Overview>('/overview');
     return brokers.every(({ disk, version, consoleUrl }) => disk !== null && version !== null && consoleUrl !== null);
@@ -27,7 +27,7 @@ test('a healthy cluster has its brokers with their disks, and no reasons', async
   );
 });
 
-test('the list of topics has what was written, whoever leads the partitions', async () => {
+test('the topic list counts records from all partition leaders', async () => {
   const records = Array.from({ length: 60 }, (_, i) => ({ value: `record ${i}`, partition: i % 6 }));
   await cluster.produce('orders', records);
   await cluster.waitFor('60 records in the list', async () => {
@@ -43,7 +43,7 @@ test('the list of topics has what was written, whoever leads the partitions', as
   assert.ok(rights.includes('delete'));
 });
 
-test('a killed broker is seen on the map and in the timeline, with its whole story', async () => {
+test('a killed broker appears in the partition map and in the timeline with all related events', async () => {
   const events = await api.events('/events?topics=orders');
   await cluster.broker(3).kill();
   await cluster.waitFor('a timeline that names broker 3', async () =>
@@ -71,7 +71,7 @@ test('a killed broker is seen on the map and in the timeline, with its whole sto
     assert.ok(story.includes(kind), kind);
 });
 
-test('a topic is created, grows and is deleted by its name alone', async () => {
+test('a topic is created, gets more partitions, and is deleted after confirming its name', async () => {
   const dry = await api.send('POST', '/topics?dryRun=1', { name: 'invoices', partitions: 2, replicationFactor: 3 });
   assert.deepEqual(dry, { name: 'invoices', partitions: 2, replicationFactor: 3 });
   assert.equal(await api.refusal('GET', '/topics/invoices'), '404 UNKNOWN_TOPIC_OR_PARTITION');
@@ -86,7 +86,7 @@ test('a topic is created, grows and is deleted by its name alone', async () => {
   await cluster.waitFor('no topic', async () => (await api.refusal('GET', '/topics/invoices')).startsWith('404'));
 });
 
-test('a broker that was away tells the same of it as the others, and of changes of configurations and quotas', async () => {
+test('a restarted broker shows the same timeline as the others, including config and quota changes', async () => {
   await api.send('PATCH', '/topics/orders/config', { set: { 'retention.ms': '60000' } });
   await cluster.broker(2).kill();
   await cluster.waitFor('the end of broker 2', async () => {

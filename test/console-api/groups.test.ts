@@ -21,7 +21,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-test('the lag of a group stands in the lists of groups and of topics', async () => {
+test('group lag appears in the group list and in the topic details', async () => {
   await cluster.waitFor('the lag', async () => {
     const { items } = await api.get<Page<GroupRow>>('/groups?sort=lag&descending=1');
     return items[0]?.id === 'billing' && items[0].lag === 180;
@@ -30,7 +30,7 @@ test('the lag of a group stands in the lists of groups and of topics', async () 
   assert.deepEqual({ lag, groups }, { lag: 180, groups: [{ id: 'billing', lag: 180, uncommitted: 0 }] });
 });
 
-test('offsets are reset to every kind of place, and a preview changes nothing', async () => {
+test('offsets can be reset to every kind of target, and a dry run changes nothing', async () => {
   const preview = async (to: string): Promise<number[]> => {
     const body = { topic: 'orders', partitions: [1], to };
     const { changes } = await api.send<{ changes: OffsetChange[] }>('POST', '/groups/billing/offsets?dryRun=1', body);
@@ -55,7 +55,7 @@ test('offsets are reset to every kind of place, and a preview changes nothing', 
   );
 });
 
-test('a group with members shows what they read, and keeps its offsets', async () => {
+test('a group with members shows their assignments and cannot be reset or deleted', async () => {
   const consumer = new GroupConsumer(await cluster.client(), {
     groupId: 'live',
     topics: ['orders'],
@@ -73,7 +73,7 @@ test('a group with members shows what they read, and keeps its offsets', async (
   assert.equal(await api.refusal('GET', '/groups/live'), '404 GROUP_ID_NOT_FOUND');
 });
 
-test('partitions without a commit count, in the list, in the group, and in the metrics', async () => {
+test('partitions without a committed offset count toward lag in the list, the details and the metrics', async () => {
   const groupId = 'silent';
   const consumer = new GroupConsumer(await cluster.client(), {
     ...{ groupId, topics: ['orders'], autoOffsetReset: 'earliest', autoCommit: false },
@@ -104,7 +104,7 @@ test('partitions without a commit count, in the list, in the group, and in the m
   assert.equal((await api.get<GroupDetail>(`/groups/${groupId}`)).lag, 210);
 });
 
-test('a share group shows what is not done, and starts again where it is told', async () => {
+test('a share group shows its lag, and its start offset can be reset', async () => {
   const client = await cluster.client();
   const groupId = 'resizers';
   const fromTheStart = { key: 'share.auto.offset.reset', operation: 'set', value: 'earliest' } as const;
@@ -134,7 +134,7 @@ test('a share group shows what is not done, and starts again where it is told', 
   );
 });
 
-test('a share group tells who has which records, how often, and where those are that nobody gets any more', async () => {
+test('a share group shows record owners, delivery counts and its dead-letter topic', async () => {
   const client = await cluster.client();
   const groupId = 'menders';
   await cluster.createTopic('repairs', { partitions: 1 });

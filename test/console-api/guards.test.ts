@@ -17,7 +17,7 @@ after(() => cluster.stop());
 
 const session = '/api/v1/session';
 
-test('/metrics and /health answer as they always have', async () => {
+test('/metrics and /health are exempt from the console checks', async () => {
   const metrics = await api.ask('/metrics', { headers: { host: 'anything.example.com' } });
   assert.equal(metrics.status, 200);
   assert.equal(metrics.headers['content-security-policy'], undefined);
@@ -26,14 +26,14 @@ test('/metrics and /health answer as they always have', async () => {
   assert.equal((await api.ask('/health/nothing')).status, 404);
 });
 
-test('a request must be addressed to a name of this broker', async () => {
+test('the Host header must name this broker', async () => {
   const statusFor = async (host: string): Promise<number> => (await api.ask(session, { headers: { host } })).status;
   for (const host of ['localhost:1', '127.0.0.1', '[::1]:9644', 'ops.example.com'])
     assert.equal(await statusFor(host), 200, host);
   for (const host of ['evil.example.com', 'localhost.evil.example.com']) assert.equal(await statusFor(host), 421, host);
 });
 
-test('a page of another origin can neither read nor write', async () => {
+test('cross-origin requests are rejected', async () => {
   const statusFor = async (headers: Record<string, string>): Promise<number> => (await api.ask(session, { headers })).status;
   assert.equal(await statusFor({ origin: 'http://evil.example.com' }), 403);
   assert.equal(await statusFor({ 'sec-fetch-site': 'cross-site' }), 403);
@@ -41,7 +41,7 @@ test('a page of another origin can neither read nor write', async () => {
   assert.equal(await statusFor({ origin: 'https://ops.example.com' }), 200);
 });
 
-test('changes need the header of the pages, and a console that others reach is read-only without users', async () => {
+test('writes need the console header, and a public console without users is read-only', async () => {
   const without = await api.ask<{ error: { message: string } }>('/api/v1/topics', {
     method: 'POST',
     body: { name: 'x' },
@@ -52,11 +52,11 @@ test('changes need the header of the pages, and a console that others reach is r
   assert.equal((await api.get<Session>('/session')).isReadOnly, true);
 });
 
-test('the path of the public address is cut off, whether a proxy does so or not', async () => {
+test('the public URL path prefix is accepted whether or not a proxy strips it', async () => {
   for (const prefix of ['', '/kafka']) assert.equal((await api.ask(`${prefix}${session}`)).status, 200);
 });
 
-test('unknown paths and methods answer as an API does', async () => {
+test('unknown paths and methods get API error responses', async () => {
   assert.equal(await api.refusal('GET', '/nothing'), '404 NOT_FOUND');
   assert.equal(await api.refusal('PATCH', '/session', {}), '405 BAD_REQUEST');
   assert.equal((await api.ask('/api/v2/session')).status, 404);
@@ -64,14 +64,14 @@ test('unknown paths and methods answer as an API does', async () => {
   assert.deepEqual([status, text, headers['content-type']], [200, '', 'application/json; charset=utf-8']);
 });
 
-test('silent connections and open event streams do not keep a probe out', async () => {
+test('idle connections and open event streams do not block a health probe', async () => {
   const streams = await Promise.all(Array.from({ length: 70 }, () => api.events('/events')));
   const probe = await api.ask('/health/live');
   for (const stream of streams) stream.close();
   assert.equal(probe.status, 200);
 });
 
-test('a body has a limit', async () => {
+test('an oversized body is rejected with status 413', async () => {
   const socket: Socket = connect(api.port, '127.0.0.1');
   const head = `POST ${session} HTTP/1.1\r\nhost: localhost\r\nx-jackdaw-console: 1\r\ncontent-length: 9000000\r\n\r\n`;
   socket.write(head);

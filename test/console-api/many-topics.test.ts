@@ -8,7 +8,7 @@ import { ApiClient } from './api-client.ts';
 
 const topics = 2_000;
 
-test(`pages of ${topics} topics ask nothing of the cluster`, async () => {
+test(`paging through ${topics} topics sends no Kafka requests`, async () => {
   await using cluster = await startCluster({ config: { 'admin.port': 0, 'jackdaw.durability': 'page-cache' } });
   const client = await cluster.client();
   const names = Array.from({ length: topics }, (_, i) => `topic-${i}`);

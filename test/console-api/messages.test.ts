@@ -41,7 +41,7 @@ async function readAll(query: string): Promise<{ ids: number[]; pages: number }>
   return { ids, pages };
 }
 
-test('pages from the start have every message once, in the order of time over all partitions', async () => {
+test('paging from the start returns each message once, in timestamp order across partitions', async () => {
   const { ids, pages } = await readAll('from=start&limit=130');
   assert.deepEqual(
     ids,
@@ -50,7 +50,7 @@ test('pages from the start have every message once, in the order of time over al
   assert.equal(pages, 8);
 });
 
-test('without a place a page has the last messages, the newest first, and the next one those before', async () => {
+test('without a start position, paging goes backward from the newest message', async () => {
   const { ids } = await readAll('limit=300');
   assert.deepEqual(
     ids,
@@ -58,7 +58,7 @@ test('without a place a page has the last messages, the newest first, and the ne
   );
 });
 
-test('reading begins at an offset or at a time', async () => {
+test('reading can start at an offset or a timestamp', async () => {
   const at = async (query: string): Promise<number[]> =>
     (await api.get<MessagePage>(`/topics/orders/messages?limit=3&${query}`)).messages.map(idOf);
   assert.deepEqual(await at('partition=2&from=100'), [402, 406, 410]);
@@ -69,7 +69,7 @@ test('reading begins at an offset or at a time', async () => {
   assert.equal(await api.refusal('GET', '/topics/orders/messages?cursor=x'), '400 BAD_REQUEST');
 });
 
-test('filters look at text anywhere and at a path of the JSON, and say how many records they have seen', async () => {
+test('filters match text or a JSON path, and report the number of scanned records', async () => {
   const text = await api.get<MessagePage>('/topics/orders/messages?from=start&contains=KEY-77');
   assert.deepEqual(text.messages.map(idOf), [77, 770, 771, 772, 773, 774, 775, 776, 777, 778, 779]);
   assert.deepEqual([text.scanned, text.next], [1_000, null]);
@@ -81,7 +81,7 @@ test('filters look at text anywhere and at a path of the JSON, and say how many 
   assert.equal(await api.refusal('GET', '/topics/orders/messages?where=country'), '400 BAD_REQUEST');
 });
 
-test('large batches are searched from both ends, by several people at once', async () => {
+test('large batches are searched concurrently in both directions', async () => {
   const producer = new Producer(await cluster.client(), { compression: 'lz4', batchSizeBytes: 400_000, lingerMs: 50 });
   const records = Array.from({ length: 30_000 }, (_, i) => ({ value: `{"id":${i}}`, timestamp: firstTime + i }));
   await Promise.all(records.map((record) => producer.send({ topic: 'large', ...record })));
@@ -107,7 +107,7 @@ test('large batches are searched from both ends, by several people at once', asy
   assert.deepEqual(newest?.[0], [29_999, 29_998]);
 });
 
-test('a record is produced with key, headers and partition, and bytes stay bytes', async () => {
+test('a record is produced with key, headers and partition, and binary data is preserved', async () => {
   const value = { base64: Buffer.of(0, 255, 1).toString('base64') };
   const headers = [{ key: 'h', value: '<b>' }];
   const written = await api.send('POST', '/topics/binary/messages', { key: { text: 'k' }, value, headers, partition: 0 });
@@ -125,7 +125,7 @@ test('a record is produced with key, headers and partition, and bytes stay bytes
   assert.equal(await api.refusal('POST', '/topics/nothing/messages', { value: null }), '404 UNKNOWN_TOPIC_OR_PARTITION');
 });
 
-test('a download has whole records as the command line prints them', async () => {
+test('a download has complete records in the JSON format of the CLI', async () => {
   const { text, headers } = await api.ask('/api/v1/topics/binary/download');
   const lines = text.trimEnd().split('\n');
   assert.equal(headers['content-disposition'], 'attachment; filename="binary.ndjson"');
@@ -136,7 +136,7 @@ test('a download has whole records as the command line prints them', async () =>
   assert.equal((JSON.parse(one.text) as { offset: number }).offset, 5);
 });
 
-test('the tail tells of new messages, and counts those that come faster than a page can show', async () => {
+test('the live tail streams new messages and counts those that it skips under load', async () => {
   const events = await api.events('/topics/busy/tail?contains=new');
   await cluster.waitFor('a tail that reads', async () => {
     await cluster.produce('busy', ['a new one']);

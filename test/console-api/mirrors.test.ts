@@ -21,7 +21,7 @@ after(() => Promise.all([source.stop(), target.stop()]));
 
 const topicOf = async (name: string) => (await api.get<Mirrors>('/mirrors')).items.find(({ topic }) => topic === name);
 
-test('a mirror is shown with its topics and what they lack, paused, resumed, and its topics promoted', async () => {
+test('a mirror shows its topics and their lag, and can be paused, resumed and promoted', async () => {
   assert.deepEqual(await api.get<Mirrors>('/mirrors'), { total: 0, items: [], mirrors: [] });
   await source.produce('orders', ['one', 'two', 'three']);
   const settings = { 'bootstrap.servers': source.bootstrapServers, topics: '*', 'refresh.interval.ms': '200' };

@@ -15,7 +15,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-test('a schedule topic says what waits in it', async () => {
+test('a schedule topic lists its pending records by due time', async () => {
   const headers = (after: string) => [
     { key: 'deliver-after', value: after },
     { key: 'deliver-to', value: 'orders' },
@@ -35,7 +35,7 @@ test('a schedule topic says what waits in it', async () => {
   assert.equal((await api.get<TopicDetail>('/topics/later')).isSchedule, true);
 });
 
-test('an operator delivers one record now and drops another, and is told when one does not wait', async () => {
+test('a pending record can be delivered or dropped, and a record that is not pending is rejected', async () => {
   await cluster.createTopic('decided', { configs: { 'jackdaw.schedule.enable': 'true' } });
   const headers = [
     { key: 'deliver-after', value: '1h' },
@@ -56,7 +56,7 @@ test('an operator delivers one record now and drops another, and is told when on
   assert.match(await api.refusal('POST', path, { action: 'deliver', ...dropped }), /^4\d\d INVALID_RECORD_STATE$/);
 });
 
-test('another topic has none, and says so', async () => {
+test('listing pending records of an ordinary topic is rejected', async () => {
   assert.equal((await api.get<TopicDetail>('/topics/orders')).isSchedule, false);
   assert.equal(await api.refusal('GET', '/topics/orders/waiting'), '400 INVALID_REQUEST');
   assert.equal(await api.refusal('GET', '/topics/nowhere/waiting'), '404 UNKNOWN_TOPIC_OR_PARTITION');

@@ -38,7 +38,7 @@ test('a new version is checked, and registered when it is compatible', async () 
   assert.match(await api.refusal('POST', '/subjects/orders-value/versions', { text: '{' }), /^422 SCHEMA_REGISTRY_42201/);
 });
 
-test('records show what they mean, and others their bytes', async () => {
+test('records with a known schema are decoded, and others are shown raw', async () => {
   const codec = dataCodecOf({ id: 1, type: 'AVRO', text: order(id), references: [] });
   const value = Buffer.from(codec.encode({ id: 2n ** 60n + 1n }));
   const others = [Buffer.from([0, 0, 0, 0, 99, 1]), Buffer.from([0, 0, 0, 0, 1]), 'text'];

@@ -19,12 +19,12 @@ function sizeOf(ending: string): number {
   return files.reduce((sum, name) => sum + readFileSync(built + name).length, 0);
 }
 
-test('the pages are small', () => {
+test('the compressed bundle is within its size limits', () => {
   assert.ok(sizeOf('.br') < largestBrotli, `${sizeOf('.br')} bytes with Brotli`);
   assert.ok(sizeOf('.gz') < largestGzip, `${sizeOf('.gz')} bytes with gzip`);
 });
 
-test('compressed files hold what the plain ones hold', () => {
+test('compressed files decompress to the original contents', () => {
   for (const name of readdirSync(built).filter((file) => !/\.(br|gz)$/.test(file))) {
     const plain = readFileSync(built + name);
     assert.deepEqual(brotliDecompressSync(readFileSync(`${built}${name}.br`)), plain, name);
@@ -32,7 +32,7 @@ test('compressed files hold what the plain ones hold', () => {
   }
 });
 
-test('no file of the pages is dead', () => {
+test('every source file is part of the bundle', () => {
   const inputs = new Set(JSON.parse(readFileSync(`${root}packages/console/dist/pages-inputs.json`, 'utf8')) as string[]);
   const sources = readdirSync(`${root}packages/console/pages`, { recursive: true, encoding: 'utf8' })
     .map((name) => `packages/console/pages/${name.replaceAll('\\', '/')}`)
@@ -44,7 +44,7 @@ test('no file of the pages is dead', () => {
   );
 });
 
-test('nothing asks for another host, and nothing is inline', () => {
+test('the pages have no external references and no inline scripts or styles', () => {
   const html = readFileSync(`${built}index.html`, 'utf8');
   assert.doesNotMatch(html, /https?:|style=|<style|<script(?![^>]*src=)| on\w+=/);
   assert.doesNotMatch(readFileSync(`${built}style.css`, 'utf8'), /https?:|@import/);

@@ -27,7 +27,7 @@ const pages = [
   { kind: 'only what is committed', query: 'committed=1' },
 ] as const;
 
-test('the copied command prints the messages of the page', { skip: noBrowser }, async (context) => {
+test('the copied command prints the messages that the page shows', { skip: noBrowser }, async (context) => {
   const cluster = await startCluster({
     brokers: 1,
     topics: { orders: { partitions: 3 } },
@@ -60,7 +60,7 @@ test('the copied command prints the messages of the page', { skip: noBrowser }, 
     });
   }
 
-  await context.test('one message', async () => {
+  await context.test('the copied command for a single message prints only that message', async () => {
     await page.locator('.message-line').nth(3).click();
     const printed = await printedBy(page, 'Copy as command for this message');
     assert.deepEqual(printed, [await page.locator('.message-line .place').nth(3).innerText()]);

@@ -61,43 +61,39 @@ function expectAll(shown: readonly string[], count: number): void {
   assert.equal(shown.length, count);
 }
 
-test(
-  'a page shows each record once when its brokers are killed while records are written',
-  { skip: noBrowser },
-  async (context) => {
-    await cluster.createTopic('orders', { partitions: 3 });
-    const page = await openManualPage(context, [1, 2, 3].map(portOf));
-    await page.waitForFunction('last !== ""');
-    // Kill the broker before the page has received any record.
-    await cluster.broker(1).kill();
-    let isOver = false;
-    let written = 0;
-    const writing = (async () => {
-      for (; !isOver; written += 20) {
-        const batch = Array.from({ length: 20 }, (_, i) => ({ key: `k${(written + i) % keys}`, value: String(written + i) }));
-        await cluster.produce('orders', batch);
-        // Throttle the producer, because the browser renders records more slowly than the brokers accept them.
-        await cluster.waitFor('the page to follow', async () => (await page.locator('li').count()) > written - 500);
-      }
-    })();
-    const waitForMore = async (): Promise<void> => {
-      const { length } = await shownOn(page);
-      await cluster.waitFor('more records on the page', async () => (await shownOn(page)).length > length + 100);
-    };
-    await waitForMore();
-    await cluster.broker(1).start();
-    await cluster.broker(2).kill();
-    await waitForMore();
-    isOver = true;
-    await writing;
-    await cluster.waitFor('all records on the page', async () => (await shownOn(page)).length >= written);
-    expectAll(await shownOn(page), written);
-    assert.equal(await page.evaluate('events.url.includes(brokers[2])'), true);
-    await cluster.broker(2).start();
-  },
-);
+test('a page shows each record once when brokers are killed during writes', { skip: noBrowser }, async (context) => {
+  await cluster.createTopic('orders', { partitions: 3 });
+  const page = await openManualPage(context, [1, 2, 3].map(portOf));
+  await page.waitForFunction('last !== ""');
+  // Kill the broker before the page has received any record.
+  await cluster.broker(1).kill();
+  let isOver = false;
+  let written = 0;
+  const writing = (async () => {
+    for (; !isOver; written += 20) {
+      const batch = Array.from({ length: 20 }, (_, i) => ({ key: `k${(written + i) % keys}`, value: String(written + i) }));
+      await cluster.produce('orders', batch);
+      // Throttle the producer, because the browser renders records more slowly than the brokers accept them.
+      await cluster.waitFor('the page to follow', async () => (await page.locator('li').count()) > written - 500);
+    }
+  })();
+  const waitForMore = async (): Promise<void> => {
+    const { length } = await shownOn(page);
+    await cluster.waitFor('more records on the page', async () => (await shownOn(page)).length > length + 100);
+  };
+  await waitForMore();
+  await cluster.broker(1).start();
+  await cluster.broker(2).kill();
+  await waitForMore();
+  isOver = true;
+  await writing;
+  await cluster.waitFor('all records on the page', async () => (await shownOn(page)).length >= written);
+  expectAll(await shownOn(page), written);
+  assert.equal(await page.evaluate('events.url.includes(brokers[2])'), true);
+  await cluster.broker(2).start();
+});
 
-test('a page leaves a broker whose machine has gone without a word', { skip: noBrowser }, async (context) => {
+test('a page fails over from a broker that stops responding', { skip: noBrowser }, async (context) => {
   const silent = createServer((_request, response) => {
     response.writeHead(200, { 'content-type': 'text/event-stream', 'access-control-allow-origin': '*' }).flushHeaders();
   });

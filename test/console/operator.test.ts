@@ -53,7 +53,7 @@ async function brokerSteps(context: TestContext, page: Page, cluster: TestCluste
     await page.getByText('online', { exact: true }).waitFor();
   });
 
-  await context.test('a key of a broker is changed, and follows the cluster again', async () => {
+  await context.test('a broker config is overridden and then reset to the cluster default', async () => {
     const row = page.getByRole('row').filter({ hasText: 'message.max.bytes' });
     await page.getByRole('searchbox', { name: 'Search keys', exact: true }).fill('message.max.bytes');
     await page.getByRole('button', { name: 'Change message.max.bytes', exact: true }).click();
@@ -81,7 +81,7 @@ async function topicSteps(context: TestContext, page: Page, cluster: TestCluster
     assert.equal((await (await cluster.client()).topic('invoices', { isFresh: true })).partitions.length, 4);
   });
 
-  await context.test('a transaction that nobody ends is aborted', async () => {
+  await context.test('an abandoned transaction is aborted', async () => {
     const producer = await TransactionalProducer.open(await cluster.client(), { transactionalId: 'job-1' });
     context.after(() => producer.close().catch(() => undefined));
     producer.begin();
@@ -116,7 +116,7 @@ async function accessSteps(context: TestContext, page: Page, cluster: TestCluste
     );
   });
 
-  await context.test('a right is added and removed', async () => {
+  await context.test('an ACL is added and removed', async () => {
     await tab('Rights');
     await page.getByRole('button', { name: 'Add a right', exact: true }).click();
     await page.getByRole('textbox', { name: 'Who', exact: true }).fill('User:carl');
@@ -160,14 +160,14 @@ async function moveSteps(context: TestContext, page: Page, cluster: TestCluster)
     await page.getByText('balancing is paused').waitFor();
   });
 
-  await context.test('a partition moves to another broker', async () => {
+  await context.test('a partition is reassigned to another broker', async () => {
     const target = (await replicasOf(0)) === '1' ? '2' : '1';
     await movePartitions(page, { partitions: '0', to: target });
     await cluster.waitFor('the move', async () => (await replicasOf(0)) === target);
     await page.getByText('No partition is moving').waitFor();
   });
 
-  await context.test('a move that does not get on is cancelled, and all of them at once', async () => {
+  await context.test('stalled reassignments are cancelled individually and all at once', async () => {
     for (const partitions of ['1', '2', '3']) await movePartitions(page, { partitions, to: '2' });
     await cluster.waitFor('all on broker 2', async () => (await Promise.all([1, 2, 3].map(replicasOf))).join() === '2,2,2');
     await cluster.broker(3).kill();
@@ -182,7 +182,7 @@ async function moveSteps(context: TestContext, page: Page, cluster: TestCluster)
     assert.equal(await replicasOf(2), '2');
   });
 
-  await context.test('the balancer goes on', async () => {
+  await context.test('the balancer is resumed', async () => {
     await page.getByRole('button', { name: 'Resume balancing', exact: true }).click();
     await page.getByText('balancing is on').waitFor();
   });

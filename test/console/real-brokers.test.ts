@@ -18,7 +18,7 @@ const resets = [
   ['shift', 'Records', '-1'],
 ] as const;
 
-test('three brokers, seen through the console of one', { skip: noBrowser }, async (context) => {
+test('the console of one broker manages a three-broker cluster', { skip: noBrowser }, async (context) => {
   const config = { 'admin.port': 0, 'admin.host': '127.0.0.1', 'schema.registry.port': 0 };
   const cluster = await startCluster({ brokers: 3, config });
   context.after(() => cluster.stop());
@@ -26,7 +26,7 @@ test('three brokers, seen through the console of one', { skip: noBrowser }, asyn
   context.after(() => browser.close());
   const { page, faults } = await openPage(browser, `http://127.0.0.1:${cluster.broker(1).broker?.adminPort}/`);
 
-  await context.test('it is healthy', async () => {
+  await context.test('the cluster is shown as healthy', async () => {
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
     await page.getByRole('img', { name: /^Broker 3, online/ }).waitFor();
   });
@@ -60,7 +60,7 @@ test('three brokers, seen through the console of one', { skip: noBrowser }, asyn
   await schemaSteps(context, page, cluster);
   await groupSteps(context, page, cluster);
 
-  await context.test('a killed broker is a story, and its leaders move on the map', async () => {
+  await context.test('a killed broker appears as an incident, and its leaders move on the map', async () => {
     await page.getByRole('link', { name: 'Overview', exact: true }).click();
     await page.getByRole('img', { name: /^Broker 2, online: [1-9]/ }).waitFor();
     await cluster.broker(2).kill();
@@ -77,7 +77,7 @@ test('three brokers, seen through the console of one', { skip: noBrowser }, asyn
 });
 
 async function queueSteps(context: TestContext, page: Page, cluster: TestCluster): Promise<void> {
-  await context.test('a queue shows which worker has which record, and until when', async () => {
+  await context.test('a share group shows the owner and lock expiry of each acquired record', async () => {
     const client = await cluster.client();
     const fromTheStart = { key: 'share.auto.offset.reset', operation: 'set', value: 'earliest' } as const;
     await alterConfigs(client, { type: 'group', name: 'menders' }, [fromTheStart]);
@@ -98,7 +98,7 @@ async function queueSteps(context: TestContext, page: Page, cluster: TestCluster
 }
 
 async function schemaSteps(context: TestContext, page: Page, cluster: TestCluster): Promise<void> {
-  await context.test('a record with a schema shows what it means, and its subject has a page', async () => {
+  await context.test('a record with a schema is decoded, and its subject has a page', async () => {
     const schema = { type: 'record', name: 'Refund', fields: [{ name: 'cents', type: 'long' }] };
     const url = `http://127.0.0.1:${cluster.broker(1).broker?.registryPort}/subjects/refunds-value/versions`;
     const headers = { 'content-type': 'application/json' };
@@ -118,7 +118,7 @@ async function schemaSteps(context: TestContext, page: Page, cluster: TestCluste
 }
 
 async function groupSteps(context: TestContext, page: Page, cluster: TestCluster): Promise<void> {
-  await context.test('a group reads again what it has read', async () => {
+  await context.test('the offsets of a group are reset so that it reads records again', async () => {
     const consumer = new Kafka({ brokers: cluster.bootstrapServers.split(','), logLevel: logLevel.NOTHING }).consumer({
       groupId: 'billing',
     });
@@ -135,7 +135,7 @@ async function groupSteps(context: TestContext, page: Page, cluster: TestCluster
     await page.getByText('1 behind').waitFor();
   });
 
-  await context.test('offsets move to a number, a time, and by some records', async () => {
+  await context.test('offsets are reset to an offset, to a timestamp and by a relative shift', async () => {
     await page.getByRole('button', { name: 'Move offsets', exact: true }).click();
     for (const [way, field, detail] of resets) {
       await page.getByLabel('Go on at').selectOption(way);

@@ -37,7 +37,7 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
   const lines = page.locator('.message-line');
   const placeOf = (index: number): Promise<string> => lines.nth(index).locator('.place').innerText();
 
-  await context.test('from the newest, page by page, and from the oldest', async () => {
+  await context.test('messages are paged from the newest and from the oldest', async () => {
     await page.getByText('50 messages').waitFor();
     await page.getByRole('button', { name: 'More messages', exact: true }).click();
     await page.getByText('100 messages').waitFor();
@@ -46,7 +46,7 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
     assert.match(await placeOf(0), /:0$/);
   });
 
-  await context.test('from an offset and from a time, in one partition', async () => {
+  await context.test('one partition is read from an offset and from a timestamp', async () => {
     await page.getByLabel('Partition').selectOption('1');
     await page.getByLabel('From').selectOption('offset');
     await page.getByRole('searchbox', { name: 'Offset', exact: true }).fill('55');
@@ -58,7 +58,7 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
     assert.equal(await placeOf(0), '1:30');
   });
 
-  await context.test('by a field of the value, and committed ones only', async () => {
+  await context.test('messages are filtered by a JSON field and by read_committed', async () => {
     await page.getByLabel('Partition').selectOption('');
     await page.getByLabel('From').selectOption('start');
     await page.getByRole('searchbox', { name: 'JSON field', exact: true }).fill('order.country=DE');
@@ -67,7 +67,7 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
     await page.getByText('6 found in 120 records, which is all').waitFor();
   });
 
-  await context.test('what arrives, as it comes', async () => {
+  await context.test('live mode shows new messages as they arrive', async () => {
     await page.getByRole('button', { name: 'Live', exact: true }).click();
     await page.getByText('0 arrived').waitFor();
     await cluster.produce('orders', [{ partition: 0, key: 'late', value: '{"order":{"country":"DE"}}' }]);
@@ -78,7 +78,7 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
 }
 
 async function takeAndWrite(context: TestContext, page: Page, cluster: TestCluster): Promise<void> {
-  await context.test('what was found is downloaded, and its command copied', async () => {
+  await context.test('search results are downloaded and copied as a command', async () => {
     const [download] = await Promise.all([
       page.waitForEvent('download'),
       page.getByRole('link', { name: 'Download', exact: true }).first().click(),
@@ -92,7 +92,7 @@ async function takeAndWrite(context: TestContext, page: Page, cluster: TestClust
     assert.match(command, /^jackdaw consume orders .*--where=order\.country=DE --isolation-level=read_committed/);
   });
 
-  await context.test('a record with headers in a chosen partition, and one without a value', async () => {
+  await context.test('a record with headers and a tombstone are produced to a chosen partition', async () => {
     await page.getByRole('link', { name: 'Produce', exact: true }).click();
     await page.getByRole('textbox', { name: 'Key', exact: true }).fill('gone');
     await page.getByLabel('Partition').selectOption('1');

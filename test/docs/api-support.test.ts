@@ -37,7 +37,7 @@ function handlerLink(name: string): string {
   return `[${path.slice(path.lastIndexOf('/') + 1)}](../${path})`;
 }
 
-test('the table of served APIs is the one that the broker advertises', () => {
+test('the table of supported APIs matches what the broker advertises', () => {
   const rows = document.split('\n').filter((line) => /^\| \d/.test(line));
   const expected = servedRows();
   assert.ok(expected.length > 20);

@@ -45,7 +45,7 @@ test('a misspelled suite or step is rejected before anything runs', needsBash, (
   });
 });
 
-test('the test runner rejects a word that selects no test file', () => {
+test('the test runner rejects an argument that selects no test file', () => {
   const { status, output } = run(process.execPath, ['scripts/run-tests.mjs', 'prng', 'no-such-test']);
   assert.equal(status, 1);
   assert.match(output, /no test file has "no-such-test" in its path/);

@@ -39,7 +39,7 @@ function longCall({ text }: Command): Call | undefined {
 const isElsewhere = ({ text }: Command): boolean => elsewhere.some(({ command }) => command.test(text));
 const isHere = (command: Command): boolean => !isElsewhere(command) && longCall(command) === undefined;
 
-test('the manual has commands, and each entry of the tables stands for one', () => {
+test('every entry in the command tables matches a command in the manual', () => {
   const texts = all.flatMap(({ commands }) => commands.map(({ text }) => text));
   assert.ok(texts.length > 100);
   for (const { command } of elsewhere)
@@ -49,7 +49,7 @@ test('the manual has commands, and each entry of the tables stands for one', () 
     );
 });
 
-test('what needs Java, a registry or minutes is in the step of .ci/run that the table names', () => {
+test('commands that need Java, a registry or minutes are covered by the named CI step', () => {
   for (const { step, file, words } of elsewhere) {
     assert.ok(textOfStep(step) !== undefined, `.ci/run has no step "${step}"`);
     assert.ok(file === '.ci/steps.sh' || reaches(step, file), `"${step}" does not start ${file}`);
@@ -57,7 +57,7 @@ test('what needs Java, a registry or minutes is in the step of .ci/run that the 
   }
 });
 
-test('long programs know the options that the manual gives them, and .ci/run starts the same programs', () => {
+test('long-running programs accept the documented options and are run by CI', () => {
   const { scripts } = JSON.parse(readFileSync(`${root}package.json`, 'utf8')) as { scripts: Record<string, string> };
   for (const command of all.flatMap(({ commands }) => commands)) {
     const call = longCall(command);
@@ -72,7 +72,7 @@ test('long programs know the options that the manual gives them, and .ci/run sta
 for (const { path, commands } of all) {
   const own = commands.filter(isHere);
   if (own.length === 0) continue;
-  test(`${path}: ${own.length} commands work, one after the other`, async (context) => {
+  test(`${path}: ${own.length} commands succeed in sequence`, async (context) => {
     const reader = await Reader.sitsDown();
     context.after(() => reader.leaves());
     const needsCluster = !fromNothing.includes(path) && own.some(({ text }) => /^(jackdaw|curl) /.test(text));

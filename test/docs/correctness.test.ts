@@ -17,7 +17,7 @@ function labelsIn(text: string): string[] {
   return [...text.matchAll(citations)].flatMap(([whole]) => whole.match(new RegExp(label, 'g')) ?? []);
 }
 
-test('every statement that a source, a test or a mutant cites is defined', () => {
+test('every invariant cited by a source file, test or mutant is defined', () => {
   const catalogue = `${root}test/mutants/catalogue/`;
   const broken = readdirSync(catalogue).map((name) => {
     const [, labels = ''] = /^breaks: (.*)$/m.exec(readFileSync(catalogue + name, 'utf8')) ?? [];
@@ -31,7 +31,7 @@ test('every statement that a source, a test or a mutant cites is defined', () =>
   assert.deepEqual(missing, []);
 });
 
-test('no statement is defined twice', () => {
+test('no invariant is defined twice', () => {
   assert.equal(new Set(defined).size, defined.length);
   assert.ok(defined.length > 90);
 });

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 
 const root = resolve(import.meta.dirname, '../../..');
 
-test('each metric of the Grafana board is in the manual', () => {
+test('every metric in the Grafana dashboard is documented', () => {
   const board = readFileSync(join(root, 'deploy/helm/jackdaw/dashboards/jackdaw.json'), 'utf8');
   const manual = readFileSync(join(root, 'docs/metrics.md'), 'utf8');
   const names = new Set(board.match(/\b(?:kafka|jackdaw|process)_[a-z_]+/g));

@@ -6,7 +6,7 @@ import { describeFeatures } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 import { root } from './manual.ts';
 
-test('the table of feature levels is that of a broker', async (context) => {
+test('the documented feature levels match those of a broker', async (context) => {
   const cluster = await startCluster();
   context.after(() => cluster.stop());
   const { features } = await describeFeatures(await cluster.client());

@@ -29,7 +29,7 @@ function rowsOf(path: string): string[][] {
 
 const numberOf = (text: string): number => Number.parseFloat(text.replaceAll(',', ''));
 
-test('the headline figures of the README are the newest ones', () => {
+test('the headline results in the README match the newest benchmark results', () => {
   const results = rowsOf('bench/results.md');
   const shown = rowsOf('README.md').filter(([, label = '']) => figures.has(label));
   assert.equal(shown.length, figures.size);

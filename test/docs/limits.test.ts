@@ -178,7 +178,7 @@ function valueOf(constant: string): number {
   return (found ?? 'missing').split('*').reduce((product, factor) => product * Number(factor.replaceAll('_', '')), 1);
 }
 
-test('limits with a key have its default', () => {
+test('configurable limits match the defaults of their keys', () => {
   const wrong = rows.flatMap(({ limit, value, key }) => {
     const found = topicConfigKeys.get(key) ?? brokerConfigKeys.get(key);
     if (key === '' || inWords.some((pattern) => pattern.test(limit))) return [];
@@ -190,7 +190,7 @@ test('limits with a key have its default', () => {
   assert.deepEqual(wrong, []);
 });
 
-test('fixed limits have the value of their constants', () => {
+test('fixed limits match their constants', () => {
   const wrong = rows.flatMap(({ limit, value, key }) => {
     if (key !== '' || inWords.some((pattern) => pattern.test(limit))) return [];
     const constant = constants.find(([pattern]) => pattern.test(limit))?.[1];

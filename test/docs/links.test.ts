@@ -33,7 +33,7 @@ function anchorsOf({ text }: Page): string[] {
 
 const links = pages.flatMap(linksOf);
 
-test('every link has its file and its heading', () => {
+test('every link points to an existing file and heading', () => {
   const broken = links.filter(({ path, heading }) => {
     const page = pages.find((one) => one.path === path);
     return !existsSync(root + path) || (heading !== '' && page !== undefined && !anchorsOf(page).includes(heading));
@@ -44,7 +44,7 @@ test('every link has its file and its heading', () => {
   );
 });
 
-test('every page of docs/ is in the table of the README, and all others are linked', () => {
+test('every page in docs/ is in the README table, and all other pages are linked', () => {
   const linked = new Set(links.filter(({ from, path }) => from !== path).map(({ path }) => path));
   const inTable = new Set(links.filter(({ from }) => from === 'README.md').map(({ path }) => path));
   const missing = pages.filter(({ path }) => {
@@ -57,7 +57,7 @@ test('every page of docs/ is in the table of the README, and all others are link
   );
 });
 
-test('every source that the manual names by its path is there', () => {
+test('every source path in the manual exists', () => {
   const places = pages
     .filter(({ path }) => path !== 'CHANGELOG.md')
     .flatMap(({ path, text }) => {

@@ -88,14 +88,14 @@ function note(line: string): void {
 /** Whether this is Kafka's `persec` alias of a counter. The page describes these aliases once rather than listing each. */
 const isSecondName = (name: string): boolean => name.endsWith('persec') && served.has(name.replace(/persec$/, '_total'));
 
-test('every metric that a broker serves is described with its labels, and no other', () => {
+test('the documented metrics and labels are exactly those that brokers expose', () => {
   assert.ok(served.size > 80, `only ${served.size} metrics`);
   const factOf = ([name, labels]: readonly [string, Iterable<string>]): string => [name, ...[...labels].toSorted()].join(' ');
   const facts = [...served].filter(([name]) => !isSecondName(name)).map(factOf);
   assert.deepEqual([...described].map(factOf).toSorted(), facts.toSorted());
 });
 
-test('alerts and queries ask for metrics that exist', () => {
+test('alerts and queries use only metrics that exist', () => {
   const asked = [...page.matchAll(/\b((?:kafka|jackdaw)_[a-z_]+)\b/g)].map(([, name = '']) => name.replace(/_bucket$/, ''));
   assert.deepEqual(
     [...new Set(asked)].filter((name) => !described.has(name) && name !== 'jackdaw_'),

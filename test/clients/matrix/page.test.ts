@@ -5,11 +5,11 @@ import { test } from 'node:test';
 import { pageOf } from './page.ts';
 import { merge, pageFile, readResults } from './results.ts';
 
-test('docs/clients.md is what the results say: `npm run clients -- --page` writes it', () => {
+test('docs/clients.md is up to date; regenerate it with `npm run clients -- --page`', () => {
   assert.equal(readFileSync(pageFile, 'utf8'), pageOf(readResults()));
 });
 
-test('results have the order of the table, and a new one takes the place of the old one', () => {
+test('results are kept in table order, and a new result replaces the old one', () => {
   const results = readResults();
   assert.deepEqual(merge([], results), results);
   const [first] = results;

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { readOptions } from './options.ts';
 import { choose, clients } from './table.ts';
 
-test('clients have names of their own, and their versions are in order', () => {
+test('client names are unique and versions are in chronological order', () => {
   const names = clients.map(({ name }) => name);
   assert.deepEqual(names, [...new Set(names)]);
   for (const { name, versions } of clients) {
@@ -18,12 +18,12 @@ test('clients have names of their own, and their versions are in order', () => {
   }
 });
 
-test('Java clients of each year since 2018 are tried', () => {
+test('the table has a Java client from every year since 2018', () => {
   const years = new Set(clients.find(({ name }) => name === 'java')?.versions.map(({ year }) => year));
   assert.deepEqual([...years], [2018, 2019, 2020, 2021, 2022, 2023, 2024, 2025, 2026]);
 });
 
-test('the command line chooses clients, versions and the slice, and refuses what is not in the table', () => {
+test('options select clients, versions and the CI subset, and unknown names are rejected', () => {
   const { only, versions } = readOptions(['--only', 'java,kafkajs', '--versions', '3.7.2']);
   assert.deepEqual(
     choose({ only, versions, isSlice: false }).map(({ client, version }) => `${client.name} ${version}`),

@@ -32,7 +32,7 @@ async function throughProxy(context: TestContext, fault?: LinkFault) {
   return { proxy, client };
 }
 
-test('without a fault the bytes and the ends of both directions pass', async (context) => {
+test('without a fault, data and end-of-stream pass in both directions', async (context) => {
   const { client } = await throughProxy(context);
   client.end('there and back');
   assert.equal(await text(client), 'there and back');
@@ -45,14 +45,14 @@ test('delayed, throttled and sliced bytes keep their order', async (context) => 
   assert.equal(await text(client), lines);
 });
 
-test('a connection that is reset ends with an error on the side of the client', async (context) => {
+test('a reset connection fails with ECONNRESET on the client', async (context) => {
   const { client } = await throughProxy(context, { resetChance: 1 });
   client.write('x');
   const [error] = (await once(client, 'error')) as [NodeJS.ErrnoException];
   assert.equal(error.code, 'ECONNRESET');
 });
 
-test('F2: a silent link passes nothing and tells nobody; healed, it resets what has lost bytes', async (context) => {
+test('F2: a silent link drops data without an error, and healing resets connections that lost data', async (context) => {
   const { proxy, client } = await throughProxy(context);
   client.write('before');
   assert.equal(String(((await once(client, 'data')) as [Buffer])[0]), 'before');

@@ -16,12 +16,12 @@ function kept(changes: Partial<Ledger> = {}): Ledger {
   };
 }
 
-test('payments that are paid once or dead letters have no fault, and a restart may repeat one', () => {
+test('payments that are paid once or dead-lettered are valid, and a restart may repeat one', () => {
   assert.deepEqual(faultsOf(kept()), []);
   assert.deepEqual(faultsOf(kept({ paid: [0, 0], restarts: 1 })), []);
 });
 
-test('a payment that is early, lost, there twice or never asked for is named', () => {
+test('early, lost, duplicate and unrequested retries are reported', () => {
   const { payments, retries } = kept();
   assert.deepEqual(faultsOf(kept({ payments: payments.with(2, seen(0, 1, 109)) })), ['early: payment 0, attempt 1']);
   assert.deepEqual(faultsOf(kept({ payments: payments.toSpliced(2, 1), paid: [] })), [
