@@ -1,6 +1,6 @@
 /**
- * A well-behaved client of one broker: writes a record to a partition that only this broker has, and reads it back, one request
- * after the other. What its requests take is what a neighbour of a fault feels.
+ * A well-behaved client of one broker. It sequentially writes a record to a partition that only this broker has and reads it
+ * back. Its latencies show how a fault affects other clients.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,7 +16,7 @@ const topic = 'probe';
 const readyTimeoutMs = 30_000;
 const recordBytes = 1_000;
 const pauseMs = 5;
-/** Of a measurement that one hiccup of the machine must not decide. */
+/** The number of intervals that a measurement is split into, so that one hiccup of the machine cannot decide it. */
 const stretches = 5;
 
 export interface Latencies {
@@ -27,7 +27,7 @@ export interface Latencies {
   readonly count: number;
 }
 
-/** The probe's topic has a partition for each broker, whose only replica is there. */
+/** Creates the probe's topic, with one unreplicated partition on each broker. */
 export async function createProbeTopic(cluster: FaultCluster): Promise<void> {
   const assignments = cluster.nodeIds.map((nodeId) => [nodeId]);
   const created = await createTopics(await cluster.client(), [{ name: topic, assignments }]);
@@ -57,7 +57,7 @@ export class Probe {
     return new Probe(await RawConnection.open(port, host), cluster.nodeIds.indexOf(nodeId));
   }
 
-  /** The offset that the record has got, and the error of the answer. */
+  /** Produces one record, and returns its offset and the response's error code. */
   async write(value: string): Promise<{ readonly error: number; readonly offset: number }> {
     const { errorCode, baseOffset } = await produce(this.#connection, {
       topic,
@@ -67,14 +67,14 @@ export class Probe {
     return { error: errorCode, offset: baseOffset };
   }
 
-  /** Throws unless the first record from the offset on is this one. */
+  /** Throws unless the record at `offset` has this value. */
   async expectRecord(offset: number, value: string): Promise<void> {
     const { errorCode, records } = await fetch(this.#connection, { topic, partition: this.#partition, offset });
     assert.equal(errorCode, ErrorCode.NONE, `a fetch of the probe is answered with ${errorName(errorCode)}`);
     assert.equal(valuesOf(records)[0], value, 'the probe reads what it has written');
   }
 
-  /** Writes and reads for so long. Throws when an answer is wrong. */
+  /** Measures produce and fetch latency for the given duration. Throws on any incorrect response. */
   async measure(durationMs: number): Promise<Latencies> {
     const [produced, fetched]: [number[], number[]] = [[], []];
     const endMs = performance.now() + durationMs;
@@ -98,7 +98,7 @@ export class Probe {
     };
   }
 
-  /** As `measure`, in stretches; each figure is the median of theirs: what lasts shows in it, and a hiccup does not. */
+  /** Like `measure`, but returns the median of each metric over several intervals, which filters out brief hiccups. */
   async measureInStretches(durationMs: number): Promise<Latencies> {
     const measured: Latencies[] = [];
     while (measured.length < stretches) measured.push(await this.measure(durationMs / stretches));

@@ -1,5 +1,5 @@
 /**
- * The command line of `npm run faults`.
+ * Parses the command line of `npm run faults`.
  */
 import { parseArgs } from 'node:util';
 import type { RowOptions } from './row.ts';
@@ -7,18 +7,18 @@ import type { SideName } from './sides/side.ts';
 
 export interface ProgramOptions {
   readonly isListing: boolean;
-  /** Names of rows or families; all rows without it. */
+  /** The names of the rows or families to run. Empty means all rows. */
   readonly only: readonly string[];
-  /** Of each row; undefined: what the row says. */
+  /** The number of cycles per row, or undefined for each row's default. */
   readonly cycles: number | undefined;
-  /** How long a schedule mixes the rows, milliseconds; undefined: one row after the other. */
+  /** How long to run a random mix of the rows, or undefined to run them one after another. */
   readonly scheduleMs: number | undefined;
   readonly settings: readonly string[];
   readonly partitions: number;
   readonly slack: number;
   readonly expectsLoss: boolean;
   readonly keepsFiles: boolean;
-  /** Where the figures go as JSON. */
+  /** The file to which the measurements are written as JSON. */
   readonly json: string | undefined;
   readonly row: RowOptions;
 }

@@ -1,6 +1,6 @@
 /**
- * A history while it is being made, and the two things a run wants to know of it at once: how many records have been
- * acknowledged, and how long each partition went without an acknowledgement.
+ * Records a run's history. It also tracks, while the run is in progress, the number of acknowledged records and how long each
+ * partition goes without an acknowledgement.
  */
 import type { History, HistoryEvent, Key } from '@jackdaw/sim';
 
@@ -8,7 +8,7 @@ export class Recorder implements History {
   readonly idempotent = new Set<string>();
   readonly events: HistoryEvent[] = [];
   acknowledged = 0;
-  /** Sends of patient senders, which retry for a minute, that ended without an acknowledgement. */
+  /** The number of sends that were not acknowledged, counting only the producers that retry for a full minute. */
   failed = 0;
   readonly #meters = new Set<GapMeter>();
 
@@ -16,14 +16,14 @@ export class Recorder implements History {
     this.events.push(event);
   }
 
-  /** `sentMs`: of the monotonic clock. */
+  /** Records an acknowledged send. `sentMs` is on the monotonic clock. */
   addAcknowledgement(value: string, { key, offset, sentMs }: { key: Key; offset: number; sentMs: number }): void {
     this.events.push({ op: 'send', type: 'ok', value, offset });
     this.acknowledged++;
     for (const meter of this.#meters) meter.onAcknowledged(key, sentMs);
   }
 
-  /** Measures from now on, until the meter is stopped. */
+  /** Starts measuring the gaps between acknowledgements for these partitions. */
   startMeter(keys: readonly Key[]): GapMeter {
     const meter = new GapMeter(keys, () => this.#meters.delete(meter));
     this.#meters.add(meter);
@@ -31,15 +31,15 @@ export class Recorder implements History {
   }
 }
 
-/** A time that a partition went without an acknowledgement. */
+/** A period in which a partition acknowledged no records. */
 export interface Gap {
   readonly key: Key;
   readonly ms: number;
-  /** When it ended, by the wall clock, as the brokers' logs have it. */
+  /** The wall-clock end of the gap, for correlation with the brokers' logs. */
   readonly endedAt: Date;
 }
 
-/** The longest time between two acknowledgements of the same partition, the meter's own begin and end counted as such. */
+/** Measures the longest gap between two acknowledgements in the same partition. The meter's start and stop also bound a gap. */
 export class GapMeter {
   readonly #onStop: () => void;
   readonly #startMs = performance.now();
@@ -65,12 +65,12 @@ export class GapMeter {
     this.#lastMs.set(key, nowMs);
   }
 
-  /** Whether each partition has acknowledged at least so many records that were sent since the meter was started. */
+  /** Whether every partition has acknowledged at least `count` records that were sent after the meter started. */
   hasSeen(count: number): boolean {
     return [...this.#lastMs.keys()].every((key) => (this.#counts.get(key) ?? 0) >= count);
   }
 
-  /** The longest gap of any of its partitions; none when it has no partitions. */
+  /** Stops the meter and returns the longest gap in any partition, or undefined if it has no partitions. */
   stop(): Gap | undefined {
     this.#onStop();
     for (const key of this.#lastMs.keys()) this.#endGap(key);
@@ -78,7 +78,7 @@ export class GapMeter {
   }
 }
 
-/** Nearest-rank percentile of a list that need not be sorted; `share` from 0 to 1. NaN of an empty list. */
+/** Returns the nearest-rank percentile for a `share` between 0 and 1, or NaN for an empty list. The list need not be sorted. */
 export function percentile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN;

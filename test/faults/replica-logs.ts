@@ -1,14 +1,14 @@
 /**
- * Compares the segment files of all replicas of a stopped cluster: the same batches, by offset, epoch and checksum.
+ * Checks that all replicas of a stopped cluster have the same batches in their segment files, by offset, epoch and checksum.
  *
- * Clients see only leaders. A follower that diverged in silence would lose or change records at some later fail-over.
+ * Clients see only leaders, so a silently diverged follower would go unnoticed until a later failover lost or changed records.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { batchCrc, eachBatch, isValidCrc, readBatchHeader } from '@jackdaw/protocol';
 import type { BrokerLayout } from './cluster.ts';
 
-/** Differences between replicas, as sentences; empty when all logs are equal. */
+/** Returns a description of each difference between replicas. Empty if all logs are identical. */
 export function compareReplicas(brokers: readonly BrokerLayout[], topic: string, partitions: number): string[] {
   const differences: string[] = [];
   for (let partition = 0; partition < partitions; partition++) {
@@ -26,7 +26,7 @@ export function compareReplicas(brokers: readonly BrokerLayout[], topic: string,
   return differences;
 }
 
-/** One line of text a batch. */
+/** Returns a one-line description of each batch in the directory's segments. */
 function readBatches(directory: string): string[] {
   if (!existsSync(directory)) return [];
   const files = readdirSync(directory)

@@ -1,14 +1,14 @@
 /**
- * The outcomes of a run as a table for people, and as JSON.
+ * Formats the results of a fault run as a table and as JSON.
  */
 import type { FaultRow, Limit, RowOptions } from './row.ts';
 import { formatFigure, statisticOf, type RowOutcome } from './run-row.ts';
 
 const statistics: readonly Limit['of'][] = ['p50', 'p99', 'max'];
-/** Figures that every row has; the others follow. */
+/** The metrics that every row has. Row-specific metrics are listed after them. */
 const usualFigures: readonly string[] = ['gapMs', 'fullMs', 'failed'];
 
-/** Names, and what they stand for. */
+/** Formats the rows for `--list`, with each one's fault and expected behavior. */
 export function listOf(rows: readonly FaultRow[]): string[] {
   const width = Math.max(...rows.map(({ name }) => name.length));
   return rows.flatMap(({ name, family, fault, expected, statements, cycles }) => [
@@ -29,10 +29,10 @@ export function tableOf(outcomes: readonly RowOutcome[]): string[] {
   return [format(head), ...lines.map(format), ...outcomes.map(({ row }) => `${row.name}: expected: ${row.expected}`)];
 }
 
-/** What automake and our scripts take for "nothing was tested". */
+/** The exit code that automake and this repository's scripts use for a skipped test. */
 const skippedCode = 77;
 
-/** The last line of a run, and what the program exits with. */
+/** Returns the run's summary line and the program's exit code. */
 export function verdictOf(outcomes: readonly Pick<RowOutcome, 'row' | 'verdict'>[]): { verdict: string; exitCode: number } {
   const namesOf = (verdict: RowOutcome['verdict']): string[] =>
     outcomes.filter((outcome) => outcome.verdict === verdict).map(({ row }) => row.name);

@@ -1,10 +1,9 @@
 /**
- * What a row of the table of faults is: the fault as text and as code, what is expected, and what is measured.
+ * Defines a row of the fault table: a fault with its description and code, the expected behavior, and the metrics to measure.
  *
- * A row says in words what it does and what must hold; `prepare` makes what the cluster must be started with (a library under
- * the brokers, a small disk) and gives the code that strikes and heals. Whatever a row does, the history checker judges
- * the run, so a row needs to check only what is special to it: it throws, and the cycle has failed. table.ts lists the rows;
- * run-row.ts runs one for so many cycles, schedule.ts mixes them.
+ * `prepare` sets up what the cluster needs at startup, such as a preloaded library or a small disk, and returns the code that
+ * injects and heals the fault. The history checker runs for every row, so a row checks only what is specific to it, and throws
+ * to fail the cycle. table.ts lists the rows, run-row.ts runs one for several cycles, and schedule.ts mixes them.
  */
 import type { Prng } from '@jackdaw/base';
 import type { ClusterOptions } from './cluster.ts';
@@ -14,21 +13,21 @@ import type { SideName } from './sides/side.ts';
 export type Family = 'process' | 'network' | 'disk' | 'resource' | 'clock';
 
 export interface FaultRow {
-  /** What `--only` takes: words with hyphens between. */
+  /** The hyphenated name that `--only` takes. */
   readonly name: string;
   readonly family: Family;
-  /** One line for the table: what is done to whom. */
+  /** A one-line description of the fault. */
   readonly fault: string;
-  /** One line for the table: what must hold. */
+  /** A one-line description of the expected behavior. */
   readonly expected: string;
-  /** Of the list of correctness: "B1", "F13". */
+  /** The invariants that the row tests, such as "B1" or "F13". */
   readonly statements: readonly string[];
-  /** Without `--cycles`. */
+  /** The number of cycles, unless `--cycles` overrides it. */
   readonly cycles: number;
-  /** Sides that it can be done to; default all. */
+  /** The broker implementations that the row supports. Defaults to all. */
   readonly sides?: readonly SideName[];
   readonly limits?: readonly Limit[];
-  /** Why it cannot be done here: the row is then SKIPPED with this reason. undefined: it can. */
+  /** Returns the reason to skip the row on this machine, or undefined if it can run. */
   readonly whyNot?: (options: RowOptions) => string | undefined;
   readonly prepare: (options: RowOptions) => PreparedRow | Promise<PreparedRow>;
 }
@@ -37,42 +36,45 @@ export interface RowOptions {
   readonly side: SideName;
   readonly brokers: number;
   readonly seed: number;
-  /** Of `--with name=value`, by name. */
+  /** Returns the value of a `--with name=value` option, or `otherwise` if it was not given. */
   readonly text: (name: string, otherwise: string) => string;
 }
 
 export interface PreparedRow {
-  /** What the cluster needs; `settings` are added to those of the command line, `launch` wraps that of others in a schedule. */
+  /**
+   * Cluster options. `settings` are added to those from the command line. In a schedule, the rows' `launch` wrappers are
+   * chained.
+   */
   readonly cluster?: Pick<ClusterOptions, 'settings' | 'login' | 'launch' | 'network' | 'topicConfigs' | 'placeData'>;
-  /** Begins the fault. What it returns undoes it. */
+  /** Injects the fault, and returns a handle for healing it. */
   readonly strike: (run: FaultRun, prng: Prng) => Promise<Struck>;
-  /** How long the fault lasts, milliseconds, drawn between the two; default 0. Not with `whileStruck`. */
+  /** The range from which the fault's duration is drawn. Defaults to 0. Cannot be combined with `whileStruck`. */
   readonly holdMs?: readonly [number, number];
-  /** In place of `holdMs`: what must be seen while the fault lasts; throws when it is not. */
+  /** Runs checks while the fault is active, instead of waiting for `holdMs`. Throws if one fails. */
   readonly whileStruck?: (run: FaultRun, struck: Struck) => Promise<Figures | undefined>;
-  /** After the ISR is full again, the load is steady and everything is healed; throws when something special does not hold. */
+  /** Runs row-specific checks once the fault is healed, the ISR is full and the load is steady. Throws if one fails. */
   readonly afterwards?: (run: FaultRun, struck: Struck) => Promise<Figures | undefined>;
-  /** Milliseconds in which the ISR must be full again after the healing; default 60,000. */
+  /** How long the ISR may take to become full after healing. Defaults to 60,000 ms. */
   readonly recoveryMs?: number;
-  /** What a schedule may have at the same time as others: one fault of each scope. Without it the row is never in a schedule. */
+  /** A schedule has at most one active fault per scope. A row without a scope is never scheduled. */
   readonly scope?: 'brokers' | 'network' | 'files' | 'clients';
-  /** Undoes `prepare` after the cluster has been stopped; also after a failure. */
+  /** Undoes `prepare` after the cluster has stopped, even if the run failed. */
   readonly tearDown?: () => void | Promise<void>;
 }
 
-/** A fault that is in force. */
+/** An active fault. */
 export interface Struck {
-  /** For the progress line: "broker 2, leader of faults-3". */
+  /** A description for the progress output, such as "broker 2, leader of faults-3". */
   readonly text: string;
-  /** Brokers that cannot serve while it lasts. */
+  /** The brokers that cannot serve while the fault is active. */
   readonly victims: readonly number[];
   readonly heal: () => Promise<void>;
 }
 
-/** Numbers by name; names that end in Ms are milliseconds. `gapMs`, `fullMs` and `failed` are measured of every row. */
+/** Measurements by name. Names that end in Ms are in milliseconds. Every row reports `gapMs`, `fullMs` and `failed`. */
 export type Figures = Readonly<Record<string, number>>;
 
-/** What a figure may be at most, over all cycles. */
+/** An upper bound on a statistic of one metric over all cycles. */
 export interface Limit {
   readonly figure: string;
   readonly of: 'p50' | 'p99' | 'max';

@@ -1,9 +1,9 @@
 /**
- * Runs one row of the table for so many cycles on a cluster of its own, under load, and judges it.
+ * Runs one row of the fault table for several cycles on a dedicated cluster under load, and evaluates the result.
  *
- * A cycle: strike, hold (or watch what the row wants to see meanwhile), heal, wait until every partition is written to and has
- * its ISR again. The gap is the longest time that any partition went without an acknowledgement, from just before the strike
- * until everything is whole. The history checker has the last word.
+ * Each cycle injects the fault, holds it or runs the row's checks, heals it, and waits until every partition accepts writes and
+ * has a full ISR. The "gap" is the longest time that any partition went without an acknowledgement, from just before the fault
+ * until full recovery. Finally, the history checker verifies the whole run.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '@jackdaw/base';
@@ -18,20 +18,20 @@ export interface RunRowOptions {
   readonly cycles: number;
   readonly settings: readonly string[];
   readonly partitions: number;
-  /** What the limits are multiplied by, for machines that are busy with other things. */
+  /** A factor by which all limits are relaxed, for busy machines. */
   readonly slack: number;
-  /** A run without a broken promise is then the failure. */
+  /** Inverts the verdict: the run fails unless a guarantee is violated. */
   readonly expectsLoss: boolean;
-  /** The brokers' files are kept although the run passes. */
+  /** Keeps the brokers' files even if the run passes. */
   readonly keepsFiles: boolean;
   readonly print: (line: string) => void;
 }
 
 export interface RowOutcome {
   readonly row: FaultRow;
-  /** 'broken': as it was expected to be. */
+  /** 'kept' means that all guarantees held. 'broken' means that one was violated, as `expectsLoss` requires. */
   readonly verdict: 'kept' | 'broken' | 'FAILED' | 'SKIPPED';
-  /** Why it failed or was skipped. */
+  /** The reasons why the row failed or was skipped. */
   readonly complaints: readonly string[];
   readonly cycles: number;
   readonly figures: ReadonlyMap<string, readonly number[]>;
@@ -49,7 +49,7 @@ export async function runRow(row: FaultRow, options: RunRowOptions): Promise<Row
     prepared = await row.prepare(options.row);
     return await runPrepared(row, prepared, options);
   } catch (error) {
-    // What the cluster could not even be started with; the other rows are still worth a try.
+    // The row could not be set up. Report that, and continue with the other rows.
     const complaint = error instanceof Error ? error.message : String(error);
     return { row, verdict: 'FAILED', complaints: [complaint], cycles: 0, figures: new Map() };
   } finally {
@@ -82,7 +82,7 @@ async function runPrepared(row: FaultRow, prepared: PreparedRow, options: RunRow
     },
   );
   if (options.expectsLoss) judgement.complaints.forEach((complaint) => options.print(`${row.name}: as expected: ${complaint}`));
-  // The limits are promises of Jackdaw's; of another side the figures are only shown.
+  // The limits are Jackdaw's goals. For other brokers, the metrics are only reported.
   const limits = options.side.name === 'jackdaw' ? (row.limits ?? []) : [];
   const complaints = [...complaintsOf(judgement, options.expectsLoss), ...overLimits(limits, figures, options.slack)];
   const asExpected = options.expectsLoss ? 'broken' : 'kept';
@@ -105,7 +105,7 @@ export async function oneCycle(
   await struck.heal();
   const healedMs = performance.now();
   const recoveryMs = row.recoveryMs ?? defaultRecoveryMs;
-  // In this order: until the failure has been noticed, the metadata still shows the ISR from before it.
+  // The order matters: until the failure is detected, the metadata still shows the old ISR.
   await steadyLoad(run, recoveryMs);
   await waitForIsrFull(run, recoveryMs);
   const fullMs = performance.now() - healedMs;
@@ -117,7 +117,10 @@ export async function oneCycle(
   return { text: `${struck.text}${where}`, figures };
 }
 
-/** What must be seen while the fault lasts. When it is not, the fault still ends: it may hold processes and connections. */
+/**
+ * Runs the row's checks while the fault is active. If they fail, the fault is still healed, to release its processes and
+ * connections.
+ */
 async function watched(run: FaultRun, { whileStruck }: PreparedRow, struck: Struck): Promise<Figures | undefined> {
   try {
     return await whileStruck?.(run, struck);
@@ -127,7 +130,7 @@ async function watched(run: FaultRun, { whileStruck }: PreparedRow, struck: Stru
   }
 }
 
-/** Brokers that do not come back have lost something, too, though nobody can read what. */
+/** Returns the run's failures. If losses are expected, a broker that exits on its own also counts as a loss. */
 function complaintsOf({ complaints, violations }: Judgement, expectsLoss: boolean): readonly string[] {
   if (!expectsLoss) return complaints;
   const hasEnded = complaints.some((complaint) => complaint.includes('ended by itself'));
@@ -138,7 +141,7 @@ function overLimits(limits: readonly Limit[], figures: ReadonlyMap<string, reado
   return limits.flatMap(({ figure, of, atMost }) => {
     const value = statisticOf(figures.get(figure) ?? [], of);
     const most = atMost * slack;
-    // NaN, of no cycles at all, is no figure.
+    // With no cycles the value is NaN, which never exceeds the limit.
     return value > most ? [`${figure} ${of} is ${formatNumber(value)}, and may be ${formatNumber(most)} at most`] : [];
   });
 }
@@ -147,7 +150,7 @@ export function statisticOf(values: readonly number[], of: Limit['of']): number 
   return of === 'max' ? Math.max(...values) : percentile(values, of === 'p50' ? 0.5 : 0.99);
 }
 
-/** "gap 1.20 s", "fetchP99 3.4 ms", "failed 0". */
+/** Formats a metric, such as "gap 1.20 s", "fetchP99 3.4 ms" or "failed 0". */
 export function formatFigure(name: string, value: number): string {
   return name.endsWith('Ms') ? `${name.slice(0, -2)} ${formatTime(value)}` : `${name} ${formatNumber(value)}`;
 }

@@ -1,10 +1,10 @@
 /**
- * Mixes the rows for as long as one likes, as Jepsen's schedules do: every 30 s another random subset of them, every 5 to 10 s an
- * action (a fault begins, or the one of its scope ends), a quarter of the periods quiet, at the end everything healed and
- * everything read.
+ * Runs a random mix of the rows for a given duration, like a Jepsen nemesis schedule. Every 30 s it picks a new subset of rows,
+ * and every 5 to 10 s it starts or heals a fault. A quarter of the periods are fault-free. At the end, all faults are healed
+ * and all records are read.
  *
- * One fault of each scope at a time: brokers, network, files and clients can be in trouble together. A quiet period also
- * asks that the cluster becomes whole, which is measured.
+ * At most one fault per scope is active, so broker, network, file and client faults can overlap. A fault-free period also
+ * requires the cluster to recover fully, and measures how long that takes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '@jackdaw/base';
@@ -17,13 +17,13 @@ import { whyNot, type RowOutcome, type RunRowOptions } from './run-row.ts';
 const periodMs = 30_000;
 const actionEveryMs = [5_000, 10_000] as const;
 const quietShare = 0.25;
-/** Chance of each row to be in a period's subset. */
+/** The probability that a row is in a period's subset. */
 const rowShare = 0.35;
 const networkKinds: readonly NetworkKind[] = ['loopback', 'namespaces', 'links'];
-/** Records that a run should have at most: all of its history is kept in memory until it is judged. */
+/** The target maximum of records per run, because the whole history is kept in memory until it is checked. */
 const maxRecords = 400_000;
 const leastSenderPauseMs = 20;
-/** Records that the senders send in one round, on average. */
+/** The average number of records that the producers send in one round. */
 const recordsPerRound = 17.5;
 
 interface ScheduledRow {
@@ -94,7 +94,7 @@ class Mixer {
   readonly #run: FaultRun;
   readonly #prng: Prng;
   readonly #print: (line: string) => void;
-  /** By scope. */
+  /** The active faults, keyed by scope. */
   readonly #active = new Map<string, ActiveFault>();
   #actions = 0;
 
@@ -108,7 +108,7 @@ class Mixer {
     return this.#actions;
   }
 
-  /** Of a quiet period: how long it took until the cluster was whole, milliseconds. */
+  /** Runs one period. For a fault-free period, returns the cluster's recovery time in milliseconds. */
   async period(rows: readonly ScheduledRow[]): Promise<number | undefined> {
     await this.healAll();
     if (this.#prng.chance(quietShare)) return this.#quietPeriod();
@@ -154,7 +154,7 @@ class Mixer {
   }
 }
 
-/** What all of the rows need together. */
+/** Merges the cluster options that the rows need. */
 function clusterOf(scheduled: readonly ScheduledRow[], settings: readonly string[]): ClusterOptions {
   const needs = scheduled.flatMap(({ prepared }) => prepared.cluster ?? []);
   const kind = Math.max(0, ...needs.map(({ network }) => networkKinds.indexOf(network ?? 'loopback')));

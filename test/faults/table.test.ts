@@ -1,4 +1,4 @@
-/** The table of faults itself: names that can be typed, texts that can be read, and what is asked of a run. */
+/** Tests the fault table's names and descriptions, and the program's options and verdicts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readOptions } from './program-options.ts';

@@ -1,5 +1,5 @@
 /**
- * The table of faults: every row, in the order in which they are run. A row is a file in rows/.
+ * The fault table: all rows, in the order in which they run. They are defined in rows/.
  */
 import { clockRows } from './rows/clock.ts';
 import { connectionRows } from './rows/connections.ts';
@@ -36,7 +36,7 @@ export const table: readonly FaultRow[] = [
   ...connectionRows,
 ];
 
-/** The rows of which `only` has the name or the family; all when it is empty. Throws for a name that is neither. */
+/** Returns the rows whose name or family is in `only`, or all rows if it is empty. Throws for an unknown name. */
 export function chooseRows(only: readonly string[]): readonly FaultRow[] {
   const isMeant = (row: FaultRow, name: string): boolean => row.name === name || row.family === name;
   const unknown = only.find((name) => !table.some((row) => isMeant(row, name)));

@@ -1,18 +1,18 @@
 /**
- * Waiting for a condition that other processes bring about, with a limit and a name for the message.
+ * Polls for a condition that depends on other processes, with a timeout.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const pauseMs = 50;
 
-/** Thrown by what is waited for, when waiting has become pointless. */
+/** Thrown by a condition to abort the wait, because it can no longer succeed. */
 export class HopelessError extends Error {
   override readonly name = 'HopelessError';
 }
 
 /**
- * Asks until the answer is not undefined. Errors of `ask` count as "not yet", but for a {@link HopelessError}; the last one is
- * the timeout's cause.
+ * Polls until the callback returns something other than undefined. Errors are retried, except for a {@link HopelessError}, and
+ * the last one becomes the cause of the timeout error.
  */
 export async function waitFor<T>(what: string, ask: () => Promise<T | undefined>, timeoutMs: number): Promise<T> {
   const deadlineMs = performance.now() + timeoutMs;

@@ -1,8 +1,9 @@
 /**
- * Clients that write, read, ask and commit without pause while the brokers are being killed, and record what they are told.
+ * The clients that continuously produce, consume, query offsets and commit during a fault run, and record every result.
  *
- * Idempotent and plain senders with acks=all, some patient and some that give up soon (whose records' fate is then unknown);
- * consumers that follow every partition from its beginning; an observer of the logs' ends; a group that commits offsets.
+ * The producers use acks=all, with and without idempotence. Some have a short delivery timeout, which leaves the outcome of
+ * their records unknown. There are also consumers that read every partition from the start, an observer of the log end offsets,
+ * and a group that commits offsets.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -23,15 +24,18 @@ import type { Recorder } from './recorder.ts';
 import { waitFor } from './wait.ts';
 
 export interface WorkloadOptions {
-  /** Of the brokers that are here now: a client that begins later may find none of the first ones. */
+  /**
+   * Returns the addresses of the current brokers. All of the original brokers may have been replaced by the time a client
+   * starts.
+   */
   readonly bootstrap: () => readonly string[];
-  /** How its clients get in. */
+  /** The clients' TLS and SASL options. */
   readonly login: Pick<ClientOptions, 'tls' | 'sasl'>;
   readonly topic: string;
   readonly partitions: number;
   readonly recorder: Recorder;
   readonly seed: number;
-  /** Between a sender's bursts. */
+  /** Each producer's pause between bursts. */
   readonly senderPauseMs: number;
 }
 
@@ -51,10 +55,10 @@ const senders: readonly SenderPlan[] = [
   { name: 'plain-hasty', isIdempotent: false, deliveryTimeoutMs: 3_000 },
 ];
 const readers: readonly string[] = ['reader-1', 'reader-2'];
-/** Records a sender may have under way; then it waits. */
+/** The maximum number of unacknowledged records per producer. */
 const maxOutstanding = 200;
 const observerPauseMs = 250;
-/** Errors after which the record is certainly not in the log. */
+/** The errors which guarantee that the record was not written. */
 const refusals: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.INVALID_RECORD,
@@ -85,13 +89,13 @@ export class Workload {
     this.#watching.push(this.#commit(await this.#connect('committer')));
   }
 
-  /** Resolves when every record that was sent is acknowledged or given up. */
+  /** Stops the producers. Resolves once every sent record has been acknowledged or has failed. */
   async stopSending(): Promise<void> {
     this.#endOfSending.abort();
     await Promise.all(this.#sending);
   }
 
-  /** Waits until the consumers have read to the ends of the logs, so that none is stuck, then stops everything. */
+  /** Waits until the consumers reach the log end offsets, which proves that none is stuck, and then stops all clients. */
   async stop(timeoutMs: number): Promise<void> {
     await this.stopSending();
     try {
@@ -107,7 +111,7 @@ export class Workload {
     }
   }
 
-  /** Reads everything once more with a new consumer. */
+  /** Reads all partitions once more with a new consumer. */
   async readFinally(timeoutMs: number): Promise<void> {
     const cluster = await this.#connect('final-reader');
     const ends = await this.#ends(cluster);
@@ -244,7 +248,7 @@ export class Workload {
     }
   }
 
-  /** Commits growing offsets for partition 0 and reads every fourth one back. */
+  /** Commits increasing offsets for partition 0, and reads back every fourth one. */
   async #commit(cluster: Cluster): Promise<void> {
     const { recorder, topic } = this.#options;
     const line = { op: 'commit', process: 'committer', key: partitionKey(topic, 0) } as const;

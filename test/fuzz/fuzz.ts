@@ -1,8 +1,8 @@
 /**
- * The fuzzer as a program: `npm run fuzz -- --target NAME|all --executions N --seed S` (docs/internals/fuzzing.md).
+ * The fuzzer's entry point: `npm run fuzz -- --target NAME|all --executions N --seed S` (docs/internals/fuzzing.md).
  *
- * One thread, or a few, for one target after the other; a line of progress every few seconds; a verdict with
- * totals at the end. Each finding is written to `regressions/`, where `npm test` replays it. Ends with code 1 on findings.
+ * One or more threads work through the targets. Progress is printed every few seconds, and totals at the end. Each finding is
+ * written to `regressions/`, from where `npm test` replays it. Exits with code 1 if there are findings.
  */
 import type { Finding } from './engine/finding.ts';
 import type { Progress } from './engine/loop.ts';

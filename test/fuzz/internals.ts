@@ -1,14 +1,14 @@
 /**
- * Code that a package keeps to itself and that reads hostile bytes all the same: the fuzzer calls it where it stands.
+ * Loads modules that a package does not export but that parse untrusted input, so that they can be fuzzed.
  *
- * Tests of a package import its sources; this directory belongs to none. So the compiled file is loaded by its place, and
- * the caller says which source that is by its type: `await internal<typeof FrameReader>('broker/net/frame-reader')`.
+ * This directory is outside all packages and cannot import their sources. The compiled file is therefore imported by path, and
+ * the caller supplies its type: `await internal<typeof FrameReader>('broker/net/frame-reader')`.
  */
 
-/** Compiled test files lie two directories below the root's `dist`. */
+/** This file is compiled to dist/test/fuzz, three levels below the repository root. */
 const packages = new URL('../../../packages/', import.meta.url);
 
-/** The module at `packages/<package>/src/<place>.ts`, given as `<package>/<place>`. */
+/** Imports the compiled form of `packages/<package>/src/<path>.ts`, given as `<package>/<path>`. */
 export async function internal<Module>(place: string): Promise<Module> {
   const slash = place.indexOf('/');
   const url = new URL(`${place.slice(0, slash)}/dist/src/${place.slice(slash + 1)}.js`, packages);

@@ -1,6 +1,6 @@
 /**
- * What has been fuzzed so far: a line of JSON for each run of a target, appended by `--record`, and the table that
- * docs/internals/fuzzing.md has of them, printed by `--ledger`.
+ * The history of fuzzing runs. `--record` appends a JSON line for each run of a target, and `--ledger` prints the summary table
+ * for docs/internals/fuzzing.md.
  */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
@@ -15,11 +15,11 @@ export interface Run {
   readonly target: string;
   readonly executions: number;
   readonly seconds: number;
-  /** Branches taken at the run's end. */
+  /** The number of branches covered by the end of the run. */
   readonly branches: number;
   readonly findings: number;
   readonly seed: number;
-  /** Of the code that ran. */
+  /** The commit that was fuzzed. */
   readonly commit: string;
 }
 
@@ -44,7 +44,7 @@ function runs(): Run[] {
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Run);
 }
 
-/** A Markdown table: one row for each target and one for all. */
+/** Formats the history as a Markdown table, with a row per target and a total. */
 export function ledgerTable(): string {
   const all = runs();
   const regressions = loadRegressions();

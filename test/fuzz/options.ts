@@ -1,4 +1,4 @@
-/** The command line of `npm run fuzz`. */
+/** Parses the command line of `npm run fuzz`. */
 import { parseArgs } from 'node:util';
 import { targets } from './targets/table.ts';
 
@@ -17,7 +17,7 @@ const known = {
   quiet: { type: 'boolean', default: false },
 } as const;
 
-/** Throws for an option or a target that is not there. */
+/** Throws for an unknown option or target. */
 export function readOptions(args: readonly string[]) {
   const { values } = parseArgs({ args: [...args], options: known });
   return { ...values, targets: chosenTargets(values.target) };

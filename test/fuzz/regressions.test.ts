@@ -1,6 +1,6 @@
 /**
- * Every input that the fuzzer ever found to break something, and a first look at the corpus of each target: quick, in
- * every test run. The search itself is a program: `npm run fuzz` (docs/internals/fuzzing.md).
+ * Replays every input that the fuzzer has found, plus each target's seeds and corpus, as part of the normal tests. The fuzzer
+ * itself is run with `npm run fuzz` (docs/internals/fuzzing.md).
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

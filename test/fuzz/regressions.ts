@@ -1,6 +1,6 @@
 /**
- * Inputs that once broke something, each in a file of its own with what it broke: `regressions/<target>-<hash>.json`.
- * The fuzzer writes one for each finding; once the fault is fixed, `regressions.test.ts` keeps it so.
+ * Stores the inputs that once triggered a bug, as `regressions/<target>-<hash>.json`. The fuzzer writes a file for each
+ * finding, and `regressions.test.ts` checks that the bug stays fixed.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ const directory = fileURLToPath(new URL('../../../test/fuzz/regressions/', impor
 export interface Regression {
   readonly file: string;
   readonly target: string;
-  /** What the input did before the fault was fixed. */
+  /** The failure that the input caused before the bug was fixed. */
   readonly broke: string;
   readonly input: Uint8Array;
 }
@@ -28,7 +28,7 @@ export function loadRegressions(): Regression[] {
     });
 }
 
-/** Returns the file's name. */
+/** Saves a finding as a regression file, and returns the file's name. */
 export function saveRegression({ target, key, input }: Finding): string {
   const hash = createHash('sha256').update(key).digest('hex').slice(0, 8);
   const file = `${target}-${hash}.json`;

@@ -1,12 +1,12 @@
 /**
- * What became of the payments of one program, by its topics and its bank, and whether that is what the manual promises: nothing
- * early, nothing lost, nothing twice. All processes have the clock of one machine.
+ * Records the outcome of one program's payments, as seen in its topics and at its bank. Checks the manual's guarantees: no
+ * retry is early, lost or duplicated. All processes share one machine's clock.
  */
 
-/** A committed record. */
+/** A committed record that the verifying consumer has read. */
 export interface Seen {
   readonly payment: number;
-  /** Its header `retry-attempt`; 0 without one. */
+  /** The value of the `retry-attempt` header, or 0 if there is none. */
   readonly attempt: number;
   readonly writtenMs: number;
   readonly readMs: number;
@@ -14,20 +14,20 @@ export interface Seen {
 
 export interface Ledger {
   readonly delaysMs: readonly number[];
-  /** Payments have the numbers below this one. */
+  /** The number of payments sent. They are numbered from 0. */
   sent: number;
   readonly payments: Seen[];
   readonly retries: Seen[];
   readonly letters: Seen[];
-  /** Each time that the bank has paid. */
+  /** The payment number of every successful bank transaction, including duplicates. */
   readonly paid: number[];
-  /** Of the program: each may repeat the payment that it was at. */
+  /** The number of program restarts. Each may repeat the payment that was in progress. */
   restarts: number;
 }
 
-/** A record that came back. */
+/** A failed payment that the retry topic has redelivered. */
 export interface Return {
-  /** When the program wrote it to the topic for retries. */
+  /** When the program wrote the payment to the retry topic. */
   readonly failedMs: number;
   readonly dueMs: number;
   readonly back: Seen;
@@ -43,7 +43,7 @@ export function returnsOf({ delaysMs, payments, retries }: Ledger): Return[] {
   });
 }
 
-/** What has not happened yet; at the end it is lost. */
+/** Describes the deliveries and payments that are still outstanding. At the end of a run, they count as lost. */
 export function missingIn(ledger: Ledger): string[] {
   const arrived = new Set(ledger.payments.map(nameOf));
   const dead = new Set(ledger.letters.map(({ payment }) => payment));

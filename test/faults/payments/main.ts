@@ -1,10 +1,11 @@
 /**
- * The payment that docs/schedules.md tries again, by its programs in three languages, while brokers are killed with SIGKILL.
+ * Runs the payment retry programs from docs/schedules.md, in three languages, while brokers are killed with SIGKILL.
  *
  *   node dist/test/faults/payments/main.js [--kills 12] [--calm-seconds 6] [--only kafkajs,python,java] [--keep]
  *
- * Three brokers die in turn, so each leader and each coordinator does. How late records come back is printed and never judged.
- * Exit codes: 0 nothing was early, lost or there twice; 1 something was; 77 Python or Java is missing, and the rest has passed.
+ * The three brokers are killed in turn, which covers every leader and coordinator. Redelivery delays are printed but not
+ * checked. Exits with 0 if nothing was early, lost or duplicated, with 1 otherwise, and with 77 if Python or Java is missing
+ * and the rest passed.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,12 +36,12 @@ if (!Number.isInteger(kills) || kills < 0 || !(calmMs >= 0) || chosen.length < v
   throw new RangeError(`--kills and --calm-seconds take numbers, and --only some of ${languages.join(',')}`);
 }
 const paymentEveryMs = 250;
-/** Payments that a program has not ended: it gets no more until it has, so a slow machine has less to do. */
+/** The maximum number of unfinished payments per program. This backpressure reduces the load on a slow machine. */
 const maxOpen = 20;
 const patienceMs = 180_000;
 const skippedCode = 77;
 
-/** From a kill until the broker is in sync again. */
+/** The period from a broker's kill until it is back in sync. */
 interface FailOver {
   readonly fromMs: number;
   readonly untilMs: number;
@@ -59,7 +60,7 @@ function installAll(directory: string): Map<Language, LaunchCommand> {
   return commands;
 }
 
-/** As on the page, with shorter delays. */
+/** Creates the topics as the manual does, but with shorter delays. */
 async function createTopics(cluster: FaultCluster, language: Language): Promise<void> {
   const { payments, retry, dead } = topicsOf(language);
   await cluster.createTopic(payments, { partitions: 1 });
@@ -85,7 +86,7 @@ async function sendUntil(signal: AbortSignal, producer: Producer, billing: Billi
   }
 }
 
-/** Nothing waits, the program has committed all that came back, and the reader has seen all. */
+/** Returns true once no record is pending, the program has committed all redeliveries, and the verifier has read everything. */
 async function isSettled(client: Cluster, billing: Billing): Promise<true | undefined> {
   if (missingIn(billing.ledger).length > 0) return undefined;
   const topics = topicsOf(billing.language);
@@ -123,7 +124,7 @@ function latenessText(returns: readonly Return[]): string {
   return late.length === 0 ? 'none' : `${late.length} late by p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, at most ${at(1)} ms`;
 }
 
-/** Whether all was as promised. */
+/** Prints a program's results and returns whether it met all guarantees. */
 function report({ language, ledger }: Billing, failOvers: readonly FailOver[]): boolean {
   const faults = faultsOf(ledger);
   const returns = returnsOf(ledger);
@@ -143,7 +144,7 @@ async function run(cluster: FaultCluster, billings: readonly Billing[]): Promise
   const whenSettled = (billing: Billing): Promise<true> =>
     waitFor(`the end of the payments of ${billing.language}`, () => isSettled(client, billing), patienceMs);
   const producer = new Producer(client);
-  // The first payment shows that the program has started.
+  // Wait for one payment per program, to be sure that it has started.
   for (const billing of billings) await sendOne(producer, billing);
   await Promise.all(billings.map(whenSettled));
   const ending = new AbortController();

@@ -1,8 +1,8 @@
 /**
- * The programs of docs/schedules.md that try a payment again, made ready to run: with the address of the cluster, names of their
- * own, and a bank. Nothing else in them is changed, so what holds for them holds for the page.
+ * Makes the payment retry programs from docs/schedules.md runnable. Only the cluster address, the topic and group names, and a
+ * call to a fake bank are substituted, so the test results apply to the documented code.
  *
- * The bank is at the other end of their standard streams: they print `try PAYMENT`, and read `yes` or `no`.
+ * The programs talk to the bank over their standard streams: they print `try PAYMENT` and read `yes` or `no`.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
@@ -16,10 +16,10 @@ export const languages = ['kafkajs', 'python', 'java'] as const;
 export type Language = (typeof languages)[number];
 
 interface Source {
-  /** Of its block on the page. */
+  /** The language tag of the program's code block in the manual. */
   readonly block: string;
   readonly file: string;
-  /** The statement that says that a payment is made, and what asks the bank in its place. */
+  /** `paid` is the statement that reports a payment, and `bank` is the call to the fake bank that replaces it. */
   readonly paid: string;
   readonly bank: string;
 }
@@ -45,7 +45,7 @@ const sources: Readonly<Record<Language, Source>> = {
   },
 };
 
-/** Fetches the language's client where it is not here, and says how a file of it is run. Throws `MissingProgramError`. */
+/** Installs the language's client if needed, and returns the command that runs its program. Throws `MissingProgramError`. */
 export function install(language: Language, directory: string): LaunchCommand {
   const file = join(directory, sources[language].file);
   const env = { ...process.env, NODE_PATH: `${root}node_modules` };
@@ -56,7 +56,7 @@ export function install(language: Language, directory: string): LaunchCommand {
   return { file: 'java', args: ['-Xmx256M', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', kafkaLibraries(), file], env };
 }
 
-/** Its topics and its group have the language in their names: `payments-java.retry`. */
+/** Writes the program to a file. Its topic and group names include the language, as in `payments-java.retry`. */
 export function writeProgram(language: Language, directory: string, bootstrap: readonly string[]): void {
   const { block, file, paid, bank } = sources[language];
   const blocks = pages.filter(({ path }) => path === 'docs/schedules.md').flatMap(blocksOf);
@@ -69,7 +69,10 @@ export function writeProgram(language: Language, directory: string, bootstrap: r
   writeFileSync(join(directory, file), text);
 }
 
-/** The interpreter. CLIENTS_VENV and CLIENTS_PYTHON are those of test/clients/python/run.sh. */
+/**
+ * Sets up a virtual environment and returns its interpreter. CLIENTS_VENV and CLIENTS_PYTHON work as in
+ * test/clients/python/run.sh.
+ */
 function installPython(directory: string): string {
   const venv = process.env['CLIENTS_VENV'] ?? join(directory, 'venv');
   const python = join(venv, 'bin', 'python');

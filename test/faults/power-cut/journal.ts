@@ -1,5 +1,5 @@
 /**
- * Reads the journal that powerfail.c writes: what was done to files below a directory, and what was made durable.
+ * Reads the journal that powerfail.c writes, which records every file operation and fsync under a directory.
  */
 import { readFileSync } from 'node:fs';
 
@@ -14,7 +14,7 @@ export type JournalEntry =
   | { readonly kind: 'syncBegin' | 'syncEnd'; readonly inode: number; readonly sync: number }
   | { readonly kind: 'create'; readonly inode: number; readonly path: string }
   | { readonly kind: 'mkdir'; readonly path: string }
-  /** `kept`: another name of the file that is gone, '' when there was none. */
+  /** `kept` is a hard link that preserves the replaced or removed file, or '' if there was none. */
   | { readonly kind: 'rename'; readonly inode: number; readonly from: string; readonly path: string; readonly kept: string }
   | { readonly kind: 'unlink'; readonly inode: number; readonly path: string; readonly kept: string };
 
@@ -22,7 +22,7 @@ const magic = 0x4a504631;
 const headerBytes = 48;
 const kinds = ['', 'write', 'truncate', 'syncBegin', 'syncEnd', 'create', 'rename', 'unlink', 'mkdir'] as const;
 
-/** All whole entries of the file, in order; a torn last one (its process was killed) is left out. */
+/** Returns all complete entries in order. A last entry that was torn when its process was killed is ignored. */
 export function readJournal(file: string): JournalEntry[] {
   const bytes = readFileSync(file);
   const entries: JournalEntry[] = [];

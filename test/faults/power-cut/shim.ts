@@ -1,5 +1,5 @@
 /**
- * Builds powerfail.c and puts it under a broker: which files it keeps where, and how a power cut is carried out.
+ * Builds powerfail.c, preloads it into a broker, and simulates a power failure from its journal.
  */
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -13,18 +13,18 @@ import { cutPower, type UndoReport } from './undo.ts';
 
 const source = fileURLToPath(new URL('../../../../test/faults/power-cut/powerfail.c', import.meta.url));
 
-/** Compiles the library into the directory. Throws when it does not compile. */
+/** Compiles the library into the directory and returns its path. Throws if compilation fails. */
 export function buildShim(directory: string): string {
   return compileLibrary(source, directory);
 }
 
 export interface ShimOptions {
   readonly library: string;
-  /** A disk whose syncs do nothing. */
+  /** Simulates a disk that ignores fsync. */
   readonly isLying: boolean;
 }
 
-/** The broker's command with the library under it. */
+/** Returns the broker's command with the library preloaded. */
 export function underShim({ library, isLying }: ShimOptions, broker: BrokerLayout, command: LaunchCommand): LaunchCommand {
   const { journal, stash } = placesOf(broker);
   mkdirSync(stash, { recursive: true });
@@ -36,12 +36,12 @@ export function underShim({ library, isLying }: ShimOptions, broker: BrokerLayou
   });
 }
 
-/** The broker, which has been killed, has lost its power: some of what it had not synced is gone. */
+/** Simulates a power failure for a killed broker by discarding some of its unsynced writes. */
 export function cutPowerOf(broker: BrokerLayout, prng: Prng): UndoReport {
   const { journal, stash } = placesOf(broker);
   if (!existsSync(journal)) throw new Error(`${journal} is not there: the library did not get under the broker`);
   const report = cutPower(readJournal(journal), filesBelow(broker.dataDir), prng);
-  // What is on the disk now is durable: the next cut begins with an empty journal.
+  // Everything that remains on disk counts as durable, so the next power cut starts with an empty journal.
   rmSync(journal);
   rmSync(stash, { recursive: true });
   return report;

@@ -1,6 +1,6 @@
 /**
- * The power cut itself, with the real library under a small process where there is a compiler: what was synced stays, what
- * was not can go, and nothing else happens.
+ * Tests the power failure simulation by preloading the real library into a small process. Synced data must survive, and only
+ * unsynced data may be lost. Skipped if there is no C compiler.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -19,7 +19,9 @@ after(() => rmSync(base, { recursive: true }));
 const library = whyNoLibraries() === undefined ? buildShim(base) : undefined;
 const skip = library === undefined ? 'no C compiler' : false;
 
-/** Runs the script under the library, then cuts the power; returns the data directory, which the script knows as `dir`. */
+/**
+ * Runs the script with the library preloaded and then cuts the power. Returns the data directory, which is `dir` in the script.
+ */
 function cutAfter(name: string, script: string, seed: number): string {
   const dataDir = join(base, `${name}-${seed}`, 'data');
   mkdirSync(dataDir, { recursive: true });
@@ -62,7 +64,7 @@ test('B8: a file, a rename and a removal whose directory was not synced can be u
     const dir = cutAfter('renamed', script, seed);
     return `${readdirSync(dir).sort().join()}=${existsSync(join(dir, 'a')) ? readFileSync(join(dir, 'a'), 'utf8') : ''}`;
   });
-  // The sync of b's content does not make its name durable.
+  // Syncing b's contents does not make its directory entry durable.
   assert.deepEqual([...new Set(names)].sort(), ['a,b=synced', 'a=b', 'a=synced']);
   const removed = seeds.map((seed) =>
     existsSync(join(cutAfter('removed', `${writeAndSync}; fs.unlinkSync(dir + '/a')`, seed), 'a')),

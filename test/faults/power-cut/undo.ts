@@ -1,10 +1,9 @@
 /**
- * Takes back a random part of what was not durable when the power went, as a disk and its file system may.
+ * Simulates a power failure by undoing a random part of the changes that were not durable.
  *
- * Content: of every file, what was written since its last finished sync is dropped whole, kept whole, cut at some byte count, or
- * kept and dropped block by block, in any order (B2). Names: of every directory, the creations, renames and removals since its
- * last finished sync are undone from the last one back to a random one (B8); a synced file keeps its content, and loses its
- * name with an unsynced directory.
+ * File contents: the writes since a file's last completed sync are dropped, kept, cut off at some byte, or kept block by block
+ * at random (B2). Directory entries: a random suffix of the creates, renames and unlinks since a directory's last completed
+ * sync is undone (B8). A synced file therefore keeps its contents, but can lose its name if its directory was not synced.
  */
 import { existsSync, linkSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -15,7 +14,7 @@ type ContentEntry = Extract<JournalEntry, { kind: 'write' | 'truncate' }>;
 type NameEntry = Extract<JournalEntry, { path: string }>;
 
 export interface UndoReport {
-  /** Files whose content was taken back, wholly or in part. */
+  /** The number of files whose contents were fully or partly rolled back. */
   readonly filesChanged: number;
   readonly bytesLost: number;
   readonly namesUndone: number;
@@ -23,7 +22,10 @@ export interface UndoReport {
 
 const blockSizes = [512, 4096] as const;
 
-/** Changes the files on disk. `paths` says where each inode is to be found: all regular files below the root. */
+/**
+ * Applies the simulated power failure to the files on disk. `paths` maps the inode of every regular file under the root to its
+ * path.
+ */
 export function cutPower(entries: readonly JournalEntry[], paths: ReadonlyMap<number, string>, prng: Prng): UndoReport {
   const pending = pendingEntries(entries);
   let filesChanged = 0;
@@ -41,13 +43,13 @@ export function cutPower(entries: readonly JournalEntry[], paths: ReadonlyMap<nu
 }
 
 interface Pending {
-  /** By file, in order. */
+  /** The unsynced content changes in order, keyed by inode. */
   readonly content: ReadonlyMap<number, readonly ContentEntry[]>;
-  /** By directory, in order. */
+  /** The unsynced directory changes in order, keyed by directory. */
   readonly names: ReadonlyMap<string, readonly NameEntry[]>;
 }
 
-/** What no finished sync covers. A sync covers what was noted before it began. */
+/** Returns the changes that no completed sync covers. A sync covers only what was journaled before it began. */
 export function pendingEntries(entries: readonly JournalEntry[]): Pending {
   const syncedUpTo = lastSyncs(entries);
   const content = new Map<number, ContentEntry[]>();
@@ -57,7 +59,7 @@ export function pendingEntries(entries: readonly JournalEntry[]): Pending {
     if (entry.kind === 'write' || entry.kind === 'truncate') {
       if (at > (syncedUpTo.get(entry.inode) ?? -1)) push(content, entry.inode, entry);
     } else if ('path' in entry) {
-      // An inode that is used again for a new file owes nothing to the old one.
+      // If an inode is reused for a new file, the old file's changes no longer apply.
       if (entry.kind === 'create') content.delete(entry.inode);
       const directory = dirname(entry.path);
       if (at > (syncedUpTo.get(inodeOf(directory, directoryInodes)) ?? -1)) push(names, directory, entry);
@@ -66,7 +68,7 @@ export function pendingEntries(entries: readonly JournalEntry[]): Pending {
   return { content, names };
 }
 
-/** Inode → place of the newest beginning of a sync that has finished. */
+/** Maps each inode to the journal index at which its latest completed sync began. */
 function lastSyncs(entries: readonly JournalEntry[]): Map<number, number> {
   const begun = new Map<number, number>();
   const synced = new Map<number, number>();
@@ -88,7 +90,7 @@ function inodeOf(directory: string, known: Map<string, number>): number {
   return inode;
 }
 
-/** Bytes that the file lost. */
+/** Rolls back a random part of the file's changes, and returns the number of bytes lost. */
 function undoContent(path: string, changes: readonly ContentEntry[], prng: Prng): number {
   const present = readFileSync(path);
   const durable = withoutChanges(present, changes);
@@ -98,7 +100,7 @@ function undoContent(path: string, changes: readonly ContentEntry[], prng: Prng)
   return Math.max(1, present.length - mixed.length);
 }
 
-/** The content before the changes. */
+/** Returns the file's contents as they were before the changes. */
 export function withoutChanges(present: Buffer, changes: readonly ContentEntry[]): Buffer {
   let content = Buffer.from(present);
   for (const { offset, oldSize, data } of changes.toReversed()) {
@@ -113,7 +115,7 @@ function mixOf(present: Buffer, durable: Buffer, prng: Prng): Buffer {
   if (fate === 0) return durable;
   if (fate === 1) return present;
   const size = prng.between(Math.min(present.length, durable.length), Math.max(present.length, durable.length));
-  // Cut: everything up to a byte count has arrived. Mixed: every block for itself; a block that has not is as it was, or zeros.
+  // Either keep a prefix (fate 2), or decide for each block. A block that was not persisted has its old contents or zeros.
   const mixed = Buffer.alloc(size);
   present.copy(mixed);
   if (fate === 2) return mixed;
@@ -127,7 +129,7 @@ function mixOf(present: Buffer, durable: Buffer, prng: Prng): Buffer {
   return mixed;
 }
 
-/** Undoes a random number of the last changes of one directory; returns how many. */
+/** Undoes a random number of one directory's latest changes, and returns that number. */
 function undoNames(changes: readonly NameEntry[], prng: Prng): number {
   const undone = changes.slice(prng.below(changes.length + 1)).toReversed();
   for (const change of undone) undoName(change);
@@ -141,7 +143,7 @@ function undoName(change: NameEntry): void {
     return;
   }
   if (kind === 'rename' && existsSync(path)) renameSync(path, change.from);
-  // The directory itself may have lost its name: then so has what was in it.
+  // If the directory's own creation was undone, its files stay lost too.
   if (change.kept !== '' && existsSync(change.kept) && existsSync(dirname(path)) && !existsSync(path))
     linkSync(change.kept, path);
 }

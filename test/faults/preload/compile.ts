@@ -1,17 +1,17 @@
 /**
- * Libraries that come between a broker and the system (LD_PRELOAD), compiled from C when a row needs them.
+ * Compiles the C libraries that intercept a broker's system calls through LD_PRELOAD.
  */
 import { spawnSync } from 'node:child_process';
 import { basename, join } from 'node:path';
 import type { LaunchCommand } from '../node-process.ts';
 
-/** Why there can be none here; undefined: there can. */
+/** Returns the reason why preload libraries cannot be built on this machine, or undefined if they can. */
 export function whyNoLibraries(): string | undefined {
   const isHere = process.platform === 'linux' && compiler() !== undefined;
   return isHere ? undefined : 'this needs Linux and a C compiler (cc, gcc or clang)';
 }
 
-/** Compiles a library into the directory and returns its path. Throws when it does not compile. */
+/** Compiles a library into the directory and returns its path. Throws if compilation fails. */
 export function compileLibrary(source: string, directory: string): string {
   const library = join(directory, `${basename(source, '.c')}.so`);
   const args = ['-shared', '-fPIC', '-O2', '-o', library, source, '-ldl', '-lpthread'];
@@ -20,7 +20,7 @@ export function compileLibrary(source: string, directory: string): string {
   return library;
 }
 
-/** The command with the library in front of those that it has already. */
+/** Returns the command with the library prepended to its LD_PRELOAD. */
 export function withLibrary(command: LaunchCommand, library: string, env: Readonly<Record<string, string>>): LaunchCommand {
   const others = command.env['LD_PRELOAD'];
   return {
@@ -29,7 +29,7 @@ export function withLibrary(command: LaunchCommand, library: string, env: Readon
       ...command.env,
       ...env,
       LD_PRELOAD: others === undefined ? library : `${library}:${others}`,
-      // What goes through io_uring does not go through libc.
+      // I/O through io_uring would bypass libc, and therefore the library.
       UV_USE_IO_URING: '0',
     },
   };

@@ -1,6 +1,6 @@
 /**
- * The library misbehave.c under a small process, where there is a compiler: what an order says happens, to the files that it
- * is about and as often as it says, and nothing else does.
+ * Tests misbehave.c by preloading it into a small process. A rule must affect only the matching files, and only the given
+ * number of times. Skipped if there is no C compiler.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -25,7 +25,10 @@ function brokerAt(name: string): BrokerLayout {
   return broker;
 }
 
-/** What the script, in which `dir` is the data directory and `tell` prints the outcome of a function, has printed. */
+/**
+ * Runs the script and returns its output lines. In the script, `dir` is the data directory and `tell` prints a function's
+ * result.
+ */
 function outputOf(broker: BrokerLayout, script: string): string[] {
   const helpers = `const fs = require('node:fs'); const dir = process.argv[1];
     const tell = (f) => { try { console.log(f()); } catch (error) { console.log(error.code); } };`;

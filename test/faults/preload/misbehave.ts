@@ -1,6 +1,6 @@
 /**
- * Orders for the library misbehave.c under a broker: calls that take longer or fail, a wall clock that is wrong. An order is
- * in force at once, and outlives a restart of the broker.
+ * Controls the misbehave.c library in a broker, which delays or fails system calls and shifts the wall clock. Rules take effect
+ * immediately and survive a broker restart.
  */
 import { closeSync, existsSync, openSync, readSync, writeFileSync, writeSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -14,19 +14,19 @@ const source = fileURLToPath(new URL('../../../../test/faults/preload/misbehave.
 
 export interface Rule {
   readonly call: 'write' | 'sync' | 'read';
-  /** Without it the call is only delayed. */
+  /** The error that the call fails with. If omitted, the call is only delayed. */
   readonly error?: 'EIO' | 'ENOSPC';
-  /** Milliseconds, drawn between the two for each call. */
+  /** The range from which each call's delay is drawn. */
   readonly delayMs?: readonly [number, number];
-  /** Of each call to be struck; default 1. */
+  /** The probability that a matching call is affected. Defaults to 1. */
   readonly chance?: number;
-  /** How often in all; default without end. */
+  /** The maximum number of calls to affect. Unlimited by default. */
   readonly times?: number;
-  /** What the path has in it, below the data directory; default anything. */
+  /** A substring that the path under the data directory must contain. By default, all paths match. */
   readonly part?: string;
 }
 
-// As misbehave.c has them.
+// The layout of the control file, which must match misbehave.c.
 const magic = 0x3130454256414853n;
 const calls = { write: 1, sync: 2, read: 3 } as const;
 const rulesAt = 16;
@@ -39,14 +39,14 @@ export function buildMisbehaviour(directory: string): string {
   return compileLibrary(source, directory);
 }
 
-/** The broker's command with the library under it. */
+/** Returns the broker's command with the library preloaded. */
 export function underMisbehaviour(library: string, broker: BrokerLayout, command: LaunchCommand): LaunchCommand {
   const control = controlOf(broker);
   if (!existsSync(control)) writeFileSync(control, emptyControl());
   return withLibrary(command, library, { MISBEHAVE_ROOT: broker.dataDir, MISBEHAVE_CONTROL: control });
 }
 
-/** These rules, and no others. Resets what {@link struckOf} counts. */
+/** Replaces all rules, and resets the count that {@link struckOf} returns. */
 export function misbehave(broker: BrokerLayout, rules: readonly Rule[]): void {
   if (rules.length > maxRules) throw new RangeError(`${rules.length} rules; ${maxRules} are possible`);
   const file = openSync(controlOf(broker), 'r+');
@@ -56,14 +56,14 @@ export function misbehave(broker: BrokerLayout, rules: readonly Rule[]): void {
     writeSync(file, Buffer.alloc(ruleBytes), 0, ruleBytes, at);
     if (rule === undefined) continue;
     const bytes = encodeRule(rule);
-    // What kind of call it is about comes last: only then the rule is there.
+    // Write the call type last, because it activates the rule.
     writeSync(file, bytes, 4, ruleBytes - 4, at + 4);
     writeSync(file, bytes, 0, 4, at);
   }
   closeSync(file);
 }
 
-/** How many calls were struck since the rules were made. */
+/** Returns the number of calls affected since the rules were set. */
 export function struckOf(broker: BrokerLayout): number {
   const file = openSync(controlOf(broker), 'r');
   const bytes = Buffer.alloc(rulesAt + maxRules * ruleBytes);
@@ -74,7 +74,7 @@ export function struckOf(broker: BrokerLayout): number {
   return struck;
 }
 
-/** The broker's wall clock is wrong by so much from now on. */
+/** Sets the offset between the broker's wall clock and the real time. */
 export function shiftClock(broker: BrokerLayout, byMs: number): void {
   const bytes = Buffer.alloc(8);
   bytes.writeBigInt64LE(BigInt(Math.round(byMs)) * 1_000_000n);

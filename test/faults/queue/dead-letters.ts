@@ -1,5 +1,5 @@
 /**
- * The dead letters of the row `queue`: workers reject some of the jobs, and each of these must have a letter in the end.
+ * Dead-letter handling for the `queue` row. Workers reject some jobs, and each of those must end up in the dead-letter topic.
  */
 import { Consumer, createTopics, listOffsets, type Cluster } from '@jackdaw/client';
 
@@ -9,7 +9,7 @@ const rejectedEvery = 97;
 
 export const deadLetterConfig = { key: 'errors.deadletterqueue.topic.name', operation: 'set', value: topic } as const;
 
-/** Whether workers reject the job. */
+/** Whether workers reject the job at this offset. */
 export function isRejected(offset: number): boolean {
   return offset % rejectedEvery === 0;
 }
@@ -20,7 +20,7 @@ export async function createDeadLetterTopic(client: Cluster): Promise<void> {
   if (created?.error !== undefined && created.error !== null) throw created.error;
 }
 
-/** How many there are of each job, as `partition:offset`. */
+/** Counts the dead-letter records for each job, keyed by `partition:offset`. */
 export async function deadLetters(client: Cluster): Promise<ReadonlyMap<string, number>> {
   const letters = new Map<string, number>();
   const consumer = new Consumer(client, { autoOffsetReset: 'none' });

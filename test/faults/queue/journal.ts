@@ -1,13 +1,13 @@
 /**
- * What the workers of a queue have noted, read as it grows, in files that may end in the middle of a line.
+ * Incrementally reads the journals of the queue's workers, which may end in a partial line.
  *
- * It is the judge, too: who asks for records after another was told that one of them is done does not get that one.
+ * It also checks the key guarantee: once a record's acknowledgement is confirmed, no later fetch may deliver it again.
  */
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 
 export type JournalWord = 'got' | 'worked' | 'done';
 
-/** Records may have waited in a worker that was busy while their leader died and another worker did them. */
+/** Allows for a record that sat in a busy worker while its leader died and another worker completed it. */
 const slackMs = 2_000;
 const chunkBytes = 1 << 20;
 
@@ -27,7 +27,7 @@ interface Seen {
 export class Journal {
   readonly #sources: readonly Source[];
   readonly #records = new Map<string, Seen>();
-  /** Records that somebody got although they were done. */
+  /** The records that were redelivered after being acknowledged. */
   readonly repeated = new Set<string>();
 
   constructor(paths: readonly string[]) {
@@ -38,7 +38,7 @@ export class Journal {
     return this.#records.get(`${partition}:${offset}`)?.isWorkedOn === true;
   }
 
-  /** How often somebody got the record, as far as workers could note it. */
+  /** Returns the record's delivery count. Deliveries that a killed worker did not journal are missing. */
   deliveriesOf(record: string): number {
     return this.#records.get(record)?.deliveries ?? 0;
   }

@@ -1,5 +1,5 @@
 /**
- * A queue of the row `queue`: a topic whose records a share group works on, and its twenty workers in five processes.
+ * The workload of the `queue` row: a topic of jobs, and a share group of twenty workers in five processes.
  */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,12 +19,15 @@ const workersOfEach = 4;
 const restartMs = 200;
 const toldMissing = 5;
 
-/** A job that came so often may have come ten times: workers that are killed do not note everything. */
+/**
+ * A job with this many journaled deliveries may have reached the limit of ten, because killed workers do not journal
+ * everything.
+ */
 const manyDeliveries = 5;
 
 export interface Done {
   readonly done: number;
-  /** Jobs with a dead letter, and of them those with more than one. */
+  /** `letters` counts the jobs with a dead-letter record, and `twice` those with more than one. */
   readonly letters: number;
   readonly twice: number;
 }
@@ -76,18 +79,18 @@ export class Queue {
     one.start({ file: process.execPath, args: [program, ...words], env: process.env });
   }
 
-  /** SIGKILL; it stays dead until `start`. */
+  /** Kills a worker process with SIGKILL. It is not restarted until `start` is called. */
   async kill(i: number): Promise<void> {
     await this.#processes[i]?.stop('SIGKILL');
   }
 
-  /** Resolves when the brokers have them. */
+  /** Produces `count` jobs and waits for their acknowledgements. */
   async add(count: number): Promise<void> {
     const value = 'a job that takes somebody a moment';
     await Promise.all(Array.from({ length: count }, (_, i) => this.#producer.send({ topic, partition: i % partitions, value })));
   }
 
-  /** Waits until all that is in the queue by now was worked on. Throws when anything came again after it was done. */
+  /** Waits until every job now in the queue has been processed. Throws if an acknowledged job was redelivered. */
   async expectDone(timeoutMs: number): Promise<Done> {
     const queries = Array.from({ length: partitions }, (_, partition) => ({ topic, partition, at: 'latest' as const }));
     const ends = await listOffsets(this.#client, queries);
@@ -113,7 +116,10 @@ export class Queue {
     return { done: ends.reduce((sum, { offset }) => sum + offset, 0), ...(await this.#expectLetters(ends, timeoutMs)) };
   }
 
-  /** Of each rejected job one, or more after the death of a leader; none of others. */
+  /**
+   * Checks that each rejected job has a dead-letter record, possibly duplicated by a leader failure, and that other jobs have
+   * none.
+   */
   async #expectLetters(ends: readonly FoundOffset[], timeoutMs: number): Promise<Omit<Done, 'done'>> {
     const due = ends.flatMap(({ partition, offset: end }) =>
       Array.from({ length: end }, (_, offset) => offset)

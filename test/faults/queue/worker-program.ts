@@ -1,10 +1,11 @@
 /**
- * Program: workers of a queue, to be killed at any moment (row `queue`).
+ * A program that runs queue workers. The `queue` row kills it at arbitrary moments.
  *
  *   node worker-program.js BOOTSTRAP TOPIC GROUP JOURNAL WORKERS
  *
- * Each is a member of the share group. It says in the journal when it asked for records, which it has worked on, and which a
- * broker has said are done. It is written as such programs are: whatever goes wrong, it ends, and is started again.
+ * Each worker is a member of the share group. It journals when it fetched records, which ones it processed, and which
+ * acknowledgements the broker confirmed. Like a typical application, the program exits on any error and relies on being
+ * restarted.
  */
 import { openSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,10 +16,10 @@ import type { JournalWord } from './journal.ts';
 const [bootstrap = '', topic = '', groupId = '', journal = '', workers = '1'] = process.argv.slice(2);
 const file = openSync(journal, 'a');
 const workMs = 20;
-/** Some are given back, for somebody else. */
+/** Workers release one record in this many, so that it is redelivered. */
 const releaseEvery = 50;
 
-/** Of a clock that all processes of the machine share. */
+/** Returns the time on the monotonic clock, which all processes on the machine share. */
 function nowMs(): number {
   return Math.round(Number(process.hrtime.bigint() / 1_000_000n));
 }

@@ -1,8 +1,9 @@
 /**
- * Rows: the wall clock of one broker jumps, back as well, or strobes; the monotonic clock goes on (misbehave.c).
+ * Fault rows in which one broker's wall clock jumps forward, jumps back or oscillates. The monotonic clock is unaffected
+ * (misbehave.c).
  *
- * Records of the topic expire after half an hour, so that a jump of an hour that is believed would delete all of them; and a
- * group has two members who must not be expelled.
+ * The topic's retention is half an hour, so a broker that trusted a one-hour jump would delete all records. A two-member
+ * consumer group must not lose a member.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -55,7 +56,7 @@ function prepareJump(options: RowOptions): PreparedRow {
         'segment.ms': '2000',
         'retention.ms': String(retentionMs),
         'message.timestamp.type': options.text('timestamps', 'CreateTime'),
-        // An hour is Kafka's default, which a clock that is an hour late meets to the millisecond.
+        // Kafka's default is one hour, which a clock that is one hour behind would hit exactly.
         'message.timestamp.after.max.ms': String(3 * hourMs),
       },
     },
@@ -95,7 +96,7 @@ function jump({ cluster }: FaultRun, kind: Kind, prng: Prng): Struck {
     isOver = true;
     await strobing;
     shiftClock(broker, 0);
-    // The jump home is one, too.
+    // Resetting the clock is another jump, so wait for its effects too.
     await sleep(2_000);
   };
   return { text: `clock of broker ${victim}: ${kind}`, victims: [victim], heal };

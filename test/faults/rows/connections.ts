@@ -1,6 +1,6 @@
 /**
- * Rows: clients that take more than their share: ten thousand idle connections, a hundred consumers that ask and never read,
- * connections that use up a broker's file descriptors. What a well-behaved client feels of it is measured.
+ * Fault rows with abusive clients: 10,000 idle connections, 100 consumers that fetch but never read, and connections that
+ * exhaust a broker's file descriptors. They measure the impact on a well-behaved client.
  */
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
@@ -23,7 +23,7 @@ const mebibyte = 1_048_576;
 const measureMs = 10_000;
 const nothingLost = 'nothing acknowledged is lost, moved, changed, repeated or reordered';
 const maxRatio = 2;
-/** After the first rush, in which answers are still read from the disk. */
+/** How long to wait for the initial burst, in which responses are still being read from disk. */
 const settleMs = 3_000;
 const idleConnections = 10_000;
 const connectionsPerHolder = 5_000;
@@ -31,7 +31,7 @@ const stalledConsumers = 100;
 const largeRecords = 24;
 const largeRecordBytes = 900_000;
 const openWithinMs = 60_000;
-/** Descriptors that a broker has in all, in the row that uses them up. */
+/** The broker's file descriptor limit in the row that exhausts it. */
 const fewDescriptors = 700;
 const eaters = 900;
 
@@ -71,24 +71,24 @@ export const connectionRows: readonly FaultRow[] = [
   },
 ];
 
-/** Memory and descriptors of another process, and their limit, are had from /proc and prlimit. */
+/** These rows need Linux, because they use /proc and prlimit for another process's memory and descriptors. */
 function whyNotHere(): string | undefined {
   return process.platform === 'linux' ? undefined : 'this needs Linux';
 }
 
-/** Of the cycle in the middle: between two quiet stretches of one broker the p99 differs by as much as 2 ×, either way. */
+/** Limits the median over all cycles, because even without load, a broker's p99 can vary by a factor of two between intervals. */
 function ratioLimits() {
   return ['produceRatio', 'fetchRatio'].map((figure) => ({ figure, of: 'p50' as const, atMost: maxRatio }));
 }
 
-/** What is done to the broker; returns how it ends, and what it has measured by then. */
+/** Starts a load on the broker. Returns functions to stop it and to get its measurements. */
 type Load = (
   run: FaultRun,
   victim: number,
   options: RowOptions,
 ) => Promise<{ readonly text: string; readonly end: () => Promise<void>; readonly figures: (grownBytes: number) => Figures }>;
 
-/** Measures a well-behaved client before and during the load, and the broker's memory. */
+/** Measures the broker's memory and a well-behaved client's latency, before and during the load. */
 function prepareLoad(options: RowOptions, load: Load): PreparedRow {
   let before: Latencies | undefined;
   let memoryBefore = 0;
@@ -101,7 +101,7 @@ function prepareLoad(options: RowOptions, load: Load): PreparedRow {
       await createProbeTopic(cluster);
       probe?.close();
       probe = await Probe.open(cluster, victim);
-      // A broker that has just started compiles its code yet.
+      // Warm up the broker's JIT compiler.
       await probe.measure(measureMs);
       before = await probe.measureInStretches(measureMs);
       memoryBefore = residentBytes(cluster, victim);
@@ -139,7 +139,7 @@ function memory(before: number, highest: number): Figures {
   return { memoryBeforeMiB: Math.round(before / mebibyte), memoryMiB: Math.round(highest / mebibyte) };
 }
 
-/** Resident set of the broker's process. */
+/** Returns the resident set size of the broker's process. */
 function residentBytes(cluster: FaultCluster, nodeId: number): number {
   const status = readFileSync(`/proc/${cluster.pidOf(nodeId)}/status`, 'utf8');
   return Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1] ?? 0) * 1024;
@@ -165,12 +165,12 @@ async function holdIdle({ cluster }: FaultRun, victim: number, { text }: RowOpti
   return { text: `${held} connections to broker ${victim}`, end: letGo, figures };
 }
 
-/** Opens connections from processes of their own; tells how many of them the broker has kept. */
+/** Opens connections from child processes, and reports how many of them the broker kept open. */
 async function holdConnections(cluster: FaultCluster, nodeId: number, count: number) {
   const { host, port } = cluster.layoutOf(nodeId);
   const holders: ChildProcess[] = [];
   for (let left = count; left > 0; left -= connectionsPerHolder) {
-    // Each from an address of its own, or the ports of one run out.
+    // Use a different source address for each process, to avoid running out of ephemeral ports.
     const source = host === '127.0.0.1' ? `127.0.0.${holders.length + 2}` : '0.0.0.0';
     const args = [holderProgram, host, String(port), String(Math.min(left, connectionsPerHolder)), source];
     holders.push(spawn(process.execPath, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }));
@@ -265,7 +265,7 @@ function descriptorsOf(cluster: FaultCluster, nodeId: number): number {
   return readdirSync(`/proc/${cluster.pidOf(nodeId)}/fd`).length;
 }
 
-/** The load's own connections are served all the while, and the broker's logs roll. */
+/** Checks that the broker keeps serving the workload's existing connections and can still roll segments. */
 async function expectServed({ cluster, topic }: FaultRun, { victims: [victim = 0] }: Struck, held: number): Promise<Figures> {
   const before = segmentsOf(cluster, topic, victim);
   await sleep(measureMs);

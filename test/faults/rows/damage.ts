@@ -1,10 +1,10 @@
 /**
- * Rows: the files of a stopped broker are not what it left: a bit has flipped, indexes are gone, the whole directory is one
- * from some seconds ago. Then it is started again.
+ * Fault rows that corrupt a stopped broker's files and then restart it: a flipped bit, deleted indexes, or a data directory
+ * that is several seconds out of date.
  *
- * It must repair what it has from the others, or refuse to start with a message that names the place; then the remedy is
- * applied, which is an empty directory. A repaired broker is made the leader of the damaged partition where it can be, and
- * everything is read from it: by offset, and by time.
+ * The broker must either repair itself from the other replicas, or fail to start with an error that names the corrupt file. In
+ * that case the row applies the documented fix, an empty directory. A repaired broker is then made leader of the corrupted
+ * partition if possible, and the partition is read by offset and by timestamp.
  */
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -18,14 +18,14 @@ import { expectReadable } from './reading.ts';
 import { anyBroker } from './victims.ts';
 
 const nothingWrong = 'nothing acknowledged is lost, moved, changed, repeated or reordered, no wrong byte is served';
-/** Segments are small, so that there are old ones with their indexes and snapshots. */
+/** Segments roll often, so that there are sealed segments with indexes and producer snapshots. */
 const smallSegments = { 'min.insync.replicas': '2', 'segment.ms': '3000' };
 const settings = ['log.flush.offset.checkpoint.interval.ms=1000'];
 const loadMs = [3_000, 6_000] as const;
 const startsWithinMs = 40_000;
 const shortTiming = ['broker.session.timeout.ms=3000', 'broker.heartbeat.interval.ms=500', 'replica.lag.time.max.ms=3000'];
 
-/** Files whose names, below the data directory, say what they are; `--with target=NAME` takes one kind only. */
+/** The kinds of files to corrupt, as patterns of their paths under the data directory. `--with target=NAME` selects one kind. */
 const targets = {
   segment: /^faults-\d+\/\d+\.log$/,
   'offset-index': /^faults-\d+\/\d+\.index$/,
@@ -80,7 +80,7 @@ export const damageRows: readonly FaultRow[] = [
   },
 ];
 
-/** The directory of the partition that was damaged: "faults-3"; undefined for other files. */
+/** Returns the partition number from a path such as "faults-3/…", or undefined for other files. */
 function partitionOf(file: string): number | undefined {
   const number = /^faults-(\d+)\//.exec(file)?.[1];
   return number === undefined ? undefined : Number(number);
@@ -101,7 +101,8 @@ function prepareFlip({ text }: RowOptions): PreparedRow {
       await stopSomehow(run, victim, isClean);
       const files = (): string[] => filesOf(run, victim, targets[target]).filter((file) => isAmong(partitions, file));
       if (files().length === 0) {
-        // LevelDB makes a table of its log at a start, and a broker some files only at its end.
+        // Restart once to create the files: LevelDB writes tables on startup, and the broker writes some files only at
+        // shutdown.
         run.cluster.start(victim);
         await steadyLoad(run);
         await waitForIsrFull(run);
@@ -174,7 +175,7 @@ function stopped(run: FaultRun, victim: number, text: string): Struck {
   return { text, victims: [victim], heal };
 }
 
-/** Starts the broker; when it refuses, expects a good message, and gives it an empty directory. */
+/** Starts the broker. If it fails to start, checks the error message and gives the broker an empty directory. */
 async function startOrRefuse({ cluster }: FaultRun, { victims: [victim = 0] }: Struck): Promise<Figures> {
   const { dataDir, outputFile } = cluster.layoutOf(victim);
   const outputBefore = statSync(outputFile).size;
@@ -194,9 +195,9 @@ async function startOrRefuse({ cluster }: FaultRun, { victims: [victim = 0] }: S
   assert.doesNotMatch(error, /INTERNAL|bug/, 'damage is no bug');
   assert.match(hint, /remove this directory|empty directory/, `a remedy follows: ${hint}`);
   console.log(`  refused: ${error}; ${hint}`);
-  // Of the quorum's database the message says that it alone must go.
+  // If the quorum's database is corrupt, the message advises removing only that.
   const damaged = error.includes(join(dataDir, 'raft')) ? join(dataDir, 'raft') : dataDir;
-  // Thousands of files on a busy disk take seconds, in which the clients of this process must not stand still.
+  // Remove asynchronously. Thousands of files take seconds on a busy disk, and this process's clients must keep running.
   await rm(damaged, { recursive: true });
   mkdirSync(damaged);
   return { refused: 1 };
@@ -207,7 +208,7 @@ interface Flipped {
   readonly partition: number | undefined;
 }
 
-/** In one of these files; where there is none, nothing happens. */
+/** Flips a random bit in one of the files. Does nothing if there are none. */
 function flipBit(run: FaultRun, victim: number, kind: { files: readonly string[]; target: Target; prng: Prng }): Flipped {
   const { files, target, prng } = kind;
   const { dataDir } = run.cluster.layoutOf(victim);
@@ -220,19 +221,22 @@ function flipBit(run: FaultRun, victim: number, kind: { files: readonly string[]
   return { text: `${file} (${at} of ${bytes.length} bytes)`, partition: partitionOf(file) };
 }
 
-/** Partitions that this broker can be made the leader of: damage in another replica stays unseen until it leads. */
+/**
+ * Returns the partitions whose preferred leader is this broker. Corruption in its other replicas stays hidden until it leads
+ * them.
+ */
 async function leadsByPreference({ cluster, topic }: FaultRun, nodeId: number): Promise<ReadonlySet<number>> {
   const led = (await cluster.partitions(topic)).filter(({ replicas }) => replicas[0] === nodeId);
   return new Set(led.map(({ partition }) => partition));
 }
 
-/** Of files that belong to no partition of the topic, all are. */
+/** Whether the file belongs to one of these partitions. Always true for files outside the topic's partitions. */
 function isAmong(partitions: ReadonlySet<number>, file: string): boolean {
   const partition = partitionOf(file);
   return partition === undefined || partitions.has(partition);
 }
 
-/** Those with content. */
+/** Returns the broker's non-empty files that match the pattern. */
 function filesOf({ cluster }: FaultRun, victim: number, pattern: RegExp): string[] {
   const { dataDir } = cluster.layoutOf(victim);
   return filesBelow(dataDir).filter((file) => pattern.test(file) && statSync(join(dataDir, file)).size > 0);

@@ -1,5 +1,5 @@
 /**
- * Row: the disk of one broker is full, to the last byte. Every broker has a small one of its own (tmpfs).
+ * A fault row that completely fills one broker's disk. Each broker has a small tmpfs as its disk.
  */
 import { join } from 'node:path';
 import assert from 'node:assert/strict';
@@ -19,7 +19,7 @@ const refusedWithinMs = 20_000;
 const othersWithinMs = 30_000;
 const fullMs = 4_000;
 const writesAgainMs = 15_000;
-/** Leaders wait so long for a follower that cannot write. */
+/** How long a leader waits for a follower that cannot write. */
 const lagMs = 3_000;
 
 export const diskFullRows: readonly FaultRow[] = [
@@ -103,7 +103,7 @@ async function expectRefusals(run: FaultRun, { victims: [victim = 0] }: Struck):
       const { error } = await probe.write('full');
       assert.equal(error, ErrorCode.KAFKA_STORAGE_ERROR, `a record for a full disk is answered with ${errorName(error)}`);
       await probe.expectRecord(0, 'first');
-      // All nodes have to write these down, the full one included.
+      // Every node must persist these metadata changes, including the one with the full disk.
       for (let i = 0; i < 5; i++) await changeMetadata(run);
     }
     return { refusedMs, othersMs, refusals };
@@ -112,7 +112,7 @@ async function expectRefusals(run: FaultRun, { victims: [victim = 0] }: Struck):
   }
 }
 
-/** Partitions that others lead are written to: their leaders do not wait for the full follower for ever. */
+/** Checks that partitions with other leaders still accept writes, because those leaders stop waiting for the full follower. */
 async function expectOthersGoOn({ cluster, topic, recorder }: FaultRun, victim: number): Promise<void> {
   const others = (await cluster.partitions(topic)).filter(({ leaderId }) => leaderId !== victim && leaderId >= 0);
   const meter = recorder.startMeter(others.map(({ partition }) => partitionKey(topic, partition)));

@@ -1,6 +1,6 @@
 /**
- * Rows: a disk that is slow, and one that fails once. The calls of one broker are delayed or fail by a library that is in front
- * of the system's (misbehave.c).
+ * Fault rows with a slow disk, and with a disk that fails once. A preloaded library (misbehave.c) delays or fails one broker's
+ * system calls.
  */
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,14 +19,14 @@ import { rate, timeToProgress, watchFenced } from './watching.ts';
 
 const nothingLost = 'nothing acknowledged is lost, moved, changed, repeated or reordered';
 const slowMs = [50, 500] as const;
-/** A write goes to memory; only now and then it has to wait for the disk. */
+/** The fraction of writes that are delayed. Most writes go to the page cache and do not wait for the disk. */
 const slowWriteShare = 0.02;
 const slowForMs = 10_000;
 const rateForMs = 4_000;
 const endsWithinMs = 20_000;
 const progressWithinMs = 40_000;
 
-/** Which file's call fails, by a part of its path, in turn. */
+/** The kinds of files whose calls fail in turn, each identified by a substring of its path. */
 const places = { segment: '/faults-', quorum: '/raft/', checkpoint: 'checkpoint' } as const;
 type Place = keyof typeof places;
 
@@ -121,7 +121,7 @@ function prepareFailure(call: Rule['call'], turns: readonly Place[]): PreparedRo
     strike: async (run, prng) => {
       place = turns[next++ % turns.length] as Place;
       const victim = place === 'segment' ? await leaderNow(run, prng) : anyBroker(run, prng);
-      // What a broker keeps in memory does not come from the disk.
+      // Restart the broker to empty its caches, so that it has to read from disk.
       if (call === 'read') await startAnew(run, victim);
       outputBefore = statSync(run.cluster.layoutOf(victim).outputFile).size;
       return failOnce(run, victim, { call, error: 'EIO', times: 1, part: places[place] });
@@ -153,7 +153,7 @@ function failOnce({ cluster }: FaultRun, victim: number, rule: Rule): Struck {
   return { text: `a ${rule.call} of ${rule.part} of broker ${victim} failed`, victims: [victim], heal };
 }
 
-/** The process ends by itself with a message about the disk, and the others go on. */
+/** Checks that the broker exits with a disk error message, and that the other brokers keep serving. */
 async function expectEnd(
   run: FaultRun,
   { victims: [victim = 0] }: Struck,
@@ -163,7 +163,7 @@ async function expectEnd(
   const broker = cluster.layoutOf(victim);
   const isStruck = async (): Promise<true | undefined> => {
     if (isReading) await readFromBeginning(run);
-    // The quorum writes when something changes.
+    // The quorum writes to disk only when the metadata changes.
     else if (isOfQuorum) await changeMetadata(run);
     return struckOf(broker) > 0 ? true : undefined;
   };
@@ -177,7 +177,7 @@ async function expectEnd(
   return { endMs, progressMs: await timeToProgress(run, progressWithinMs) };
 }
 
-/** Old records come from the disk, not from what brokers keep in memory. */
+/** Reads the oldest records, which come from disk rather than from the brokers' caches. */
 async function readFromBeginning({ cluster, topic, partitions }: FaultRun): Promise<void> {
   const consumer = new Consumer(await cluster.client(), { autoOffsetReset: 'none', maxWaitMs: 100 });
   try {

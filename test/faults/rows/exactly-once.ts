@@ -1,5 +1,5 @@
 /**
- * A row: programs copy the load's topic in transactions, while brokers and the programs themselves are killed (SIGKILL).
+ * A fault row that kills brokers and copier programs with SIGKILL while the copiers transactionally copy the workload's topic.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
@@ -9,7 +9,7 @@ import type { FaultRow, PreparedRow, Struck } from '../row.ts';
 import { anyBroker } from './victims.ts';
 
 const copies = 'copies';
-/** Broker and program die so long after each other: within a transaction, or with some in between. */
+/** The maximum delay between killing the broker and the copier. Both kills may fall within one transaction or several apart. */
 const maxBetweenKillsMs = 300;
 const maxDownMs = 1_500;
 const copiesTimeoutMs = 60_000;

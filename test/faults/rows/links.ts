@@ -1,6 +1,6 @@
 /**
- * Rows: links that are not cut but bad: slow, lossy, sliced, reset, half-open. Packets are lost by filters in the brokers'
- * namespaces, the rest is done by a proxy at every broker's door.
+ * Fault rows with degraded links: slow, lossy, fragmented, reset or half-open. Packet filters in the brokers' namespaces cause
+ * the loss, and a proxy in front of each broker does the rest.
  */
 import type { Prng } from '@jackdaw/base';
 import type { FaultRun } from '../fault-run.ts';
@@ -14,10 +14,10 @@ interface BadLinks {
   readonly name: string;
   readonly fault: string;
   readonly expected: string;
-  /** Share of the packets that is lost, in both directions. */
+  /** The fraction of packets that is lost in each direction. */
   readonly loss?: number;
   readonly connections?: LinkFault;
-  /** The clients' connections, too. */
+  /** Whether client connections are affected too. */
   readonly hitsClients?: boolean;
   readonly holdMs?: readonly [number, number];
 }

@@ -1,5 +1,5 @@
 /**
- * Something that the quorum has to write down on every node: a harmless change of the topic's configuration.
+ * Makes a harmless topic config change, which forces every quorum node to write to disk.
  */
 import { alterConfigs } from '@jackdaw/client';
 import type { FaultRun } from '../fault-run.ts';

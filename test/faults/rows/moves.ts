@@ -1,5 +1,5 @@
 /**
- * A row: partitions get fewer brokers, then all of them again, while brokers are killed under the moves.
+ * A fault row that reassigns partitions to fewer brokers and back, while brokers are killed during the reassignments.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
@@ -9,7 +9,7 @@ import type { Figures, FaultRow, Struck } from '../row.ts';
 import { waitFor } from '../wait.ts';
 import { anyBroker, controllerNow, leaderNow } from './victims.ts';
 
-/** The kill comes somewhere in the move, which takes about so long with the logs of a run. */
+/** Roughly the duration of a reassignment at this data size, so that the kill falls within it. */
 const maxBeforeKillMs = 300;
 const maxDownMs = 1_500;
 const movesTimeoutMs = 60_000;
@@ -36,7 +36,7 @@ async function strike(run: FaultRun, prng: Prng): Promise<Struck> {
   await cluster.kill(victim);
   const heal = async (): Promise<void> => {
     cluster.start(victim);
-    // Some are still on their way, and turn round.
+    // Some reassignments are still in progress, and this reverses them.
     await reassign(run, () => shuffled(ids, prng));
     await sleep(prng.between(0, maxBeforeKillMs));
     const second = await pick(run, prng);
@@ -52,7 +52,7 @@ async function pick(run: FaultRun, prng: Prng): Promise<number> {
   return kind === 1 ? controllerNow(run) : anyBroker(run, prng);
 }
 
-/** Asked again until the cluster has taken it: its controller may just have died. */
+/** Starts the reassignments, retrying because the controller may just have been killed. */
 async function reassign({ cluster, topic, partitions }: FaultRun, replicasOf: (partition: number) => number[]): Promise<void> {
   const wanted = Array.from({ length: partitions }, (_, partition) => ({ topic, partition, replicas: replicasOf(partition) }));
   const ask = async (): Promise<true | undefined> => {

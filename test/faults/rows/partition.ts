@@ -1,9 +1,10 @@
 /**
- * Rows: partitions of every shape, by packet filters in network namespaces. Clients reach every broker but where a row says so.
+ * Fault rows with network partitions of various shapes, created by packet filters in network namespaces. Clients can reach
+ * every broker unless a row says otherwise.
  *
- * Every shape but the last leaves a quorum whose members see each other, or see one that all can follow: there every partition
- * must be written to again while the network is still broken. The brokers' sessions and lag times are shortened, so that a cycle
- * takes seconds; `--with timing=default` leaves them as they are by default.
+ * Every shape except the last leaves a quorum whose members can reach each other or a common leader. In those cases, every
+ * partition must accept writes again while the network is still broken. The session timeout and replica lag time are shortened
+ * so that a cycle takes seconds; `--with timing=default` keeps the defaults.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
@@ -14,24 +15,27 @@ import type { FaultRow, Figures, PreparedRow, RowOptions, Struck } from '../row.
 import { anyBroker, controllerNow, leaderNow } from './victims.ts';
 import { timeToProgress } from './watching.ts';
 
-/** Packets from the first to the second vanish. */
+/** A one-way cut: packets from the first party to the second are dropped. */
 type Cut = readonly [from: Party, to: Party];
 
 interface Shape {
   readonly name: string;
   readonly fault: string;
   readonly leastBrokers?: number;
-  /** Without it, every partition is written to while the network is broken. */
+  /** Set if writes are not expected to resume while the network is partitioned. */
   readonly hasNoProgress?: boolean;
-  /** Cut and healed again and again. */
+  /** Whether the links are cut and healed repeatedly. */
   readonly isFlapping?: boolean;
   readonly cuts: (run: FaultRun, prng: Prng) => Promise<{ readonly victims: readonly number[]; readonly cuts: readonly Cut[] }>;
 }
 
 const shortTiming = ['broker.session.timeout.ms=3000', 'broker.heartbeat.interval.ms=500', 'replica.lag.time.max.ms=3000'];
-/** From the cut until every partition must be written to again, at the latest: on a busy machine, too. */
+/** The timeout from the cut until every partition accepts writes again. It allows for a busy machine. */
 const progressMs = { short: 30_000, default: 60_000 };
-/** The same on a quiet one: session, lag, an election, and a client's time-out of 5 s. */
+/**
+ * The limit on the time until writes resume on an idle machine: session timeout, lag time, an election and a 5 s client
+ * timeout.
+ */
 const maxProgressMs = 10_000;
 const cutMs = [1_000, 3_000] as const;
 const flapMs = [200, 1_000] as const;
@@ -186,7 +190,7 @@ function halves({ cluster }: FaultRun, prng: Prng) {
   return { victims: minority, cuts: bothWays(minority, shuffled.slice(minority.length)) };
 }
 
-/** Everybody sees as many of those before and after it as make a majority with it. */
+/** Arranges the brokers in a ring, in which each reaches just enough neighbours to form a majority. */
 function majorityRing({ cluster }: FaultRun, prng: Prng) {
   const ring = prng.shuffled(cluster.nodeIds);
   const reach = Math.ceil(Math.floor(ring.length / 2) / 2);

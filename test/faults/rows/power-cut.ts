@@ -1,9 +1,9 @@
 /**
- * Row: the power of all brokers is cut at once, under load (or of fewer: `--with victims=1`).
+ * A fault row that cuts the power of all brokers at once under load, or of fewer with `--with victims=1`.
  *
- * SIGKILL, and what was not synced is taken back at random. `--with disk=lying` gives disks whose syncs do nothing, and
- * `--set jackdaw.durability=page-cache` a broker that does not sync: with either, and `--expect loss`, a run without losses
- * is the failure, which shows that the cut cuts.
+ * The brokers are killed with SIGKILL, and unsynced writes are randomly rolled back. `--with disk=lying` simulates disks that
+ * ignore fsync, and `--set jackdaw.durability=page-cache` disables fsync in the broker. With either of those, `--expect loss`
+ * requires data loss, which proves that the simulation works.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,7 +15,7 @@ import { buildShim, cutPowerOf, underShim } from '../power-cut/shim.ts';
 import { whyNoLibraries } from '../preload/compile.ts';
 import type { FaultRow, PreparedRow, RowOptions, Struck } from '../row.ts';
 
-/** Load before each cut, so that cuts come at different moments of syncing. */
+/** The maximum load time before each power cut. It is randomized so that cuts hit different phases of a flush. */
 const maxLoadMs = 2_000;
 
 export const powerCutRows: readonly FaultRow[] = [

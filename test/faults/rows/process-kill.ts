@@ -1,5 +1,5 @@
 /**
- * Rows: brokers that are killed (SIGKILL) under load, and started again after up to 1.5 s.
+ * Fault rows that kill brokers with SIGKILL under load, and restart them after up to 1.5 s.
  */
 import type { Prng } from '@jackdaw/base';
 import type { FaultRun } from '../fault-run.ts';
@@ -8,7 +8,7 @@ import { anyBroker, controllerNow, leaderNow } from './victims.ts';
 
 type Choose = (run: FaultRun, prng: Prng) => Promise<readonly number[]>;
 
-/** A broker is left dead for up to this long; 0 tests a restart before anybody has noticed. */
+/** The maximum downtime. A downtime near 0 tests a restart before the failure has been detected. */
 const maxDownMs = 1_500;
 const nothingLost = 'nothing acknowledged is lost, moved, changed, repeated or reordered';
 

@@ -1,6 +1,6 @@
 /**
- * Rows: brokers that are paused (SIGSTOP) for longer than their session, or for two seconds; that are stopped in order
- * (SIGTERM); and a rolling restart.
+ * Fault rows that use signals: SIGSTOP for two seconds or beyond the session timeout, a controlled shutdown with SIGTERM, and a
+ * rolling restart.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
@@ -10,7 +10,7 @@ import { anyBroker, leaderNow } from './victims.ts';
 import { leaders, watchFenced } from './watching.ts';
 
 const nothingLost = 'nothing acknowledged is lost, moved, changed, repeated or reordered';
-/** Longer than the default of broker.session.timeout.ms, 9 s, in which Jackdaw's controller and Kafka's fence a silent broker. */
+/** Longer than the default broker.session.timeout.ms of 9 s, after which both Jackdaw and Kafka fence a silent broker. */
 const pauseMs = 12_000;
 const maxPauseGapMs = 11_000;
 const stallMs = 2_000;
@@ -79,7 +79,7 @@ function pause({ cluster }: FaultRun, victim: number): Struck {
   return { text: `broker ${victim} paused`, victims: [victim], heal: () => Promise.resolve(cluster.resume(victim)) };
 }
 
-/** Leaders and their epochs are noted before the stall and compared when all is well again. */
+/** Prepares a short stall. Leaders and their epochs are compared before the stall and after recovery. */
 function prepareStall(_options: RowOptions): PreparedRow {
   let before: readonly string[] = [];
   let fenced = 0;
@@ -93,7 +93,7 @@ function prepareStall(_options: RowOptions): PreparedRow {
       const resumeAtMs = performance.now() + stallMs;
       await sleep(stallMs);
       for (const victim of victims) run.cluster.resume(victim);
-      // Fencing would show after the stall, too: a controller that was paused itself finds all others silent.
+      // Keep watching after the stall: a controller that was itself paused may then fence the others for missed heartbeats.
       fenced = await watchFenced(run, resumeAtMs + stallMs);
       return undefined;
     },

@@ -1,5 +1,5 @@
 /**
- * A row: twenty workers of a share group empty a queue, while brokers and the workers themselves are killed (SIGKILL).
+ * A fault row that kills brokers and workers with SIGKILL while a share group of twenty workers drains a queue.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
@@ -8,15 +8,15 @@ import { Queue } from '../queue/queue.ts';
 import type { FaultRow, PreparedRow, RowOptions, Struck } from '../row.ts';
 import { anyBroker } from './victims.ts';
 
-/** Of each cycle: 100,000 in all cycles together. */
+/** The number of jobs per cycle, for a total of 100,000 over all cycles. */
 const jobs = 5_000;
-/** What is killed dies while they are worked on. */
+/** Short enough that the kill happens while jobs are still being processed. */
 const maxBeforeKillMs = 700;
 const maxBetweenKillsMs = 300;
 const maxDownMs = 1_500;
 const doneTimeoutMs = 60_000;
 
-/** Whoever vanishes is missed soon. */
+/** Short timeouts, so that a killed worker's session and locks expire quickly. */
 const settings = [
   'group.share.min.session.timeout.ms=5000',
   'group.share.session.timeout.ms=6000',

@@ -1,5 +1,5 @@
 /**
- * Reads a partition whole from a broker that has just been repaired: by offset, into the history, and by time.
+ * Verifies a just-repaired broker by reading a whole partition from it, both by offset and by timestamp.
  */
 import assert from 'node:assert/strict';
 import { Consumer, electLeaders, listOffsets, partitionKey, type ConsumedRecord } from '@jackdaw/client';
@@ -12,8 +12,8 @@ const leadsWithinMs = 20_000;
 const lookups = 8;
 
 /**
- * Makes the broker the leader of the partition, or of one of its own when none is named, as far as it is the preferred one,
- * and reads the partition. What it reads is judged with everything else.
+ * Reads the damaged partition, or else one for which this broker is the preferred leader. If the broker is that partition's
+ * preferred leader, it is elected first. The records go into the history for the final check.
  */
 export async function expectReadable(run: FaultRun, nodeId: number, damaged: number | undefined): Promise<Figures> {
   const { cluster, topic } = run;
@@ -31,12 +31,12 @@ export async function expectReadable(run: FaultRun, nodeId: number, damaged: num
   }
   const records = await readWhole(run, partition);
   await expectFoundByTime(run, partition, records);
-  // A leader that finds damage while it is read from steps aside and fetches what it lacks.
+  // A leader that detects corruption during a read resigns and refetches the missing data.
   await waitForIsrFull(run);
   return { read: records.length };
 }
 
-/** Reads until the end that the log had at first. */
+/** Reads the partition up to its current end offset. */
 async function readWhole({ cluster, topic, recorder }: FaultRun, partition: number): Promise<ConsumedRecord[]> {
   const client = await cluster.client();
   const [end] = await listOffsets(client, [{ topic, partition, at: 'latest' }]);
@@ -70,7 +70,7 @@ function tell(offset: number, value: Uint8Array | null, leaderEpoch: number): [n
   return [offset, Buffer.from(value ?? []).toString(), leaderEpoch];
 }
 
-/** The offset for a time is that of the first record which is not older. */
+/** Checks that a timestamp lookup returns the first record whose timestamp is not earlier. */
 async function expectFoundByTime({ cluster, topic }: FaultRun, partition: number, records: readonly ConsumedRecord[]) {
   const client = await cluster.client();
   for (let i = 0; i < Math.min(lookups, records.length); i++) {

@@ -1,6 +1,6 @@
 /**
- * A row: the brokers of a cluster are replaced, one in each cycle, voters included, while others are killed. After as many cycles
- * as the cluster has brokers, none of those that formed it is left.
+ * A fault row that replaces one broker per cycle, including voters, while other brokers are killed. After as many cycles as
+ * there are brokers, none of the original ones is left.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
@@ -32,7 +32,7 @@ export const replacementRows: readonly FaultRow[] = [
     cycles: 6,
     sides: ['jackdaw'],
     limits: [{ figure: 'gapMs', of: 'p50', atMost: 2_000 }],
-    // What moves is said here: the balancer would move other partitions at the same time.
+    // Disable the balancer, which would start reassignments that conflict with this row's.
     prepare: () => ({ cluster: { settings: ['jackdaw.balance.mode=off'] }, strike }),
   },
 ];
@@ -63,7 +63,7 @@ async function pick(run: FaultRun, prng: Prng): Promise<number> {
   return kind === 1 ? controllerNow(run) : anyBroker(run, prng);
 }
 
-/** Asked again until the quorum says that it is so: an answer may be lost with a controller. */
+/** Adds or removes a voter. Retries until the quorum shows the change, because a controller failure can lose the response. */
 async function changeVoters({ cluster }: FaultRun, nodeId: number, change: 'add' | 'remove'): Promise<void> {
   const ask = async (): Promise<true | undefined> => {
     const client = await cluster.client();
@@ -79,11 +79,11 @@ async function changeVoters({ cluster }: FaultRun, nodeId: number, change: 'add'
   await waitFor(`${change} voter ${nodeId}`, ask, changeTimeoutMs);
 }
 
-/** Each partition that has a replica on one broker gets it on another. */
+/** Reassigns all replicas from one broker to another. */
 async function moveAll({ cluster }: FaultRun, from: number, to: number): Promise<void> {
   const ask = async (): Promise<true | undefined> => {
     const client = await cluster.client();
-    // Those that have begun to move have both.
+    // A partition whose reassignment has started already lists both brokers.
     const left = (await replicasOf(client, from)).filter(({ replicas }) => !replicas.includes(to));
     const wanted = left.map(({ topic, partition, replicas }) => ({
       topic,

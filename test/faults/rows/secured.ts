@@ -1,8 +1,8 @@
 /**
- * Row: everything that protects a cluster is switched on, and its rules change while a leader dies.
+ * A fault row that enables all security features, and changes ACLs while a leader is killed.
  *
- * Clients log in over TLS, brokers show certificates, access control lists and quotas are in force. There is an entry that allows
- * the load at any moment, so that nobody may be refused anything.
+ * Clients use SASL over TLS, brokers use certificates, and ACLs and quotas are enforced. At every moment some ACL allows the
+ * workload, so no request may be denied.
  */
 import { readFileSync } from 'node:fs';
 import type { Prng } from '@jackdaw/base';
@@ -36,7 +36,7 @@ function prepare(): PreparedRow {
     tls: { ca: authority.certificate },
     sasl: { mechanism: firstMechanism, ...user },
   };
-  // The harness gives the listeners their names; what they mean is said here.
+  // The harness fixes the listener names, so map those names to the secure protocols.
   const settings = new Map([
     ...brokerSecurity(authority.certificate, own, user).map(
       ([key, value]) => [key.replace('.sasl_ssl.', '.plaintext.'), value] as const,
@@ -76,7 +76,7 @@ async function strike(run: FaultRun, prng: Prng): Promise<Struck> {
   return { text: `broker ${victim} killed, and the entry that allows the load replaced`, victims: [victim], heal };
 }
 
-/** Enough for the load: what is tried is that they are counted. */
+/** Sets quotas above the workload's rate, which exercises the accounting without throttling. */
 async function limitLoad(client: Cluster): Promise<void> {
   const values = { producer_byte_rate: 50_000_000, consumer_byte_rate: 50_000_000, request_percentage: 200 };
   await expectDone(alterQuotas(client, { user: 'load' }, values).then((outcome) => [outcome]));

@@ -1,10 +1,10 @@
 /**
- * What rows look at while a fault is in force, and compare afterwards: leaders, brokers that the cluster has given up.
+ * Observations that rows make during and after a fault: partition leaders, fenced brokers and throughput.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { steadyLoad, type FaultRun } from '../fault-run.ts';
 
-/** A line for each partition of the load's topic: its leader and the epoch. */
+/** Returns a line with the leader and leader epoch of each partition of the workload's topic. */
 export async function leaders({ cluster, topic }: FaultRun): Promise<readonly string[]> {
   const partitions = await cluster.partitions(topic);
   return [...partitions]
@@ -12,7 +12,7 @@ export async function leaders({ cluster, topic }: FaultRun): Promise<readonly st
     .map(({ partition, leaderId, leaderEpoch }) => `${partition}: ${leaderId} in epoch ${leaderEpoch}`);
 }
 
-/** The most brokers that were missing in the metadata at any moment until `untilMs` of the monotonic clock. */
+/** Polls the metadata until `untilMs` on the monotonic clock, and returns the most brokers that were missing at once. */
 export async function watchFenced({ cluster }: FaultRun, untilMs: number): Promise<number> {
   let fenced = 0;
   while (performance.now() < untilMs) {
@@ -23,14 +23,14 @@ export async function watchFenced({ cluster }: FaultRun, untilMs: number): Promi
   return fenced;
 }
 
-/** Records a second that are acknowledged during the next while. */
+/** Measures the acknowledged records per second over the next `durationMs`. */
 export async function rate({ recorder }: FaultRun, durationMs: number): Promise<number> {
   const [before, beganMs] = [recorder.acknowledged, performance.now()];
   await sleep(durationMs);
   return Math.round(((recorder.acknowledged - before) * 1_000) / (performance.now() - beganMs));
 }
 
-/** Milliseconds until every partition is written to, the fault being in force; throws when that takes longer than it may. */
+/** Returns the milliseconds until every partition accepts writes while the fault is active. Throws after `withinMs`. */
 export async function timeToProgress(run: FaultRun, withinMs: number): Promise<number> {
   const beganMs = performance.now();
   await steadyLoad(run, withinMs);

@@ -1,5 +1,5 @@
 /**
- * Jackdaw's brokers: `jackdaw server start`, configured by its command line.
+ * Runs Jackdaw brokers with `jackdaw server start`, configured on the command line.
  */
 import { fileURLToPath } from 'node:url';
 import { cleanEnvironment, nodeSettings, type Side } from './side.ts';

@@ -1,6 +1,6 @@
 /**
- * Apache Kafka's brokers, for a second column, as test/peer starts them; a properties file beside the data directory
- * configures each.
+ * Runs Apache Kafka brokers for comparison, in the same way as test/peer. Each has a properties file next to its data
+ * directory.
  */
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';

@@ -1,8 +1,8 @@
 /**
- * Whose brokers are broken: Jackdaw's, or those of Apache Kafka through the same rows.
+ * A "side" is the broker implementation under test: Jackdaw, or Apache Kafka for comparison.
  *
- * The harness knows a broker as a process with two ports and a data directory; a side knows how to prepare the directory and
- * which command makes the process. Leaders, controllers and ISRs are asked for in Kafka's protocol, which both speak.
+ * To the harness, a broker is a process with two ports and a data directory. A side prepares that directory and supplies the
+ * command. Leaders, controllers and ISRs are queried through the Kafka protocol, which both support.
  */
 import type { BrokerLayout } from '../cluster.ts';
 import type { LaunchCommand } from '../node-process.ts';
@@ -11,27 +11,27 @@ export type SideName = 'jackdaw' | 'kafka';
 
 export interface Side {
   readonly name: SideName;
-  /** Longest wait for all brokers of a cluster to serve. */
+  /** How long to wait for all brokers of a cluster to start serving. */
   readonly startTimeoutMs: number;
-  /** Why its brokers cannot be started here; undefined: they can. */
+  /** Returns the reason why these brokers cannot run on this machine, or undefined if they can. */
   whyNot(): string | undefined;
-  /** Once for each broker, before its first start. */
+  /** Called once per broker, before its first start. */
   prepare(plan: BrokerPlan): void;
-  /** What starts the broker, on the data that it has. */
+  /** Returns the command that starts the broker on its existing data. */
   command(plan: BrokerPlan): LaunchCommand;
 }
 
 export interface BrokerPlan {
   readonly broker: BrokerLayout;
-  /** Those that the cluster was formed of, its first voters. */
+  /** The brokers that formed the cluster, which are its initial voters. */
   readonly founders: readonly BrokerLayout[];
-  /** Of a broker that came later: those through which it finds the cluster. */
+  /** The bootstrap brokers for a broker that joins later. Null for an initial broker. */
   readonly hosts: readonly BrokerLayout[] | null;
-  /** "key=value", in Kafka's names. */
+  /** Extra settings, as "key=value" with Kafka's config names. */
   readonly settings: readonly string[];
 }
 
-/** The settings of a node that is broker and controller, in the words that both sides understand. */
+/** Returns the settings of a combined broker and controller node, using only keys that both implementations support. */
 export function nodeSettings({ broker, founders, hosts, settings }: BrokerPlan): string[] {
   const quorum =
     hosts === null
@@ -50,7 +50,7 @@ function controllerOf({ host, controllerPort }: BrokerLayout): string {
   return `${host}:${controllerPort}`;
 }
 
-/** This process's environment without what would configure a broker. */
+/** Returns this process's environment without the variables that would configure a broker. */
 export function cleanEnvironment(): Record<string, string | undefined> {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(JACKDAW|KAFKA)_/.test(name)));
 }

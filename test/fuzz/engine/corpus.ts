@@ -1,7 +1,7 @@
 /**
- * The inputs worth changing further: those that reached code which no input before them had reached.
+ * The fuzzer's corpus: the inputs that reached new code and are therefore worth mutating further.
  *
- * In the tree a corpus is one line of base64 for each input, in `corpus/<target>.txt`, smallest first.
+ * A corpus is stored in `corpus/<target>.txt`, with one base64 line per input, smallest first.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,9 +10,9 @@ import type { Prng } from '@jackdaw/base';
 
 export const corpusDirectory = fileURLToPath(new URL('../../../../test/fuzz/corpus/', import.meta.url));
 
-/** Inputs in memory; when there are more, old ones are replaced. */
+/** The maximum number of inputs in memory. Beyond that, new inputs replace random old ones. */
 const maxInputs = 4_096;
-/** A corpus in the tree: all of them together stay below two megabytes. */
+/** The size limit of a stored corpus, which keeps all of them together below two megabytes. */
 export const maxStoredBytes = 36 * 1024;
 const maxStoredInputBytes = 3 * 1024;
 
@@ -35,8 +35,8 @@ export class Corpus {
   }
 
   /**
-   * Mostly one that is accepted, since what is refused early leads nowhere; and half of the time one of the newest, whose
-   * surroundings are the least explored.
+   * Picks an input to mutate. It favours accepted inputs, because rejected ones reach little code. Half of the time it picks
+   * one of the newest, which are the least explored.
    */
   pick(prng: Prng): Uint8Array {
     const [first, second] = prng.chance(0.75) ? [this.#accepted, this.#refused] : [this.#refused, this.#accepted];
@@ -55,7 +55,7 @@ export function loadCorpus(name: string): Uint8Array[] {
   return lines.filter((line) => line !== '').map((line) => Buffer.from(line, 'base64'));
 }
 
-/** Writes as many of the inputs, given the most important first, as a corpus in the tree may hold. Returns how many. */
+/** Stores as many inputs as fit in the size limit, and returns their number. `inputs` must be ordered by importance. */
 export function saveCorpus(name: string, inputs: readonly Uint8Array[]): number {
   const lines: string[] = [];
   let bytes = 0;

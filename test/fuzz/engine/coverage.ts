@@ -1,25 +1,24 @@
 /**
- * Which branches of the packages' code one execution took, and how often: the marks of the probes that `instrument.ts` puts
- * into every module as it is loaded (`hooks.ts`).
+ * Tracks which branches one execution took and how often. It reads the counters of the probes that `instrument.ts` inserts into
+ * each module at load time (`hooks.ts`).
  *
- * How often counts roughly: once, twice, three times, then by powers of two. Whether an execution was new is known right
- * after it, in some microseconds; V8's own block coverage took some ten milliseconds for the same, and so could only be
- * asked once for many executions.
+ * Hit counts are bucketed: one, two, three, and then by powers of two. Checking an execution for new coverage takes
+ * microseconds. V8's block coverage took about ten milliseconds, which was too slow to check after every execution.
  */
 import { register } from 'node:module';
 import { marksName } from './instrument.ts';
 
-/** More than all packages have; a probe beyond it leaves no mark. */
+/** More than the number of probes in all packages. Probes beyond this limit are not counted. */
 const maxProbes = 65_536;
 
-/** A count → the bit of its class. */
+/** Maps a hit count to the bit of its bucket. */
 const classes = Uint8Array.from({ length: 256 }, (_, count) => {
   if (count < 4) return count === 0 ? 0 : 1 << (count - 1);
   return 1 << Math.min(7, 1 + Math.floor(Math.log2(count)));
 });
 
 export interface HooksData {
-  /** One number: probes given out so far. */
+  /** A shared 32-bit counter of the probes allocated so far. */
   readonly probes: SharedArrayBuffer;
 }
 
@@ -27,32 +26,32 @@ const probes = new SharedArrayBuffer(4);
 const given = new Int32Array(probes);
 const marks = new Uint8Array(maxProbes);
 
-/** From here on modules of the packages are loaded with probes in them. Once in a thread, before any of them is loaded. */
+/** Enables instrumentation of the packages' modules. Must be called once per thread, before any of them is loaded. */
 export function startProbing(): void {
   Object.assign(globalThis, { [marksName]: marks });
   register(new URL('./hooks.js', import.meta.url), { data: { probes } satisfies HooksData });
 }
 
-/** What an execution may do for the first time: nothing, run a branch more or less often, or run another branch. */
+/** The new coverage from an execution: none, a new hit count for a known branch, or a new branch. */
 export type Novelty = 'none' | 'count' | 'branch';
 
 export class Coverage {
-  /** For each probe the classes of counts that were seen. */
+  /** For each probe, a bitmask of the hit-count buckets seen so far. */
   readonly #known = new Uint8Array(maxProbes);
   readonly #words = new Int32Array(marks.buffer);
   #branches = 0;
 
-  /** Branches that were ever taken. */
+  /** The number of branches taken by any execution so far. */
   get branches(): number {
     return this.#branches;
   }
 
-  /** An execution begins: what ran before it is nobody's. */
+  /** Resets the hit counts before an execution. */
   begin(): void {
     marks.fill(0, 0, this.#probes());
   }
 
-  /** An execution has ended: what it did for the first time is known from now on. */
+  /** Merges the last execution's hit counts into the known coverage, and returns what was new. */
   end(): Novelty {
     let novelty: Novelty = 'none';
     const words = this.#words;

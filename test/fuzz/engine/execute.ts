@@ -1,17 +1,17 @@
 /**
- * One execution and the oracles that hold for every target: nothing is thrown, it is quick, it allocates in proportion to its
- * input, and an input that is refused has not been changed.
+ * Runs one input and applies the oracles common to all targets: the target must not throw, must be fast, must allocate in
+ * proportion to its input, and must not modify a rejected input.
  *
- * Time and memory are disturbed by collectors and neighbours, so a breach counts only when it comes again and again.
+ * GC and other processes disturb time and memory measurements, so exceeding a limit counts only if it is reproducible.
  */
 import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { defaultAllocation, defaultMaxMs, OracleError, type Outcome, type Target } from './target.ts';
 
-/** Times that a slow or hungry execution is repeated before it counts as one. */
+/** How many times an execution that exceeds a time or memory limit is repeated before it is reported. */
 const repetitions = 4;
 
-/** The outcome, without a promise where the target needs none; throws, or rejects with, what is a finding. */
+/** Runs the target and returns its outcome, synchronously if the target is synchronous. A finding is thrown or rejected. */
 export function execute(target: Target, input: Uint8Array): Outcome | Promise<Outcome> {
   const measured = measure(target, input);
   return measured instanceof Promise ? measured.then((known) => judge(target, input, known)) : judge(target, input, measured);
@@ -20,7 +20,7 @@ export function execute(target: Target, input: Uint8Array): Outcome | Promise<Ou
 interface Measured {
   readonly outcome: Outcome;
   readonly ms: number;
-  /** Allocated; negative when the collector ran meanwhile. */
+  /** The bytes allocated. Can be negative if GC ran during the execution. */
   readonly bytes: number;
 }
 
@@ -44,7 +44,7 @@ async function judgeAgain(target: Target, input: Uint8Array, first: Measured): P
 }
 
 function measure(target: Target, input: Uint8Array): Measured | Promise<Measured> {
-  // Buffers are what sockets and files give, and views of larger ones.
+  // Pass a Buffer, as sockets and files do. It may be a view into a larger one.
   const given = Buffer.from(input);
   const bytesBefore = allocated();
   const started = performance.now();

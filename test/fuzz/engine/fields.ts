@@ -1,29 +1,29 @@
 /**
- * Structure-aware mutation: given where the fields of an input lie, changes one of them and what measures it.
+ * Structure-aware mutation: given the positions of an input's fields, changes one field or its length prefix.
  *
- * A field is a number, or a prefix that says how long what follows is. Numbers get the edges of their size; prefixes are
- * made to lie, set to null, or told the truth about another content.
+ * A field is a number or a length prefix. Numbers are replaced by boundary values. A prefix is made wrong, set to null, or
+ * updated to match new contents.
  */
 import type { Prng } from '@jackdaw/base';
 import { pick } from '../../hardening/mutations.ts';
 
-/** `fixed`: big-endian. `uvarint`: LEB128. `zigzag`: LEB128 of a signed number, as in records. */
+/** A number's encoding. `fixed` is big-endian, `uvarint` is LEB128, and `zigzag` is the signed varint used in records. */
 export type Form = 'fixed' | 'uvarint' | 'zigzag';
 
 export interface Field {
   readonly start: number;
-  /** Where the number or prefix ends. */
+  /** The end of the number or length prefix, excluding any contents. */
   readonly end: number;
   readonly form: Form;
-  /** Bytes behind the prefix that it measures; −1 for a number that measures nothing. */
+  /** The length of the contents after the prefix, or −1 if the field is a plain number. */
   readonly contentBytes: number;
-  /** What is added to a length before it is written: 1 in Kafka's compact forms, where 0 is null. */
+  /** Added to a length when it is encoded. It is 1 in Kafka's compact encodings, where 0 means null. */
   readonly bias: number;
 }
 
 const edges = [0, 1, 2, -1, -2, 0x7f, 0x80, 0xff, 0x7fff, 0x8000, 0xffff, 0x7fff_ffff, 0x8000_0000, 0xffff_ffff, 100, 1_000_000];
 const strangeBytes = ['', '\u0000', '__proto__', 'a'.repeat(260), 'é'.repeat(20), '\ud800', '../..', '-1', '{"a":[]}'];
-/** Longer than their number needs, or than 32 or 64 bits. */
+/** Varints that are padded or that overflow 32 or 64 bits. */
 const oddVarints = [
   [0x80, 0x00],
   [0xff, 0xff, 0xff, 0xff, 0x0f],
@@ -33,7 +33,7 @@ const oddVarints = [
   [0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01],
 ];
 
-/** The bytes with one field changed. */
+/** Returns a copy of the bytes with one field mutated. */
 export function mutateField(bytes: Uint8Array, field: Field, { prng, other }: { prng: Prng; other: Uint8Array }): Uint8Array {
   const before = bytes.subarray(0, field.start);
   const size = field.end - field.start;
@@ -73,12 +73,12 @@ function otherContent(content: Uint8Array, other: Uint8Array, prng: Prng): Uint8
 function numberFor({ form }: Field, size: number, prng: Prng): Uint8Array {
   if (form !== 'fixed' && prng.chance(0.3)) return Uint8Array.from(pick(oddVarints, prng));
   const number = prng.chance(0.8) ? pick(edges, prng) : prng.below(300) - 20;
-  // Eight-byte edges: half of a number is as good as a whole one, and 2^63 has none.
+  // Build 64-bit boundary values from two 32-bit halves, because a JavaScript number cannot hold all of them.
   if (size === 8 && prng.chance(0.5)) return Buffer.concat([encode(form, 4, pick(edges, prng)), encode(form, 4, number)]);
   return encode(form, size, number);
 }
 
-/** The number in `size` bytes when fixed, else in as many as it takes; negative varints count as 32 bits. */
+/** Encodes a number, in `size` bytes if the form is fixed. A negative uvarint is encoded as its 32-bit two's complement. */
 export function encode(form: Form, size: number, number: number): Uint8Array {
   if (form === 'fixed') {
     const bytes = new Uint8Array(size);
@@ -96,7 +96,7 @@ export function encode(form: Form, size: number, number: number): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
-/** A mutator for inputs whose fields can be found; null when there are none. */
+/** Creates a mutator that changes a random field. The mutator returns null for an input without fields. */
 export function fieldMutator(
   fieldsOf: (input: Uint8Array) => readonly Field[],
 ): (input: Uint8Array, prng: Prng, other: Uint8Array) => Uint8Array | null {
@@ -106,7 +106,7 @@ export function fieldMutator(
   };
 }
 
-/** Fixed-size numbers one after the other, over and over: files that are tables. */
+/** Returns the fields of a file that consists of rows of fixed-size numbers with the given sizes. */
 export function tableFields(input: Uint8Array, sizes: readonly number[], start = 0): Field[] {
   const fields: Field[] = [];
   for (let at = start; at < input.length;) {

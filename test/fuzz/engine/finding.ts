@@ -1,18 +1,19 @@
 /**
- * A finding: an input that breaks an oracle, with what it breaks. Two inputs that fail in the same place are one finding.
+ * A finding is an input that violates an oracle, together with the error. Inputs that fail at the same location are one
+ * finding.
  */
 import { OracleError } from './target.ts';
 
 export interface Finding {
   readonly target: string;
-  /** Where and how it fails; the same for inputs that show the same fault. */
+  /** Identifies where and how the input fails. Inputs that trigger the same bug have the same key. */
   readonly key: string;
   readonly message: string;
   readonly stack: string;
   readonly input: Uint8Array;
 }
 
-/** Files that only throw for others. */
+/** Helper modules that throw on behalf of their callers, and are therefore skipped when locating an error. */
 const throwers = /^(assert|records\/record-errors)$/;
 const ourFrame = /(?:packages\/([a-z]+)\/dist\/src|dist\/test\/fuzz)\/([\w./-]+)\.js:(\d+)/;
 
@@ -23,7 +24,10 @@ export function findingOf(target: string, input: Uint8Array, error: unknown): Fi
   return { target, key: `${target}: ${keyOf(error, message, stack)}`, message, stack, input };
 }
 
-/** An oracle's word is the same from wherever it comes, but for the numbers in it; other errors are known by their place. */
+/**
+ * Returns the deduplication key. Oracle errors are identified by their message without numbers, and other errors by their
+ * location.
+ */
 function keyOf(error: unknown, message: string, stack: string): string {
   const words = message.replaceAll(/\d+/g, '#').slice(0, 60);
   if (error instanceof OracleError) return words;

@@ -1,6 +1,6 @@
 /**
- * The memory that a fuzzing thread shares with its watchdog: how many executions it has begun, and the input of the last.
- * When the thread hangs, runs out of memory or dies, the input is still there.
+ * Shared memory between a fuzzing thread and its watchdog, with the execution count and the current input. The input remains
+ * available if the thread hangs, runs out of memory or crashes.
  */
 
 const countAt = 0;
@@ -20,7 +20,7 @@ export class Heartbeat {
     this.#bytes = new Uint8Array(buffer, headerInts * 4);
   }
 
-  /** An execution begins. */
+  /** Records the start of an execution. */
   beat(input: Uint8Array): void {
     const length = Math.min(input.length, maxBytes);
     this.#bytes.set(input.subarray(0, length));
@@ -29,7 +29,7 @@ export class Heartbeat {
     Atomics.add(this.#ints, countAt, 1);
   }
 
-  /** Nothing runs until the next execution: between two targets. */
+  /** Marks the thread as idle, so that a pause between targets is not taken for a hang. */
   rest(): void {
     Atomics.store(this.#ints, runningAt, 0);
   }
@@ -42,7 +42,7 @@ export class Heartbeat {
     return Atomics.load(this.#ints, countAt);
   }
 
-  /** The input of the execution that began last. */
+  /** Returns the input of the most recently started execution. */
   input(): Uint8Array {
     return this.#bytes.slice(0, Atomics.load(this.#ints, lengthAt));
   }

@@ -1,6 +1,6 @@
 /**
- * A hook of Node's module loader that puts probes into the packages' code as it is read; it runs in the loader's own thread.
- * `coverage.ts` registers it. What comes from elsewhere, tests and dependencies, is loaded as it is.
+ * A Node module loader hook that instruments the packages' code as it is loaded. `coverage.ts` registers it, and it runs in the
+ * loader's thread. Tests and dependencies are not instrumented.
  */
 import type { LoadFnOutput, LoadHookContext } from 'node:module';
 import type { HooksData } from './coverage.ts';

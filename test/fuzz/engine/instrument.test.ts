@@ -1,10 +1,10 @@
-/** Code with probes does what it did without them, and every branch that it takes leaves its mark. */
+/** Tests that instrumentation preserves behavior and counts every branch that is taken. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
 import { instrument, marksName } from './instrument.ts';
 
-/** The value of `run()` in the code with probes, and how often each probe was passed. */
+/** Instruments the code and calls its `run()`. Returns the result and each probe's hit count. */
 function run(code: string): { value: unknown; marks: number[]; text: string } {
   const { code: text, probes } = instrument(code, 0);
   const marks = new Uint8Array(probes);

@@ -1,25 +1,25 @@
 /**
- * Puts probes into compiled JavaScript: one where each branch begins, so that a branch which runs leaves a mark in an array.
+ * Instruments compiled JavaScript for coverage. A probe at the start of each branch increments a counter in an array.
  *
- * A branch is the body of a function, of `if`, `else`, a loop, `case`, `try` and `catch`; the way past an `if` that has no
- * `else`; the right side of `&&`, `||` and `??`; either side of `?:`. A mark is one increment, so executions stay as quick as
- * without probes nearly, and whether one reached something new is known right after it (`coverage.ts`).
+ * Branches are the bodies of functions, `if`, `else`, loops, `case`, `try` and `catch`; the implicit `else` of an `if`; the
+ * right operand of `&&`, `||` and `??`; and both arms of `?:`. A probe is a single increment, so the overhead is small and new
+ * coverage can be checked after every execution (`coverage.ts`).
  *
- * Nothing is put on a line of its own: places in stacks stay right.
+ * No lines are added, so line numbers in stack traces stay correct.
  */
 import { tokensOf, type Token, type Tokens } from './tokens.ts';
 
-/** The global variable that holds the marks. */
+/** The name of the global variable that holds the probe counters. */
 export const marksName = '$marks';
 
 interface Insertion {
   readonly at: number;
   readonly text: string;
-  /** What ends comes before what begins; of two that end in one place the one that began later. */
+  /** Orders insertions at the same position: closing text comes before opening text, and inner constructs close first. */
   readonly order: number;
 }
 
-/** The code with probes from number `first` on, and how many it got. */
+/** Returns the instrumented code and its probe count. Probes are numbered from `first`. */
 export function instrument(code: string, first: number): { readonly code: string; readonly probes: number } {
   const probing = new Probing(tokensOf(code), first);
   probing.visitAll();
@@ -78,7 +78,7 @@ class Probing {
     }
   }
 
-  /** Blocks get a probe, and so do the cases of a switch; objects and classes are left alone. */
+  /** Adds a probe to a block or to each case of a switch. Object literals and class bodies are skipped. */
   #visitBrace(i: number): void {
     const before = this.#text(i - 1);
     const isBehindParenthesis = before === ')';
@@ -98,7 +98,7 @@ class Probing {
     }
   }
 
-  /** A body without braces gets some; an `if` without `else` gets one. */
+  /** Wraps a braceless body in braces, and adds an `else` branch to an `if` that has none. */
   #visitHeader(i: number): void {
     const open = this.#text(i + 1) === 'await' ? i + 2 : i + 1;
     if (this.#text(open) !== '(') return;
@@ -123,7 +123,7 @@ class Probing {
     this.#wrapExpression(colon + 1, end - 1);
   }
 
-  /** The colon that belongs to the `?`, `case` or `default` at `i`. */
+  /** Returns the index of the colon that belongs to the `?`, `case` or `default` at `i`. */
   #colonAfter(i: number): number {
     let nested = 0;
     for (let at = i + 1; at < this.#tokens.length; at = this.#next(at)) {
@@ -134,7 +134,7 @@ class Probing {
     throw new SyntaxError(`no colon behind character ${this.#end(i)}`);
   }
 
-  /** The last token of the right side of the operator at `i`. */
+  /** Returns the index of the last token of the right operand of the operator at `i`. */
   #operandEnd(i: number): number {
     const stops = ['||', '??', '?', ':', ',', ';', ...closings];
     if (this.#text(i) === '&&') stops.push('&&');
@@ -192,7 +192,7 @@ class Probing {
     return `${marksName}[${this.#first + this.probes++}]++`;
   }
 
-  /** The token behind this one, or behind the bracket that closes it. */
+  /** Returns the index of the next token, skipping over a bracketed group that starts at `i`. */
   #next(i: number): number {
     const partner = this.#partners[i] as number;
     return partner > i ? partner + 1 : i + 1;

@@ -1,5 +1,5 @@
 /**
- * Where the fields of a message of Kafka's protocol lie: the table-driven reader reads it, and every read is noted.
+ * Locates the fields of a Kafka protocol message by decoding it with the table-driven reader and recording every read.
  */
 import { Reader, type MessageSchema } from '@jackdaw/protocol';
 import { internal } from '../internals.ts';
@@ -10,10 +10,10 @@ const { interpretRead } = await internal<typeof InterpretModule>('protocol/inter
 
 interface Kind {
   readonly form: Form;
-  /** Bytes of the prefix when it is fixed; 0 for a number, whose size is what was read. */
+  /** The size of a fixed-size length prefix. 0 for a plain number, whose size is that of the read. */
   readonly prefixBytes: number;
   readonly bias: number;
-  /** A prefix measures bytes that the same read takes. */
+  /** Whether the read consumes a length prefix followed by that many bytes. */
   readonly isPrefix: boolean;
 }
 
@@ -35,7 +35,7 @@ const kinds: ReadonlyMap<string, Kind> = new Map<string, Kind>([
   ['compactNullableByteString', compact],
 ]);
 
-/** The fields of the body that begins at `start`, as far as it can be read. */
+/** Returns the fields of the body that begins at `start`, up to the first decoding error. */
 export function kafkaFields(
   schema: MessageSchema,
   version: number,
@@ -60,7 +60,7 @@ export function kafkaFields(
   try {
     interpretRead(schema, version, noting);
   } catch {
-    // What was read until here is known.
+    // Keep the fields that were read before the error.
   }
   return fields;
 }

@@ -1,6 +1,6 @@
 /**
- * The fuzzer's loop over one target: change an input of the corpus, run it, keep it when it reaches what no input before it
- * had reached: another branch, or one more or less often. The same seed and corpus give the same inputs.
+ * The fuzzing loop for one target. It mutates a corpus input, runs it, and keeps it if it reaches a new branch or a new hit
+ * count. The same seed and corpus always produce the same inputs.
  */
 import { performance } from 'node:perf_hooks';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -15,13 +15,13 @@ import { defaultMaxInputBytes, type Outcome, type Target } from './target.ts';
 
 export interface LoopOptions {
   readonly target: Target;
-  /** Of the tree. */
+  /** The corpus stored in the repository. */
   readonly stored: readonly Uint8Array[];
   readonly executions: number;
   readonly seed: number;
-  /** Ends the run early. */
+  /** A time limit that can end the run before all executions are done. */
   readonly maxSeconds: number;
-  /** Called before each execution: a watchdog takes it for a sign of life. */
+  /** Called before each execution, as a heartbeat for the watchdog. */
   readonly onExecution: (input: Uint8Array) => void;
   readonly onProgress: (progress: Progress) => void;
   readonly onFinding: (finding: Finding) => void;
@@ -29,21 +29,21 @@ export interface LoopOptions {
 
 export interface Progress {
   readonly executions: number;
-  /** Executions to confirm findings and to make them smaller. */
+  /** The extra executions spent on confirming and minimizing findings. */
   readonly reruns: number;
   readonly accepted: number;
   readonly seconds: number;
   readonly corpus: number;
-  /** Branches of the packages' code that were taken. */
+  /** The number of branches covered in the packages' code. */
   readonly branches: number;
   readonly findings: number;
 }
 
-/** Timers and messages of the thread get their turn so often. */
+/** How often the loop yields, so that the thread's timers and messages can run. */
 const turnMs = 50;
 const progressMs = 2_000;
 const findingStackFrames = 30;
-/** Different findings of one run; a target that is broken all over need not be run to its end. */
+/** The run stops after this many distinct findings, because a badly broken target is not worth fuzzing further. */
 const maxFindings = 12;
 
 export class Loop {
@@ -53,7 +53,7 @@ export class Loop {
   readonly #corpus = new Corpus();
   readonly #findings = new Map<string, Finding>();
   readonly #started = performance.now();
-  /** What the last execution did for the first time. */
+  /** The new coverage from the last execution. */
   #novelty: Novelty = 'none';
   #executions = 0;
   #reruns = 0;
@@ -70,7 +70,7 @@ export class Loop {
 
   async run(): Promise<Progress> {
     const { target, stored, executions } = this.#options;
-    // Most errors are refusals, and their stacks are never looked at.
+    // Most errors are expected rejections, so skip the cost of capturing their stacks.
     Error.stackTraceLimit = 0;
     const maxBytes = target.maxInputBytes ?? defaultMaxInputBytes;
     const first = [...target.seeds(this.#prng), ...stored].map((input) => input.slice(0, maxBytes));
@@ -92,7 +92,7 @@ export class Loop {
     return this.#progress();
   }
 
-  /** An error that came out of a turn of its own, after the execution that caused it. */
+  /** Handles an asynchronous error that surfaced after the execution that caused it. */
   async onStray(error: unknown, input: Uint8Array): Promise<void> {
     await this.#onFailure(input, error);
   }
@@ -122,7 +122,7 @@ export class Loop {
     }
   }
 
-  /** `key` is that of the finding which the input shows; null when it shows none. */
+  /** Runs an input again. `key` identifies the finding that it triggers, or is null if there is none. */
   async #rerun(input: Uint8Array): Promise<{ outcome: Outcome | null; key: string | null }> {
     this.#reruns++;
     this.#options.onExecution(input);
@@ -148,7 +148,7 @@ export class Loop {
     this.#options.onFinding({ ...found, input: smallest });
   }
 
-  /** The finding, from an execution that notes where its error comes from; from the first one if that shows none. */
+  /** Reruns the input to capture a stack trace for its finding. Falls back to the original error if it does not reproduce. */
   async #withStack(input: Uint8Array, error: unknown): Promise<Finding> {
     this.#reruns++;
     try {
@@ -177,8 +177,8 @@ export class Loop {
 }
 
 /**
- * Those inputs that together reach all that all of them reach, the most important first: smallest first those that take all
- * branches, then those that take them so often.
+ * Minimizes a corpus without losing coverage. Inputs that add a branch come first, then those that add a hit count, each
+ * smallest first.
  */
 export async function distil(
   target: Target,
@@ -193,7 +193,7 @@ export async function distil(
     try {
       await execute(target, input);
     } catch {
-      // A finding reaches what it reaches.
+      // The coverage of a failing input still counts.
     }
     kept[coverage.end()].push(input);
   }

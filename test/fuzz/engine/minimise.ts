@@ -1,12 +1,11 @@
 /**
- * Makes a failing input smaller for as long as it fails in the same way: pieces are cut out, halving their size, then bytes
- * are turned into zeros. What is left shows the fault and little else.
+ * Shrinks a failing input while it keeps failing in the same way. First removes chunks of decreasing size, then zeroes bytes.
  */
 
-/** Tries of one minimisation. */
+/** The maximum number of candidates to try per input. */
 const maxTries = 4_000;
 
-/** `isSame` says whether the input still shows the fault. */
+/** Returns the smallest input found. `isSame` checks whether a candidate still triggers the same bug. */
 export async function minimise(
   input: Uint8Array,
   isSame: (candidate: Uint8Array) => Promise<boolean>,

@@ -1,15 +1,15 @@
 /**
- * The byte-level mutators, and the choice between them, a target's own and splices with other inputs of the corpus.
+ * The byte-level mutators, and the random choice between them, a target's custom mutator and splicing with another input.
  */
 import type { Prng } from '@jackdaw/base';
 import { mutateBytes, pick } from '../../hardening/mutations.ts';
 import { defaultMaxInputBytes, type Target } from './target.ts';
 
-/** A new input from one of the corpus; `other` is a second one to take parts from. */
+/** Returns a mutation of a corpus input. `other` is a second input to splice from. */
 export function mutateInput(target: Target, input: Uint8Array, { prng, other }: { prng: Prng; other: Uint8Array }): Uint8Array {
   let result: Uint8Array | null = null;
   if (target.mutate !== undefined && prng.chance(0.7)) {
-    // A copy: mutators cut views out of what they are given, and the corpus must stay as it is.
+    // Copy the input, because mutators take views of it and the corpus must not change.
     result = Uint8Array.from(input);
     for (let left = pick([1, 1, 1, 2, 3], prng); left > 0 && result !== null; left--) result = target.mutate(result, prng, other);
   }
@@ -29,7 +29,7 @@ function mutateOnBytes(target: Target, input: Uint8Array, { prng, other }: { prn
   return mutateBytes(input, prng, other);
 }
 
-/** Puts a word of the target's into the input, or over a part of it. */
+/** Inserts a token from the target's dictionary, or overwrites part of the input with one. */
 function withWord(input: Uint8Array, words: readonly (string | Uint8Array)[], prng: Prng): Uint8Array {
   const chosen = pick(words, prng);
   const word = typeof chosen === 'string' ? Buffer.from(chosen) : chosen;
@@ -38,7 +38,7 @@ function withWord(input: Uint8Array, words: readonly (string | Uint8Array)[], pr
   return Buffer.concat([input.subarray(0, position), word, input.subarray(position + replaced)]);
 }
 
-/** Adds a little to a number of 1, 2, 4 or 8 bytes of either endianness: off by one, off by a record. */
+/** Adds a small value to a 1, 2, 4 or 8-byte integer of either endianness, to provoke off-by-one errors. */
 function withArithmetic(input: Uint8Array, prng: Prng): Uint8Array {
   const size = pick([1, 2, 4, 4, 8], prng);
   if (input.length < size) return input;
@@ -55,7 +55,7 @@ function withArithmetic(input: Uint8Array, prng: Prng): Uint8Array {
   return result;
 }
 
-/** The same few bytes many times over: counts, nesting, tables that grow. */
+/** Repeats a few bytes many times, to provoke large counts, deep nesting and growing tables. */
 function withRun(input: Uint8Array, prng: Prng): Uint8Array {
   const start = prng.below(input.length + 1);
   const piece = input.slice(start, start + pick([1, 1, 2, 4, 8, 32], prng));

@@ -1,18 +1,18 @@
 /**
- * Mutation of inputs that are parts one after the other (frames, records, batches): parts are changed inside, dropped,
- * doubled, exchanged and taken from other inputs, and what measures them is rewritten.
+ * Mutates inputs that are sequences of parts, such as frames, records or batches. Parts are modified, dropped, duplicated,
+ * swapped or taken from other inputs, and their lengths are updated.
  */
 import type { Prng } from '@jackdaw/base';
 import { pick } from '../../hardening/mutations.ts';
 import { mutateField, type Field } from './fields.ts';
 
 export interface Partition {
-  /** The parts of an input, as far as it has any. */
+  /** Splits an input into its parts. */
   readonly split: (input: Uint8Array) => Uint8Array[];
   readonly join: (parts: readonly Uint8Array[]) => Uint8Array;
-  /** Of one part. */
+  /** Locates the fields of one part. */
   readonly fieldsOf?: (part: Uint8Array) => readonly Field[];
-  /** Makes a changed part sound again, most of the time. */
+  /** Makes a mutated part valid again. It is applied to most mutations, but not all. */
   readonly repair?: (part: Uint8Array) => Uint8Array;
 }
 
@@ -64,7 +64,9 @@ function flipped(part: Uint8Array, prng: Prng): Uint8Array {
   return result;
 }
 
-/** Parts behind big-endian lengths of four bytes, such as Kafka's frames. What is cut off is a part too. */
+/**
+ * Splits and joins parts that have a 4-byte big-endian length prefix, such as Kafka frames. A truncated tail counts as a part.
+ */
 export const lengthPrefixed: Pick<Partition, 'split' | 'join'> = {
   split(input) {
     const bytes = Buffer.from(input.buffer, input.byteOffset, input.length);

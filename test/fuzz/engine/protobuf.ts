@@ -1,6 +1,6 @@
 /**
- * Structure-aware mutation of protobuf messages without their definition: parsed into a tree by wire types, changed, and
- * written with the right lengths; so that lies stay where they were told.
+ * Structure-aware mutation of protobuf messages without a schema. A message is parsed into a tree by wire type, mutated, and
+ * re-encoded with correct lengths, so that a mutation affects only its own field.
  */
 import type { Prng } from '@jackdaw/base';
 import { pick } from '../../hardening/mutations.ts';
@@ -8,9 +8,9 @@ import { encode } from './fields.ts';
 
 interface Node {
   readonly tag: number;
-  /** Of wire type 0, 1 and 5, as they stand. */
+  /** The value's raw bytes, for wire types 0, 1 and 5. */
   readonly raw: Uint8Array;
-  /** Of wire type 2: fields when its bytes are fields, else null. */
+  /** For wire type 2, the nested fields if the bytes parse as a message. Otherwise null. */
   readonly children: Node[] | null;
 }
 
@@ -22,7 +22,7 @@ const longVarints = [
   [0xff, 0xff, 0xff, 0xff, 0x0f],
 ];
 
-/** One change of one field; null when the bytes are no message. */
+/** Mutates one field. Returns null if the bytes are not a protobuf message. */
 export function mutateProtobuf(bytes: Uint8Array, prng: Prng, other: Uint8Array): Uint8Array | null {
   const root = parse(bytes, 0);
   if (root === null || root.length === 0) return null;
@@ -62,7 +62,7 @@ function changed({ tag, raw, children }: Node, prng: Prng): Partial<Node> {
   return { children: null, raw: pick([cut, prng.bytes(prng.below(16)), Buffer.from('__proto__'), new Uint8Array(0)], prng) };
 }
 
-/** An edge, or the number as it is give or take a few: where rules about order and gaps decide. */
+/** Returns a boundary value or a value close to the current one, to exercise checks for ordering and gaps. */
 function nearby(raw: Uint8Array, prng: Prng): number {
   if (prng.chance(0.4)) return pick(edges, prng);
   let value = 0;

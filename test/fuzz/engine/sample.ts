@@ -1,5 +1,5 @@
 /**
- * Bodies of any message of the protocol's tables, with small values: something to begin with where no generator knows better.
+ * Generates a body with small values for any protocol message. These are the seeds where no specialized generator exists.
  */
 import type { Prng } from '@jackdaw/base';
 import { encodeBody, ProtocolError, zeroUuid, type MessageSchema } from '@jackdaw/protocol';
@@ -10,11 +10,11 @@ type Field = MessageSchema['shape']['fields'][number][1];
 
 export interface SampleWords {
   readonly texts: readonly string[];
-  /** Byte strings for fields of records. */
+  /** The values to use for fields that hold record batches. */
   readonly records: readonly Uint8Array[];
 }
 
-/** Null when the draw cannot be said in this version. */
+/** Returns a random encoded body, or null if the chosen values cannot be encoded in this version. */
 export function sampleBody(
   schema: MessageSchema,
   version: number,

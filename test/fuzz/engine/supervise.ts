@@ -1,6 +1,6 @@
 /**
- * A thread that fuzzes, watched from this one: one that begins no execution for a while hangs, and one that dies has run out
- * of memory or worse. Either way the input is known and becomes a finding, and the next target gets a new thread.
+ * Runs and supervises a fuzzing thread. If the thread hangs or crashes, for example by running out of memory, its current input
+ * becomes a finding and the next target gets a new thread.
  */
 import { Worker } from 'node:worker_threads';
 import type { Finding } from './finding.ts';
@@ -17,13 +17,13 @@ export interface FuzzResult {
   readonly target: string;
   readonly progress: Progress;
   readonly findings: readonly Finding[];
-  /** Inputs that were written to the corpus in the tree. */
+  /** The number of inputs saved to the stored corpus, or null if it was not saved. */
   readonly stored: number | null;
 }
 
 /**
- * An execution in which this process uses so much of the processors hangs; on a crowded machine a thread may wait long for its
- * turn. One that waits for what never comes uses nothing, and hangs after so long a time.
+ * An execution is considered hung after this much CPU time. Elapsed time alone would be unreliable on a busy machine, so it has
+ * a longer limit, which catches executions that block without using CPU.
  */
 const hangCpuMs = 60_000;
 const hangWaitMs = 300_000;
@@ -33,7 +33,7 @@ export class FuzzThread {
   #heartbeat = new Heartbeat();
   #worker: Worker | null = null;
 
-  /** One target at a time. */
+  /** Fuzzes one target. Calls must not overlap. */
   async fuzz({ onProgress, onFinding, ...task }: FuzzOptions): Promise<FuzzResult> {
     const worker = (this.#worker ??= this.#start());
     const heartbeat = this.#heartbeat;
@@ -88,7 +88,7 @@ export class FuzzThread {
   }
 }
 
-/** Calls back once when the count stands still while something runs. Returns what ends the watch. */
+/** Calls `onHang` once if an execution stops making progress. Returns a function that stops the watchdog. */
 function watch(heartbeat: Heartbeat, onHang: () => void): () => void {
   let { count } = heartbeat;
   let sinceMs = performance.now();
@@ -106,7 +106,7 @@ function watch(heartbeat: Heartbeat, onHang: () => void): () => void {
   return () => clearInterval(timer);
 }
 
-/** Of all threads of this process. */
+/** Returns the total CPU time of all threads in this process. */
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;

@@ -1,45 +1,45 @@
 /**
- * What the fuzzer can be pointed at: bytes in, and one of two words out. Everything else is a finding.
+ * Defines a fuzz target: a function that either accepts or rejects its input bytes. Any other result is a finding.
  */
 import type { Prng } from '@jackdaw/base';
 
-/** `refused`: one of the errors that the code declares; the input must be as it was then. */
+/** `refused` means that the code threw one of its documented errors. It must then leave the input unmodified. */
 export type Outcome = 'accepted' | 'refused';
 
 export interface Target {
-  /** Also the name of its file in `corpus/`. */
+  /** The target's name, which is also its file name in `corpus/`. */
   readonly name: string;
-  /** What is read by whom, for `--list`. */
+  /** Describes the input and the code under test, for `--list`. */
   readonly what: string;
-  /** Valid inputs to begin with. */
+  /** Generates valid inputs to start from. */
   readonly seeds: (prng: Prng) => readonly Uint8Array[];
   /**
-   * Gives the bytes to the code and checks what comes out. Throws when anything is wrong: every error is a finding, but for
-   * those that the code declares, which the target turns into `refused`. Keeps nothing from one call to the next.
+   * Passes the bytes to the code under test and checks the result. Documented errors are returned as `refused`, and anything
+   * thrown is a finding. Must not keep state between calls.
    */
   readonly run: (input: Uint8Array) => Outcome | Promise<Outcome>;
-  /** A change that knows the structure; null leaves this input to the byte-level mutators. */
+  /** A structure-aware mutator. If it returns null, the byte-level mutators are used instead. */
   readonly mutate?: (input: Uint8Array, prng: Prng, other: Uint8Array) => Uint8Array | null;
-  /** Makes checksums and outer lengths right again after a mutation; applied to most inputs, not to all. */
+  /** Fixes checksums and outer lengths after a mutation. It is applied to most inputs, but not all. */
   readonly repair?: (input: Uint8Array) => Uint8Array;
-  /** Byte strings that mean something here. */
+  /** A dictionary of tokens that are meaningful to this target. */
   readonly words?: readonly (string | Uint8Array)[];
-  /** Longer inputs are cut. Default 16,384. */
+  /** Longer inputs are truncated. Defaults to 16,384. */
   readonly maxInputBytes?: number;
-  /** What one execution may allocate: a fixed amount, and so much for each byte of input. */
+  /** The allocation limit per execution: a fixed amount plus an amount per input byte. */
   readonly allocation?: { readonly fixedBytes: number; readonly bytesPerInputByte: number };
-  /** How many times as expensive as most an execution is: a run gives the target so many times fewer of them. Default 1. */
+  /** The relative cost of an execution. A run divides the target's execution count by it. Defaults to 1. */
   readonly cost?: number;
-  /** What one execution may take, pauses of a busy machine excepted (it is repeated). Default 200. */
+  /** The time limit per execution. Slow executions are repeated to rule out pauses of a busy machine. Defaults to 200. */
   readonly maxMs?: number;
 }
 
 export const defaultMaxInputBytes = 16_384;
 export const defaultMaxMs = 200;
-/** 64 bytes for each: an array of two-byte elements becomes objects of some forty. */
+/** The per-byte allowance is generous because a two-byte array element can decode to an object of about forty bytes. */
 export const defaultAllocation = { fixedBytes: 8 * 1_048_576, bytesPerInputByte: 128 };
 
-/** A wrong answer, as opposed to a wrong exception. */
+/** Thrown when the code under test returns a wrong result, as opposed to throwing an unexpected error. */
 export class OracleError extends Error {
   override readonly name = 'OracleError';
 }

@@ -1,5 +1,5 @@
 /**
- * What the fuzzing thread does (`worker.ts`): it takes a task, fuzzes its target, says what it found, and takes the next.
+ * The main loop of the fuzzing thread (`worker.ts`). It receives a task, fuzzes its target and reports the findings.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { targets } from '../targets/table.ts';
@@ -13,7 +13,7 @@ export interface Task {
   readonly executions: number;
   readonly seed: number;
   readonly maxSeconds: number;
-  /** Whether what is worth keeping of the corpus goes into the tree. */
+  /** Whether to save the minimized corpus to the repository. */
   readonly saveCorpus: boolean;
 }
 

@@ -1,20 +1,20 @@
 /**
- * Compiled JavaScript as tokens with their partners, as far as `instrument.ts` has to understand it: what is a string, a
- * template, a regular expression or a comment is no code, and every bracket knows the one that closes it.
+ * A minimal JavaScript tokenizer for `instrument.ts`. It recognizes strings, templates, regular expressions and comments, and
+ * pairs up brackets.
  *
- * It reads what the TypeScript compiler writes, semicolons and all; not whatever a person may write.
+ * It supports only the TypeScript compiler's output, with explicit semicolons, and not arbitrary JavaScript.
  */
 
 export interface Token {
   readonly start: number;
   readonly end: number;
-  /** Of a word or punctuator; of other tokens one character that tells their kind: `0`, `"`, `` ` ``, `/r`. */
+  /** The text of a word or punctuator. For other tokens, a marker of their kind: `0`, `"`, `` ` `` or `/r`. */
   readonly text: string;
 }
 
 export interface Tokens {
   readonly tokens: readonly Token[];
-  /** For an opening bracket the index of its closing one, and the other way round; −1 for the rest. */
+  /** For each bracket, the index of its matching bracket. −1 for other tokens. */
   readonly partners: Int32Array;
 }
 
@@ -25,7 +25,7 @@ const string = /"(?:[^"\\]|\\[^])*"|'(?:[^'\\]|\\[^])*'/y;
 const expression = /\/(?:[^/\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/[a-z]*/y;
 const templateChunk = /(?:[^`\\$]|\\[^]|\$(?!\{))*/y;
 const punctuator = /=>|\.\.\.|\?\.(?!\d)|&&=|\|\|=|\?\?=|&&|\|\||\?\?|[^]/y;
-/** Behind these words a slash begins a regular expression, not a division. */
+/** After these keywords, a slash starts a regular expression rather than a division. */
 const wordsBeforeExpression = new Set([
   'return',
   'typeof',
@@ -43,7 +43,7 @@ const wordsBeforeExpression = new Set([
 
 export function tokensOf(code: string): Tokens {
   const tokens: Token[] = [];
-  /** Indexes of brackets that are open. */
+  /** The token indexes of the brackets that are still open. */
   const open: number[] = [];
   const pairs: (readonly [number, number])[] = [];
   const match = (pattern: RegExp, at: number): number => {
@@ -54,7 +54,7 @@ export function tokensOf(code: string): Tokens {
     tokens.push({ start, end, text });
     return end;
   };
-  /** From behind the backtick or the closing brace to the template's end or its next opening brace. */
+  /** Scans a template literal from its backtick or a closing brace, up to its end or its next substitution. */
   const template = (start: number): number => {
     const chunkEnd = match(templateChunk, start);
     if (code[chunkEnd] === '`') {

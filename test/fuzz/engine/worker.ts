@@ -1,8 +1,7 @@
 /**
- * The thread that fuzzes, one target after the other as it is told. The main thread is its watchdog (`supervise.ts`) and ends
- * it when it hangs.
+ * The entry point of the fuzzing thread. The main thread supervises it (`supervise.ts`) and terminates it if it hangs.
  *
- * Nothing of the packages may be loaded before the probes are in place, so the work itself is in a module of its own.
+ * Instrumentation must be enabled before any package is loaded, so the actual work is in a dynamically imported module.
  */
 import { startProbing } from './coverage.ts';
 

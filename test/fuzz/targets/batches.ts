@@ -1,6 +1,5 @@
 /**
- * What the targets with record batches in them share: valid batches of every kind, bombs, and how to find the fields of a
- * batch and to make its length and checksum right again.
+ * Helpers for targets that use record batches: valid samples, decompression bombs, field locations, and length and CRC repair.
  */
 import { gzipSync } from 'node:zlib';
 import type { Prng } from '@jackdaw/base';
@@ -21,7 +20,7 @@ import {
 } from '@jackdaw/protocol';
 import { encode, type Field } from '../engine/fields.ts';
 
-/** All fuzzed batches live in this moment. */
+/** The fixed current time for all fuzzed batches. */
 export const nowMs = 1_700_000_000_000;
 export const codecIds: readonly CodecId[] = [codecNone, codecGzip, codecSnappy, codecLz4, codecZstd];
 
@@ -38,7 +37,7 @@ export function sampleBatch(prng: Prng, options: Partial<BatchToWrite> = {}): Ui
   return encodeBatch({ records: sampleRecords(prng.between(1, 6), prng), ...options }, nodeCodecs);
 }
 
-/** One of each kind: codecs, producers, transactions, markers, no records left. */
+/** Returns a sample of each kind of batch: every codec, idempotent, transactional, LogAppendTime and a transaction marker. */
 export function sampleBatches(prng: Prng): Uint8Array[] {
   const producer = { producerId: 7, producerEpoch: 1, baseSequence: 3 };
   return [
@@ -50,7 +49,7 @@ export function sampleBatches(prng: Prng): Uint8Array[] {
   ];
 }
 
-/** A batch around bytes that need not be records: its header claims `recordsCount` of them. */
+/** Wraps arbitrary bytes in a valid batch header that declares `recordsCount` records. */
 export function batchAround(payload: Uint8Array, codec: CodecId, recordsCount = 1): Uint8Array {
   const header = encodeBatch({ records: [{ key: null, value: null, timestamp: nowMs }] }).subarray(0, batchHeaderBytes);
   const bytes = Buffer.concat([header, payload]);
@@ -60,19 +59,19 @@ export function batchAround(payload: Uint8Array, codec: CodecId, recordsCount = 
   return repairBatch(bytes);
 }
 
-/** Little that inflates to much, in each codec. */
+/** Returns decompression bombs for each codec. */
 export function bombs(): { codec: CodecId; payload: Uint8Array }[] {
   const zeros = Buffer.alloc(4 * 1_048_576);
   return [
     { codec: codecGzip, payload: gzipSync(zeros) },
     ...([codecLz4, codecZstd] as const).map((codec) => ({ codec, payload: nodeCodecs.compress(codec, zeros) })),
-    // A raw block that announces four gigabytes.
+    // A raw snappy block that declares a size of four gigabytes.
     { codec: codecSnappy, payload: Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f, 0x00, 0x61) },
     { codec: codecSnappy, payload: nodeCodecs.compress(codecSnappy, zeros.subarray(0, 65_536)) },
   ];
 }
 
-/** Little that inflates to very many of the smallest records, or claims to; in each codec. */
+/** Returns small batches that decompress to a huge number of minimal records, or that declare a huge count. */
 export function recordBombs(): Uint8Array[] {
   const count = 20_000;
   const records = Buffer.concat(Array.from({ length: count }, (_, index) => smallestRecord(index)));
@@ -81,13 +80,13 @@ export function recordBombs(): Uint8Array[] {
     .map((codec) => ({ codec, payload: nodeCodecs.compress(codec, records) }));
   return [
     ...whole.map(({ codec, payload }) => batchAround(payload, codec, count)),
-    // More records than there are, and headers without end.
+    // Batches that declare more records than they have, and a record that declares a huge header count.
     ...whole.map(({ codec, payload }) => batchAround(payload, codec, 0x7fff_ffff)),
     batchAround(Uint8Array.of(0x14, 0, 0, 0, 1, 1, 0xfe, 0xff, 0xff, 0xff, 0x0f), codecNone, 1),
   ];
 }
 
-/** Neither key nor value nor headers. */
+/** Encodes a record without key, value or headers. */
 function smallestRecord(offsetDelta: number): Uint8Array {
   const body = Buffer.concat([Uint8Array.of(0, 0), encode('zigzag', 0, offsetDelta), Uint8Array.of(1, 1, 0)]);
   return Buffer.concat([encode('zigzag', 0, body.length), body]);
@@ -98,7 +97,7 @@ const positions = { length: 8, attributes: 21, lastOffsetDelta: 23, recordsCount
 const headerSizes = [8, 4, 4, 1, 4, 2, 4, 8, 8, 8, 2, 4, 4];
 const lengthOverheadBytes = 12;
 
-/** Fields of the header, and of the records when they are not compressed. */
+/** Returns the fields of the batch header, and those of the records if they are uncompressed. */
 export function batchFields(bytes: Uint8Array): Field[] {
   const fields: Field[] = [];
   let at = 0;
@@ -111,7 +110,7 @@ export function batchFields(bytes: Uint8Array): Field[] {
   return fields;
 }
 
-/** Varints as far as they go: each as a number, and each that could measure what follows as a prefix as well. */
+/** Treats the remaining bytes as varints. Each becomes a field, and a length prefix if its value fits the bytes that follow. */
 function recordFields(bytes: Uint8Array, start: number, fields: Field[]): void {
   for (let at = start; at < bytes.length && fields.length < 200;) {
     let end = at + 1;
@@ -125,7 +124,7 @@ function recordFields(bytes: Uint8Array, start: number, fields: Field[]): void {
   }
 }
 
-/** Length and checksum as the bytes are; what is shorter than a header stays. */
+/** Recomputes a batch's length and CRC. Input shorter than a header is returned unchanged. */
 export function repairBatch(input: Uint8Array): Uint8Array {
   if (input.length < batchHeaderBytes) return input;
   const bytes = Buffer.from(input);
@@ -134,7 +133,7 @@ export function repairBatch(input: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Batches one after the other, by their lengths; what cannot be one is the last part. */
+/** Splits concatenated batches by their length fields. An invalid remainder becomes the last part. */
 export function splitBatches(input: Uint8Array): Uint8Array[] {
   const bytes = Buffer.from(input.buffer, input.byteOffset, input.length);
   const parts: Uint8Array[] = [];
@@ -147,7 +146,7 @@ export function splitBatches(input: Uint8Array): Uint8Array[] {
   return parts;
 }
 
-/** The same for batches one after the other: lengths are believed, the last batch gets the rest. */
+/** Repairs the CRCs of concatenated batches. A batch with an invalid length is extended to the end of the input. */
 export function repairBatches(input: Uint8Array): Uint8Array {
   const bytes = Buffer.from(input);
   for (let at = 0; bytes.length - at >= batchHeaderBytes;) {

@@ -1,6 +1,6 @@
 /**
- * A small cluster's metadata for the targets that need some: three brokers, two topics, configurations, and the records that
- * change each of them.
+ * Sample cluster metadata for the targets that need it: three brokers, two topics, configs, and records that change each of
+ * them.
  */
 import { Prng } from '@jackdaw/base';
 import {
@@ -18,13 +18,13 @@ export const brokerIds = [1, 2, 3];
 export const topicNames = ['orders', 'my.topic'];
 export const term = 2;
 
-/** A valid uuid that a person can tell from others: a letter and a number. */
+/** Returns a valid UUID that is easy to recognize, made from a letter and a number. */
 export function uuidOf(letter: string, number: number): string {
   return `${letter}${String(number).padStart(20, '0')}A`;
 }
 
 export function newController(image: MetadataImage): ActiveController {
-  // Ids that the image has are not given out again.
+  // Start above the ids that the image already uses.
   let uuids = image.appliedIndex * 1_000;
   return new ActiveController({
     image,
@@ -38,7 +38,7 @@ export function newController(image: MetadataImage): ActiveController {
   });
 }
 
-/** All brokers are registered and unfenced, each topic has two partitions. */
+/** Builds an image in which all brokers are registered and unfenced, and each topic has two partitions. */
 export function sampleImage(): MetadataImage {
   const image = new MetadataImage();
   const controller = newController(image);
@@ -94,7 +94,7 @@ export function heartbeatBody(brokerId: number, brokerEpoch: number): object {
   };
 }
 
-/** Lists of records that may follow the sample image, at least one for each type. */
+/** Returns record batches that are valid after the sample image, covering every record type. */
 export function sampleChanges(image: MetadataImage): MetadataRecord[][] {
   const topicId = image.topicByName('orders')?.id ?? '';
   const epoch = image.brokers.get(2)?.brokerEpoch ?? -1;

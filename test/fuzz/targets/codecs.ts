@@ -1,6 +1,6 @@
 /**
- * Compressed bytes of every codec, bombs among them: inflated up to the limit or refused, and what inflates to little can be
- * compressed and inflated again to the same (F6).
+ * Fuzzes decompression with every codec, including decompression bombs. Input must be rejected or decompress within the size
+ * limit, and small results must survive a round trip (F6).
  */
 import type { Prng } from '@jackdaw/base';
 import { nodeCodecs } from '@jackdaw/broker';
@@ -48,11 +48,11 @@ function payloads(prng: Prng): Uint8Array[] {
   ];
 }
 
-/** Raw snappy, without the framing of xerial that Java's clients put around it. */
+/** Raw snappy blocks, without the xerial framing that Java clients add. */
 const rawSnappy = [
   Uint8Array.of(0x00),
   Uint8Array.of(0x05, 0x10, 0x61, 0x62, 0x63, 0x64, 0x65),
-  // Copies of one, two and four bytes of offset.
+  // Copy elements with 1, 2 and 4-byte offsets.
   Uint8Array.of(0x0a, 0x04, 0x61, 0x62, 0x11, 0x02),
   Uint8Array.of(0x0a, 0x04, 0x61, 0x62, 0x1e, 0x02, 0x00),
   Uint8Array.of(0x0a, 0x04, 0x61, 0x62, 0x1f, 0x02, 0x00, 0x00, 0x00),

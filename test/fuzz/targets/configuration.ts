@@ -1,12 +1,12 @@
 /**
- * Configuration files and variables: whatever stands in them, the loader says what is wrong with it and never throws.
+ * Fuzzes config files and environment variables. The loader must report any problem as a validation error, and never throw.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { loadConfig, type LoadedConfig } from '@jackdaw/broker';
 import { brokerConfigKeys } from '@jackdaw/metadata';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 
-/** What substitutions may find. */
+/** The environment variables that are available to substitutions. */
 const environment = { SECRET: 'hunter2', EMPTY: '', NODE_ID: '1', NESTED: '${env:SECRET}' };
 const secrets: ReadonlyMap<string, string> = new Map([
   ['/secret', 'word\n'],
@@ -26,7 +26,7 @@ function loadFile(name: string): (input: Uint8Array) => Outcome {
   };
 }
 
-/** Lines of `NAME=value`: some are variables, some flags that set a key. */
+/** Loads a config from lines that are either `NAME=value` environment variables or `--set` flags. */
 function loadVariables(input: Uint8Array): Outcome {
   const env: Record<string, string> = Object.create(null) as Record<string, string>;
   const sets: string[] = [];
@@ -56,7 +56,7 @@ function outcomeOf(loaded: LoadedConfig): Outcome {
   return 'accepted';
 }
 
-/** Whoever reads an error must see which key (or line of which file) is meant, with which value, from where, and what to do. */
+/** Checks that an error message names the key or line, the value, its source and a fix. */
 function expectUsable(error: string): void {
   expectPrintable(error);
   const setting = /^([^=]*)=(.*?) \((?:the default|from [^)]*)\): (.+)$/u.exec(error);

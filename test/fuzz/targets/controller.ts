@@ -1,7 +1,7 @@
 /**
- * Requests of other brokers to the active controller: decoded as ControllerService does it, decided on a live image, and the
- * answer encoded. Brokers are of one's own cluster, but one that is broken must not stop the controller: whatever can be
- * decoded is answered, and what it decides can be replayed.
+ * Fuzzes broker requests to the active controller. They are decoded as in ControllerService and handled on a live image, and
+ * the response is encoded. A buggy broker must not crash the controller: every decodable request must get a response, and the
+ * resulting records must replay.
  */
 import { controllerApiKeys, decodeRecordBatch } from '@jackdaw/metadata';
 import { apiDefinitions, ApiKey, decodeBody, encodeBody, ProtocolError, type MessageSchema } from '@jackdaw/protocol';
@@ -24,7 +24,7 @@ interface Api {
   readonly response: MessageSchema;
 }
 
-/** Those that the controller decides: others are the quorum's. */
+/** The APIs that the active controller handles, excluding those of the quorum. */
 const apis: ReadonlyMap<number, Api> = new Map(
   Object.values(controllerApis)
     .map((api) => api as unknown as Api)
@@ -34,7 +34,7 @@ const apis: ReadonlyMap<number, Api> = new Map(
 const image = sampleImage();
 const maxRequests = 6;
 
-/** Requests one after the other: key and version as int16, then the body, each behind its length. */
+/** Handles a sequence of length-prefixed requests, each with an int16 API key, an int16 version and a body. */
 function answerAll(input: Uint8Array): Outcome {
   const committed = image.clone();
   const controller = newController(committed);
@@ -68,7 +68,7 @@ function requestOf(apiKey: number, body: unknown): Uint8Array | null {
   try {
     return Buffer.concat([int16(apiKey), int16(api.apiVersion), encodeBody(api.request, api.apiVersion, body)]);
   } catch (error) {
-    // The generator drew something that the message cannot say.
+    // The generator produced values that this message cannot encode.
     if (error instanceof ProtocolError || error instanceof TypeError) return null;
     throw error;
   }

@@ -1,6 +1,6 @@
 /**
- * Records of `__consumer_offsets`, which a broker reads when it becomes the coordinator: whatever they say, the shard loads or
- * refuses the record with ProtocolError; then it answers, goes through time, and writes a snapshot that can be loaded too.
+ * Fuzzes the `__consumer_offsets` records that a broker loads when it becomes a coordinator. The shard must load each record or
+ * reject it with a ProtocolError. It must then handle requests and timeouts, and write a loadable snapshot.
  */
 import type { Prng } from '@jackdaw/base';
 import { defaultGroupConfig, GroupShard, type CoordinatorRecord, type RequestContext } from '@jackdaw/coordinator';
@@ -60,7 +60,7 @@ function newShard(): GroupShard {
   });
 }
 
-/** Keys and values by turns, each behind its length; an empty value is a tombstone. */
+/** Loads an input of alternating length-prefixed keys and values. An empty value is a tombstone. */
 function load(input: Uint8Array): Outcome {
   const shard = newShard();
   const parts = lengthPrefixed.split(input).slice(0, maxRecords * 2);
@@ -80,7 +80,7 @@ function load(input: Uint8Array): Outcome {
   return loaded > 0 ? 'accepted' : 'refused';
 }
 
-/** A coordinator's day: it is asked what it has, sessions run out, offsets expire. */
+/** Exercises a loaded shard: lists and describes its groups, and advances time until sessions and offsets expire. */
 function live(shard: GroupShard): void {
   const { groups } = shard.listGroups({ statesFilter: [], typesFilter: [] }, context);
   const idsOf = (type: string): string[] => groups.filter(({ groupType }) => groupType === type).map(({ groupId }) => groupId);
@@ -100,7 +100,7 @@ function live(shard: GroupShard): void {
   }
 }
 
-/** Members of consumer groups go on as the log says, and others join them. */
+/** Sends heartbeats for the loaded members of consumer groups, and lets a new member join. */
 function liveTogether(shard: GroupShard, ids: readonly string[]): void {
   const said = {
     instanceId: null,
@@ -138,12 +138,12 @@ function expectSnapshot(shard: GroupShard): void {
   expect(again.counts().offsets === counts.offsets, 'a snapshot has all offsets');
 }
 
-/** A value: its version, then a body of that version. */
+/** Encodes a record value as its version followed by the body. */
 function valueOf(version: number, schema: MessageSchema, draft: unknown): Uint8Array {
   return Buffer.concat([int16(version), encodeBody(schema, version, draft)]);
 }
 
-/** A key: the type of the record, then a body of version 0. */
+/** Encodes a record key as its record type followed by a version 0 body. */
 function keyOf(recordType: number, schema: MessageSchema, draft: unknown): Uint8Array {
   return Buffer.concat([int16(recordType), encodeBody(schema, 0, draft)]);
 }
@@ -271,7 +271,7 @@ function seeds(_prng: Prng): Uint8Array[] {
   return [...parts, parts.flat()].map((list) => lengthPrefixed.join(list));
 }
 
-/** A part is a key or a value; its first two bytes say which of several. */
+/** Locates the fields of a key or value, whose first two bytes are its type or version. */
 function fieldsOf(part: Uint8Array): Field[] {
   if (part.length < 2) return [];
   const first = Buffer.from(part).readInt16BE(0);
@@ -281,7 +281,7 @@ function fieldsOf(part: Uint8Array): Field[] {
     kafkaFields(offsetCommitValue, Math.min(Math.max(first, 0), 4), { bytes: part, start: 2 }),
     kafkaFields(first === 2 ? groupMetadataKey : offsetCommitKey, 0, { bytes: part, start: 2 }),
   ];
-  // The one that reaches the part's end is what it is.
+  // Choose the schema that consumes the part exactly.
   const exact = candidates.find((fields) => {
     const last = fields.at(-1);
     return last !== undefined && last.end + Math.max(0, last.contentBytes) === part.length;

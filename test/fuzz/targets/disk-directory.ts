@@ -1,12 +1,12 @@
 /**
- * A log directory in which several things are wrong at once: files lost, cut, changed, under other names (`.swap`, `.cleaned`,
- * `.deleted`, other offsets, other partitions), left by nobody, or directories in their place.
+ * Fuzzes a log directory with several faults at once. Files are deleted, truncated, modified, renamed (to `.swap`, `.cleaned`,
+ * `.deleted`, other offsets or other partitions), added, or replaced by directories.
  *
- * What is lost is lost; but the start ends, in a log that serves sound batches in order, takes an append, and is the same
- * after an orderly stop, or in a refusal that says why (B2–B7).
+ * Data may be lost, but startup must finish. Either it fails with a clear error, or the log serves valid batches in order,
+ * accepts an append, and is unchanged after a clean shutdown (B2–B7).
  *
- * An input is one byte of circumstances as in `disk.ts`, then changes: a letter for the kind, the file by its number in the
- * directory, and a name or bytes behind a length of one byte.
+ * An input is a flags byte as in `disk.ts`, followed by changes. Each has a kind byte, a file index, and a name or data with a
+ * one-byte length.
  */
 import type { Prng } from '@jackdaw/base';
 import type { LogManager, MemoryFs } from '@jackdaw/log';
@@ -41,7 +41,7 @@ function bytesOf(circumstances: number, changes: readonly Change[]): Uint8Array 
   return Buffer.concat([Uint8Array.of(circumstances), ...parts]);
 }
 
-/** The files with one change made to them. */
+/** Applies one change to the files. */
 function change(files: Map<string, Uint8Array | null>, { kind, file, bytes }: Change): void {
   const paths = [...files.keys()].filter((path) => files.get(path) !== null);
   const path = paths[file % Math.max(1, paths.length)];
@@ -57,14 +57,14 @@ function change(files: Map<string, Uint8Array | null>, { kind, file, bytes }: Ch
 }
 
 /**
- * In the root only, and not where a checkpoint is written aside: a directory in a file's place inside a partition, or called
- * `.tmp`, is nothing that a crash or a copy leaves.
+ * Adds a directory, but only in the root and not at a checkpoint's `.tmp` path. No crash or copy leaves a directory under such
+ * a name or in place of a partition's file.
  */
 function changeDirectory(files: Map<string, Uint8Array | null>, path: string): void {
   if (!files.has(path) && !path.endsWith('.tmp')) files.set(path, null);
 }
 
-/** Bytes from some position on replaced: the first two bytes say where. */
+/** Returns a copy with a range overwritten. The first two bytes of `bytes` give the position, and the rest is the data. */
 function overwritten(content: Uint8Array, bytes: Uint8Array): Uint8Array {
   const result = Uint8Array.from(content);
   const position = ((bytes[0] ?? 0) * 256 + (bytes[1] ?? 0)) % Math.max(1, content.length);
@@ -72,7 +72,7 @@ function overwritten(content: Uint8Array, bytes: Uint8Array): Uint8Array {
   return result;
 }
 
-/** What the disk takes as a name: no separator, not nothing, not longer than others. */
+/** Converts bytes to a valid file name: not empty, without separators and of limited length. */
 function nameOf(bytes: Uint8Array): string {
   const name = Buffer.from(bytes).toString('latin1').replaceAll(/[/\0]/g, '_').slice(0, 200);
   return name === '' || name === '.' || name === '..' ? '_' : name;

@@ -1,6 +1,6 @@
 /**
- * A log directory as a broker leaves it: one partition of three segments with producers, an aborted transaction and three
- * leader epochs; once closed in order, and once as a crash leaves it. Targets put one file of it at stake.
+ * A sample log directory with one partition of three segments, producer state, an aborted transaction and three leader epochs.
+ * There is one version after a clean shutdown and one after a crash. Targets corrupt its files.
  */
 import { ManualClock, Prng } from '@jackdaw/base';
 import { nodeCodecs } from '@jackdaw/broker';
@@ -14,13 +14,13 @@ export const partitionDirectory = `${root}/${topic}-0`;
 const topicId = 'BBBBBBBBBBBBBBBBBBBBBA';
 const config = { ...defaultLogConfig, segmentBytes: 700, indexIntervalBytes: 100, flushMode: 'pageCache' as const };
 
-/** Path → content; null for a directory. */
+/** Maps each path to its contents, or to null for a directory. */
 export type Files = ReadonlyMap<string, Uint8Array | null>;
 
 export interface Fixture {
   readonly files: Files;
   readonly logEndOffset: number;
-  /** The bytes of all segments, one after the other. */
+  /** The concatenated contents of all segments. */
   readonly content: Uint8Array;
   readonly segments: readonly { readonly baseOffset: number; readonly path: string; readonly bytes: Uint8Array }[];
 }
@@ -45,7 +45,7 @@ export function managerOptions(fs: Fs): LogManagerOptions {
   };
 }
 
-/** A disk with these files on it. */
+/** Creates an in-memory file system with these files. */
 export function diskOf(files: Files): MemoryFs {
   const fs = new MemoryFs({ nowMs: () => nowMs });
   for (const [path, bytes] of files) {
@@ -80,7 +80,7 @@ function contentOf(fs: Fs, path: string): Uint8Array {
   return bytes;
 }
 
-/** `clean`: closed in order. `crashed`: everything is written, nothing marked. */
+/** Builds the fixture. `clean` is shut down cleanly; `crashed` has all data but no clean shutdown marker. */
 export async function makeFixture(kind: 'clean' | 'crashed'): Promise<Fixture> {
   const fs = new MemoryFs({ nowMs: () => nowMs });
   const manager = await LogManager.open(managerOptions(fs));
@@ -97,7 +97,7 @@ export async function makeFixture(kind: 'clean' | 'crashed'): Promise<Fixture> {
   }
   const files = filesOn(fs, root);
   files.delete(`${root}/.lock`);
-  // A crash may take what was written after the last checkpoint, so a crashed one is walked from its first byte.
+  // Remove the recovery point, so that recovery scans the crashed log from its first byte.
   if (kind === 'crashed') files.delete(`${root}/recovery-point-offset-checkpoint`);
   const segments = segmentBaseOffsets.map((baseOffset) => {
     const path = `${partitionDirectory}/${String(baseOffset).padStart(20, '0')}.log`;

@@ -1,8 +1,8 @@
 /**
- * Every file of a log directory, with anything in it: the start reads it, repairs or refuses it with StorageError, and what is
- * left of the log is a sound prefix of what was there, that can be appended to, closed and opened again (B2–B7, B13).
+ * Fuzzes the contents of each file in a log directory. Startup must accept the file, repair it or fail with a StorageError. The
+ * remaining log must be a valid prefix of the original that can be appended to, closed and reopened (B2–B7, B13).
  *
- * An input is one byte of circumstances (bit 0: whether the last stop was clean) and then the file's content.
+ * An input is a flags byte, whose bit 0 means a clean shutdown, followed by the file's contents.
  */
 import { Prng } from '@jackdaw/base';
 import { LogManager, StorageError, type MemoryFs, type PartitionLog } from '@jackdaw/log';
@@ -20,13 +20,13 @@ const { formerRun } = await internal<typeof RuntimeLastRegistrationModule>('brok
 export const fixtures: readonly Fixture[] = [await makeFixture('crashed'), await makeFixture('clean')];
 const crashed = fixtures[0] as Fixture;
 
-/** What damage to a file may cost. */
+/** How much data may be lost if a file is corrupt. */
 type Cost =
-  /** Nothing: the file can be made again from the segments, or only says something about this node. */
+  /** No data is lost: the file can be rebuilt from the segments, or only describes this node. */
   | 'nothing'
-  /** Records, from some place on. */
+  /** The records from some offset onward may be lost. */
   | 'records'
-  /** The whole log: the file says where it begins, or whose it is. */
+  /** The whole log may be lost, because the file defines its start offset or its identity. */
   | 'log';
 
 interface DiskFile {
@@ -41,7 +41,7 @@ interface DiskFile {
   readonly words?: readonly string[];
 }
 
-/** The file with this content among its sound neighbours: opened, looked at, used, closed and opened again. */
+/** Replaces one file of the fixture with the input, then opens, checks, uses, closes and reopens the log. */
 async function start(file: DiskFile, input: Uint8Array): Promise<Outcome> {
   const circumstances = input[0] ?? 0;
   const fixture = fixtures[circumstances & 1] as Fixture;
@@ -71,7 +71,7 @@ async function start(file: DiskFile, input: Uint8Array): Promise<Outcome> {
   return 'accepted';
 }
 
-/** Null when the start refuses the directory. */
+/** Opens the log directory. Returns null if startup rejects it with a StorageError. */
 export async function open(fs: MemoryFs): Promise<LogManager | null> {
   try {
     return await LogManager.open(managerOptions(fs));
@@ -81,7 +81,7 @@ export async function open(fs: MemoryFs): Promise<LogManager | null> {
   }
 }
 
-/** All that the log serves; each batch with a right checksum and behind the one before it. */
+/** Reads the whole log, checking that each batch has a valid CRC and follows the previous one. */
 export async function readAll(log: PartitionLog, { mayBeCorrupt }: { mayBeCorrupt: boolean }): Promise<Buffer> {
   expect(log.logStartOffset >= 0 && log.logStartOffset <= log.logEndOffset, `${log.logStartOffset} to ${log.logEndOffset}`);
   expect(log.durableOffset <= log.logEndOffset && log.recoveryPoint <= log.logEndOffset, 'no more is durable than there is');
@@ -114,13 +114,13 @@ interface Seen {
   readonly isClean: boolean;
 }
 
-/** What can be read is the start of what was there: of the segments one after the other, the damaged one as it is now. */
+/** Checks that the readable data is a prefix of the concatenated segments, including the corrupted one. */
 function expectPrefix(file: DiskFile, { fixture, damaged, content }: Seen): void {
   const whole = Buffer.concat(fixture.segments.map(({ path, bytes }) => (path === file.path ? damaged : bytes)));
   if (content.length === 0) return;
   const at = whole.indexOf(content.subarray(0, batchSizeInBytes(content, 0)));
   expect(at >= 0, 'the first batch that is read was never written');
-  // Bytes between the segments' sound parts may be left out, never put in or exchanged.
+  // Recovery may skip corrupt bytes, but must never insert or reorder batches.
   let position = at;
   for (const start of eachBatch(content)) {
     const batch = content.subarray(start, start + batchSizeInBytes(content, start));
@@ -130,7 +130,7 @@ function expectPrefix(file: DiskFile, { fixture, damaged, content }: Seen): void
   }
 }
 
-/** What a broker asks a log that it has just opened. */
+/** Performs the operations that a broker runs on a newly opened log. */
 export async function use(log: PartitionLog): Promise<void> {
   const { logStartOffset, logEndOffset } = log;
   for (const epoch of [-1, 0, 2, 4, 9]) {
@@ -149,7 +149,7 @@ export async function use(log: PartitionLog): Promise<void> {
   expect(read.kind === 'data' && read.nextOffset === log.logEndOffset, 'what was appended can be read');
 }
 
-/** A lookup may meet damage that the start had no reason to look for. */
+/** Runs a lookup and tolerates a corruption error, because startup does not verify everything. */
 async function lookUp(run: () => Promise<unknown>): Promise<void> {
   try {
     await run();
@@ -160,7 +160,7 @@ async function lookUp(run: () => Promise<unknown>): Promise<void> {
 
 const extra = sampleBatch(new Prng(4));
 
-/** What is closed in order opens again as it was. */
+/** Checks that the log is unchanged after a clean shutdown and restart. */
 export async function reopen(fs: MemoryFs, manager: LogManager, log: PartitionLog): Promise<void> {
   const { logStartOffset, logEndOffset } = log;
   const content = await readAll(log, { mayBeCorrupt: true });
@@ -247,7 +247,7 @@ const files: readonly DiskFile[] = [
     name: 'epoch-checkpoint',
     what: 'leader-epoch-checkpoint',
     path: `${partitionDirectory}/leader-epoch-checkpoint`,
-    // The batches say their epochs themselves.
+    // The leader epochs can be rebuilt from the batches.
     cost: 'nothing',
     seeds: ['0\n3\n0 0\n2 9\n4 18\n', '0\n1\n7 3\n', ''],
     words: numbers,

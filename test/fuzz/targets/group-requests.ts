@@ -1,10 +1,10 @@
 /**
- * A day of a group coordinator: requests of members, decoded as they come, time that passes, and appends that succeed, fail or
- * wait, on one shard. Each request is answered once at last, in bytes that its version can say; time never stands still; and
- * who replays what was appended has the same offsets as the shard itself (D1–D9).
+ * Fuzzes one group coordinator shard with member requests, passing time, and appends that succeed, fail or stay pending. Each
+ * request must eventually get exactly one response that its version can encode, deadlines must make progress, and replaying the
+ * appended records must give the same offsets as the shard (D1–D9).
  *
- * An input is messages behind their lengths. None: all waiting appends succeed. One byte: time passes, or from 250 on the
- * waiting appends fail. Else: key and version of an API as int16, then the body.
+ * An input is a sequence of length-prefixed messages. An empty message commits all pending appends. A one-byte message advances
+ * time, or fails the pending appends if it is 250 or more. Any other has an int16 API key, an int16 version and a body.
  */
 import type { Prng } from '@jackdaw/base';
 import {
@@ -39,7 +39,7 @@ interface Append {
 
 type Answer = (response: unknown) => void;
 
-/** A shard with its clock, its log and the requests that wait for their answers. */
+/** Drives a shard, and tracks its clock, its log and the requests that await a response. */
 class Day {
   readonly shard: GroupShard;
   readonly #appended: CoordinatorRecord[] = [];
@@ -58,7 +58,7 @@ class Day {
     return { nowMs: this.#nowMs, wallMs, trustedWallMs: wallMs };
   }
 
-  /** Up to nine minutes; every deadline on the way has its tick. */
+  /** Advances time by up to nine minutes, and ticks the shard until no deadline is due. */
   pass(amount: number): void {
     this.#nowMs += 2 ** (amount % 20);
     for (let left = 200; this.shard.nextDeadlineMs() <= this.#nowMs; left--) {
@@ -136,7 +136,7 @@ interface Question {
   readonly answer: Answer;
 }
 
-/** As the broker's handlers do it. */
+/** Dispatches a request to the shard as the broker's handlers do. */
 function dispatch(shard: GroupShard, { apiKey, body, context, answer }: Question): void {
   switch (apiKey) {
     case ApiKey.JoinGroup:
@@ -227,7 +227,7 @@ function live(input: Uint8Array): Outcome {
   return outcome;
 }
 
-/** Null when the dispatcher would not hand it on. */
+/** Decodes a request. Returns null if the broker's dispatcher would reject it. */
 function questionOf(part: Uint8Array): { apiKey: number; apiVersion: number; body: unknown } | null {
   if (part.length < 4) return null;
   const given = Buffer.from(part.buffer, part.byteOffset, part.length);
@@ -250,13 +250,13 @@ function messageOf(apiKey: number, apiVersion: number, body: unknown): Uint8Arra
   try {
     return Buffer.concat([int16(apiKey), int16(apiVersion), encodeBody(schema, apiVersion, body)]);
   } catch (error) {
-    // The generator drew something that this version cannot say.
+    // The generator produced values that this version cannot encode.
     if (error instanceof ProtocolError || error instanceof TypeError) return null;
     throw error;
   }
 }
 
-/** Two members from their first join to a commit and their leave. */
+/** A seed in which two classic members join, commit and leave. */
 function story(prng: Prng): Uint8Array[] {
   const group = { groupId: 'g', protocolType: 'consumer', protocolName: 'range', reason: null };
   const instance = prng.chance(0.5) ? 'static' : null;
@@ -312,7 +312,7 @@ function story(prng: Prng): Uint8Array[] {
   return parts.filter((part) => part !== null);
 }
 
-/** Two members of the new protocol, with a classic one between them. */
+/** A seed with two KIP-848 members and a classic member in the same group. */
 function storyOfBoth(prng: Prng): Uint8Array[] {
   const beat = (memberId: string, memberEpoch: number, owned: readonly number[] | null): Uint8Array | null =>
     messageOf(ApiKey.ConsumerGroupHeartbeat, 1, {
@@ -331,7 +331,7 @@ function storyOfBoth(prng: Prng): Uint8Array[] {
   return parts.filter((part) => part !== null);
 }
 
-/** Two members of a share group, and a third of another kind. */
+/** A seed with two share group members and a third member of another group type. */
 function storyOfShares(prng: Prng): Uint8Array[] {
   const beat = (memberId: string, memberEpoch: number): Uint8Array | null => {
     const subscribedTopicNames = memberEpoch === 0 || prng.chance(0.3) ? ['orders'] : null;
@@ -376,7 +376,7 @@ function fieldsOf(part: Uint8Array): Field[] {
 
 const mutateParts = partsMutator({ ...lengthPrefixed, fieldsOf });
 
-/** Now and then time, a settled or a failed append in between. */
+/** Mutates the messages, and sometimes inserts a time step, an append commit or an append failure. */
 const mutate: NonNullable<Target['mutate']> = (input, prng, other) => {
   if (prng.chance(0.75)) return mutateParts(input, prng, other);
   const parts = lengthPrefixed.split(input);

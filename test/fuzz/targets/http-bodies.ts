@@ -1,6 +1,6 @@
 /**
- * What strangers send to the HTTP gateway: bodies with records, streams of them, and positions of event streams. JSON must be
- * what `JSON.parse` takes for JSON, and lose nothing.
+ * Fuzzes untrusted input to the HTTP gateway: record bodies, record streams and event stream positions. The JSON checker must
+ * accept the same texts as `JSON.parse`, and preserve their meaning.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type * as JsonCheck from '../../../packages/gateway/src/json/json-check.ts';
@@ -19,7 +19,7 @@ const { recordRequestOf } = await internal<typeof RecordRequests>('gateway/produ
 
 const text = (value: string): Uint8Array => Buffer.from(value);
 const words = ['{"value":', '"key":null', '"records":[', '\\u00e9', '\\"', '1e400', '-0', '[]', '{}', 'null', '0.5E+1'];
-/** Nothing takes long here, so nothing is cut. */
+/** A time slice that never expires, because these inputs are small. */
 const slices = { isOver: false, next: (begin: () => void) => begin() } as unknown as Parameters<typeof recordRequestOf>[1];
 const topic = { id: 'b1d5b2a4-6b5e-4c56-9f2e-0123456789ab', name: 'orders', partitions: new Map() };
 
@@ -48,7 +48,7 @@ export const httpTargets: readonly Target[] = [
     seeds: () => [text('{"a": [1, -2.5e3, true, null], "b": {"c": "d\\n\\u00e9"}}'), text(' [ "x" , {} , [] ] '), text('12')],
     words,
     run: (input) => {
-      // As single characters: whether bytes are UTF-8 is somebody else's question.
+      // Decode as Latin-1, because UTF-8 validation happens elsewhere.
       const characters = Buffer.from(input).toString('latin1');
       const found = compact(input);
       let expected: unknown;

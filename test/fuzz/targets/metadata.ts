@@ -1,9 +1,9 @@
 /**
- * Metadata records: the payload of a Raft entry and the body of a snapshot, as a node reads them from its disk or from the
- * leader, decoded and replayed on an image that has a little of everything in it.
+ * Fuzzes metadata records in Raft entries and snapshots, as a node reads them from disk or from the leader. They are decoded
+ * and replayed on a sample image.
  *
- * Bytes that are no records are refused with MetadataFormatError; records that contradict the image break an assertion of
- * the replay, which stops the node rather than let replicas disagree. Nothing else may happen.
+ * Malformed bytes must be rejected with a MetadataFormatError. Records that contradict the image may fail a replay assertion,
+ * which stops the node rather than letting replicas diverge. Any other error is a finding.
  */
 import { InvariantError } from '@jackdaw/base';
 import {
@@ -39,7 +39,7 @@ function restoreSnapshot(input: Uint8Array): Outcome {
   return refusing(() => expectWhole(decodeSnapshot(input, { index: 10, term: 2 })));
 }
 
-/** What a node has accepted it must be able to hand on: its own snapshot gives the same image. */
+/** Checks that an accepted image survives a snapshot round trip. */
 function expectWhole(accepted: MetadataImage): void {
   const bytes = encodeSnapshot(accepted);
   const again = decodeSnapshot(bytes, { index: accepted.appliedIndex, term: accepted.appliedTerm });
@@ -57,7 +57,7 @@ function refusing(run: () => void): Outcome {
   }
 }
 
-/** The records of a payload: format, then each behind its length plus one. */
+/** Splits and joins a payload, which is a format version followed by records with compact length prefixes. */
 const records: Partition = {
   split(input) {
     const parts: Uint8Array[] = [];
@@ -66,7 +66,7 @@ const records: Partition = {
       reader.unsignedVarint();
       while (reader.remaining > 0) parts.push(reader.compactByteString());
     } catch {
-      // What is whole is enough.
+      // Keep the records that were complete.
     }
     return parts;
   },
@@ -80,7 +80,7 @@ const records: Partition = {
   },
 };
 
-/** Tables of records by their number. */
+/** The metadata record schemas, keyed by record type. */
 const schemas: ReadonlyMap<number, MessageSchema> = new Map(
   Object.entries(protocol)
     .filter(([name]) => name.endsWith('Record'))

@@ -1,4 +1,4 @@
-/** The topics of these targets' clusters: none, or one. */
+/** Topic resolvers for the coordinator targets, with either no topics or one. */
 import type { TopicResolver } from '@jackdaw/coordinator';
 
 export const noTopics: TopicResolver = {
@@ -13,7 +13,7 @@ export const noTopics: TopicResolver = {
 
 export const ordersId = 'AAAAAAAAAAAAAAAAAAAAAQ';
 
-/** `orders` with four partitions. */
+/** Resolves a single topic, `orders`, with four partitions. */
 export const onlyOrders: TopicResolver = {
   ...noTopics,
   topicIdOf: (name) => (name === 'orders' ? ordersId : null),

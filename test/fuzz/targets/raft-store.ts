@@ -1,9 +1,9 @@
 /**
- * What a node finds in its LevelDB: entries, hard state, snapshot and where the log was cut, with anything in them. The store
- * and the node that is made from it begin, or refuse with an error that says that the database is damaged.
+ * Fuzzes the Raft store's LevelDB contents: entries, hard state, snapshot and the log's compaction point. The store and its
+ * node must either start, or fail with an error that says that the database is corrupt.
  *
- * An input is keys and values by turns, each behind its length; keys are those of the store. The values get a checksum that is
- * right, but for a few of them: behind one that is wrong nothing could be found.
+ * An input is a sequence of alternating length-prefixed keys and values. Most values are given a correct checksum, because a
+ * wrong one would stop the input from reaching any further code.
  */
 import { InvariantError, Prng } from '@jackdaw/base';
 import { StorageError } from '@jackdaw/log';
@@ -30,10 +30,10 @@ type Database = QuorumDatabaseModule.Database;
 const { RaftStore } = await internal<typeof QuorumRaftStoreModule>('broker/quorum/raft-store');
 const { sealBytes, sealed } = await internal<typeof SealedDatabaseModule>('broker/database/sealed-database');
 
-/** A value that begins so is stored as it is, without a sum of its own. */
+/** A value that starts with this byte is stored verbatim, without a checksum. */
 const unsealedMark = 0xff;
 
-/** What a database holds, in memory. */
+/** Creates an in-memory database with these entries. */
 function databaseOf(pairs: ReadonlyMap<string, Buffer>): Database {
   const values = new Map(pairs);
   return {
@@ -73,7 +73,7 @@ async function start(input: Uint8Array): Promise<Outcome> {
   }
 }
 
-/** What the quorum's driver does with it: restores the snapshot, makes a node, applies what is committed. */
+/** Uses the store as the quorum driver does: restores the snapshot, creates a node and applies the committed entries. */
 function live(store: Store): void {
   const { storage } = store;
   const snapshot = storage.snapshot();
@@ -102,7 +102,7 @@ function live(store: Store): void {
   }
 }
 
-/** Records that contradict each other stop the node: see metadata.ts. */
+/** Contradictory records are expected to stop the node (see metadata.ts). */
 class ContradictionError extends Error {
   override readonly name = 'ContradictionError';
 }
@@ -123,7 +123,7 @@ function replay(image: MetadataImage, { data }: Extract<Entry, { kind: 'normal' 
   }
 }
 
-/** What the store itself writes, with and without a snapshot. */
+/** Returns a seed with the contents that the real store writes, with or without a snapshot. */
 async function written(withSnapshot: boolean): Promise<Uint8Array> {
   const pairs = new Map<string, Buffer>();
   const db = databaseOf(pairs);

@@ -1,9 +1,9 @@
 /**
- * What other nodes of the quorum say: protobuf frames, decoded as gRPC does it, turned into messages and stepped on a live
- * node, whose storage is made durable after each; and what such a node finds in its database at a start (E7, E10, F14).
+ * Fuzzes Raft messages from other quorum nodes. Protobuf frames are decoded as gRPC does, and stepped on a live node whose
+ * storage is persisted after each. Also covers the database contents that a node finds at startup (E7, E10, F14).
  *
- * Peers may lie, but a node never undoes what it has committed, and the only assertions that may stop it are those that say
- * that another history is about to replace its own.
+ * Whatever its peers send, a node never undoes a commit. The only assertions that may stop it are those that detect a
+ * conflicting history.
  */
 import { InvariantError, Prng } from '@jackdaw/base';
 import { encodeSnapshot } from '@jackdaw/metadata';
@@ -21,7 +21,7 @@ const codec = await internal<typeof QuorumRaftCodecModule>('broker/rpc/raft-code
 
 const voters = [1, 2, 3];
 const maxFrames = 12;
-/** Assertions that tell of another history: the node must stop rather than mix the two. */
+/** Matches the assertions that detect a conflicting history, on which the node must stop. */
 const anotherHistory = /also leads term|another history|may not become/;
 
 const log: readonly Entry[] = [
@@ -31,7 +31,7 @@ const log: readonly Entry[] = [
   { kind: 'normal', term: 2, index: 4, data: Buffer.from('b') },
 ];
 
-/** A node with a short log, half of it committed, and all that it applies. */
+/** A node with a short, half-committed log. It records the entries that it applies. */
 class LiveNode {
   readonly storage = new MemoryStorage();
   readonly node: RaftNode;
@@ -56,7 +56,7 @@ class LiveNode {
     this.drain();
   }
 
-  /** Makes everything durable; what is sent is thrown away. */
+  /** Persists the node's state and discards its outgoing messages. */
   drain(): void {
     for (let left = 50; this.node.hasReady(); left--) {
       expect(left > 0, 'a node without an event always has another Ready');
@@ -88,7 +88,7 @@ class LiveNode {
   }
 }
 
-/** One byte for the role, then frames behind their lengths. A frame of one byte is time that passes, of none a proposal. */
+/** Runs an input: a role byte, then length-prefixed frames. A one-byte frame advances time, and an empty one is a proposal. */
 function stepAll(input: Uint8Array): Outcome {
   const live = new LiveNode();
   const circumstances = input[0] ?? 0;
@@ -120,13 +120,13 @@ function stepAll(input: Uint8Array): Outcome {
   return outcome;
 }
 
-/** The message in a frame; null when gRPC or the transport would not hand it on. */
+/** Decodes a frame. Returns null if gRPC or the transport would drop it. */
 function messageOf(frame: Uint8Array): RaftMessage | null {
   let decoded;
   try {
     decoded = rpcMethods.raftLink.requestDeserialize(Buffer.from(frame));
   } catch {
-    // grpc-js ends the stream with it, whatever it is.
+    // grpc-js ends the stream on any deserialization error.
     return null;
   }
   const message = codec.messageOf(decoded);
@@ -184,7 +184,7 @@ function seeds(): Uint8Array[] {
 
 const mutateFrames = partsMutator(lengthPrefixed);
 
-/** Frames are exchanged and doubled, and changed inside as protobuf messages. */
+/** Swaps or duplicates frames, or mutates one as a protobuf message. */
 const mutate: NonNullable<Target['mutate']> = (input, prng, other) => {
   const role = Uint8Array.of(prng.chance(0.2) ? prng.below(3) : (input[0] ?? 0));
   const frames = lengthPrefixed.split(input.subarray(1));

@@ -1,5 +1,5 @@
 /**
- * Record batches as a producer sends them: validated as Produce does it, and read again when they are accepted (F6).
+ * Fuzzes record batches from producers. They are validated as Produce does, and accepted ones must be readable (F6).
  */
 import { nodeCodecs } from '@jackdaw/broker';
 import {
@@ -17,7 +17,7 @@ import { fieldMutator } from '../engine/fields.ts';
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { batchAround, batchFields, bombs, nowMs, recordBombs, repairBatch, sampleBatches } from './batches.ts';
 
-/** What the records of one batch may inflate to. */
+/** The limit on one batch's decompressed size. */
 const maxDecompressedBytes = 1_048_576;
 
 const ordinary: ValidateOptions = {
@@ -32,7 +32,7 @@ const ordinary: ValidateOptions = {
   maxDecompressedBytes,
 };
 
-/** Topics of several kinds; the input says which. */
+/** Validation options for several kinds of topics. The input's length selects one. */
 const variants: readonly ValidateOptions[] = [
   ordinary,
   ordinary,
@@ -54,18 +54,18 @@ function validate(input: Uint8Array): Outcome {
   expect(batches.length <= options.maxMessageBytes, 'what is accepted is no larger than the limit');
   expect(isValidCrc(batches, 0), 'what is accepted has a right checksum');
   expect(batchSizeInBytes(batches, 0) === batches.length, 'one batch, and nothing behind it');
-  // Whoever reads the log later must be able to.
+  // Consumers must be able to decode whatever was accepted.
   if (batchRecordsCount(batches, 0) > 0 && !isControlBatch(batches, 0)) {
     const records = decodeRecords(batches, nodeCodecs, { maxDecompressedBytes });
     expect(records.length === recordsCount, `${recordsCount} records were accepted, ${records.length} can be read`);
-    // The broker believes its own coordinators.
+    // Batches from the broker's own coordinators are trusted.
     const isOrdered = records.every(({ offset }, index) => offset === index);
     expect(isOrdered || options.origin === 'coordinator', 'offsets run 0, 1, 2, …');
   }
   return 'accepted';
 }
 
-/** Records of a batch that nobody has validated: from another broker, or a log that is damaged. */
+/** Decodes an unvalidated batch, such as one from another broker or a corrupt log. */
 function decode(input: Uint8Array): Outcome {
   try {
     decodeRecords(input, nodeCodecs, { maxDecompressedBytes });
@@ -89,7 +89,7 @@ function allBombs(): Uint8Array[] {
 const shared = {
   mutate: fieldMutator(batchFields),
   repair: repairBatch,
-  // zlib and WebAssembly set memory aside as large as the limit of what they may inflate to.
+  // zlib and the WebAssembly codecs reserve memory up to the decompression limit.
   allocation: { fixedBytes: 16 * 1_048_576, bytesPerInputByte: 128 },
 };
 

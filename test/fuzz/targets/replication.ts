@@ -1,9 +1,10 @@
 /**
- * What brokers say to each other about partitions: a follower's messages to the leader's end of a stream, a leader's pushes to
- * the follower's end, and every other message of controller.proto and replication.proto as gRPC decodes it (F14).
+ * Fuzzes inter-broker replication: a follower's messages to the leader, a leader's pushes to the follower, and the gRPC
+ * decoding of all other messages in controller.proto and replication.proto (F14).
  *
- * The leader's end has a partition of three batches, the follower's a real log on a disk in memory. A peer that lies may end
- * the stream or the fetch; it never makes an end throw, moves a high watermark past the log or puts a bad batch into it.
+ * The leader has a partition with three batches, and the follower a real log on an in-memory disk. A faulty peer may end the
+ * stream or the fetch. It must never cause an exception, move a high watermark past the log end, or get an invalid batch
+ * appended.
  */
 import { ManualClock, Prng, type Scheduler } from '@jackdaw/base';
 import {
@@ -62,7 +63,7 @@ function stateOf(leader: number): PartitionState {
   return { leader, leaderEpoch, partitionEpoch: 4, replicas: [1, 2, 3], isr: [1, 2] };
 }
 
-/** Callbacks wait until they are run; time passes when it is told to. */
+/** A scheduler whose callbacks run only when `run` is called, regardless of their delay. */
 class ManualScheduler implements Scheduler {
   #waiting: (() => void)[] = [];
 
@@ -84,7 +85,7 @@ class ManualScheduler implements Scheduler {
   }
 }
 
-/** A leader's log in memory: three batches of two records. */
+/** Returns a fake leader log with three batches of two records each. */
 function leaderLog(): PartitionLog {
   const epochs = [
     { epoch: 1, end: 2 },
@@ -120,7 +121,7 @@ function leaderLog(): PartitionLog {
 
 const quietHost = { clock: new ManualClock(), onCorrupt: () => undefined, onStorageFailure: () => undefined };
 
-/** Messages of a follower, each behind its length; an empty one is a turn of the leader's event loop. */
+/** Feeds length-prefixed follower messages to a leader. An empty message runs one turn of the leader's event loop. */
 async function lead(input: Uint8Array): Promise<Outcome> {
   const scheduler = new ManualScheduler();
   const clock = new ManualClock();
@@ -163,7 +164,7 @@ async function lead(input: Uint8Array): Promise<Outcome> {
       if (message === null) continue;
       stream.onMessage(message);
       outcome = 'accepted';
-      // What is known of producers is told when it has been read.
+      // Producer state is sent once it has been read, which is asynchronous.
       await Promise.resolve();
     }
     expect(leader.highWatermark <= logEndOffset, `the high watermark is ${leader.highWatermark}, behind the log`);
@@ -176,13 +177,13 @@ async function lead(input: Uint8Array): Promise<Outcome> {
   return outcome;
 }
 
-/** What a leader writes its followers can read. */
+/** Checks that a follower can decode the leader's pushes. */
 function expectPush(pushes: readonly PartitionPush[]): void {
   const again = decodePush(encodePush(pushes));
   expect(again.length === pushes.length, `${pushes.length} partitions were pushed, ${again.length} can be read`);
 }
 
-/** Pushes of a leader, each behind its length, to a follower with an empty log and an open fetch. */
+/** Feeds length-prefixed leader pushes to a follower that has an empty log and an open fetch. */
 async function follow(input: Uint8Array): Promise<Outcome> {
   const scheduler = new ManualScheduler();
   const fs = new MemoryFs({ nowMs: () => nowMs });
@@ -258,8 +259,8 @@ function expectMessage(message: FollowerMessage): void {
 }
 
 /**
- * Nothing is in a follower's log but sound batches, in order. The files are looked at and not read through the log, which takes
- * gaps that a leader has sent for damage.
+ * Checks that the follower's log has only valid batches, in order. It reads the files directly, because the log would treat
+ * offset gaps sent by the leader as corruption.
  */
 function expectSound(log: PartitionLog, fs: MemoryFs): void {
   let nextOffset = 0;
@@ -277,7 +278,7 @@ function expectSound(log: PartitionLog, fs: MemoryFs): void {
   expect(nextOffset <= log.logEndOffset, `a batch ends at ${nextOffset}, behind the log's end ${log.logEndOffset}`);
 }
 
-/** What gRPC hands on; null when its decoder throws (of `declared` only, where that is ours). */
+/** Decodes a message as gRPC would, or returns null if the decoder throws. If `declared` is given, other errors are rethrown. */
 function decoded<T>(decode: () => T, declared?: new (...given: never[]) => Error): T | null {
   try {
     return decode();
@@ -346,7 +347,7 @@ function storiesOf(messages: readonly Uint8Array[]): Uint8Array[] {
   return [...messages.map((message) => [message, turn]), ...stories].map((list) => lengthPrefixed.join(list));
 }
 
-/** Messages are exchanged and doubled, and changed inside as protobuf. */
+/** Swaps or duplicates messages, or mutates one as a protobuf message. */
 const mutate: NonNullable<Target['mutate']> = (input, prng, other) => {
   const parts = lengthPrefixed.split(input);
   const index = prng.below(Math.max(1, parts.length));
@@ -359,7 +360,7 @@ const mutate: NonNullable<Target['mutate']> = (input, prng, other) => {
 };
 const mutateMessages = partsMutator(lengthPrefixed);
 
-/** As `mutate`, and now and then a batch inside a push is changed and given its right checksum. */
+/** Like `mutate`, but sometimes inserts a push whose batches are mutated and have a repaired CRC. */
 const mutatePushes: NonNullable<Target['mutate']> = (input, prng, other) => {
   if (prng.chance(0.6)) return mutate(input, prng, other);
   const mutateBatch = partsMutator({
@@ -375,7 +376,7 @@ const mutatePushes: NonNullable<Target['mutate']> = (input, prng, other) => {
   return lengthPrefixed.join(parts);
 };
 
-/** Every unary or streamed message of the protos, decoded and, when that went well, written again. */
+/** Decodes the input as one of the RPC messages and, if that succeeds, encodes it again. */
 function decodeAny(input: Uint8Array): Outcome {
   const bytes = Buffer.from(input.subarray(1));
   const methods = [rpcMethods.controllerLink, rpcMethods.controllerPing, rpcMethods.fetch] as const;

@@ -1,7 +1,7 @@
 /**
- * What a client sends: a stream of frames, cut into chunks anywhere, through the frame reader, the header and the decoder of
- * every served API and version. A request that can be read is answered by the error that its handler has for it, as when the
- * handler fails; so the whole way there and back is walked, without a broker (F4, F5, F7, F9).
+ * Fuzzes client requests. A stream of frames is split into arbitrary chunks and passed through the frame reader, the header
+ * parser and the decoder of every supported API version. Every handler fails, so each decodable request gets its API's error
+ * response. That covers the whole request and response path without a broker (F4, F5, F7, F9).
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Prng } from '@jackdaw/base';
@@ -38,11 +38,11 @@ const { Dispatcher } = await internal<typeof ApiDispatcherModule>('broker/api/di
 const { handlers } = await internal<typeof ApiHandlersModule>('broker/api/handlers');
 
 const maxFrameBytes = 65_536;
-/** Bytes of an answer for each byte of its request, and for the answer itself: names in messages, fixed fields. */
+/** The limit on a response's size per request byte. A fixed allowance is added for messages and fixed fields. */
 const maxAnswerRatio = 40;
 const maxAnswerBytes = 16_384;
 
-/** The handler fails at once: the dispatcher then answers with the error for everything that was asked. */
+/** Thrown by every handler, so that the dispatcher returns an error for each item in the request. */
 class Refusal extends Error {
   override readonly name = 'Refusal';
 }
@@ -90,7 +90,7 @@ function receive(input: Uint8Array): Outcome {
   return outcome;
 }
 
-/** The frames in the bytes, received in two or three chunks; null when a length is refused. */
+/** Splits the bytes into frames, delivering them in two or three chunks. Returns null if a frame length is rejected. */
 function framesOf(input: Uint8Array): Buffer[] | null {
   const bytes = Buffer.from(input.buffer, input.byteOffset, input.length);
   const cuts = [0, (input.length * 7) % (input.length + 1), (input.length * 13) % (input.length + 1), input.length];
@@ -132,14 +132,14 @@ function answerTo(frame: Buffer): Answer {
   return answer;
 }
 
-/** What was read can be written, and read again as the same. One request in eight: it is the most expensive check. */
+/** Checks that a decoded request survives re-encoding. This is the most expensive check, so it runs on one request in eight. */
 function expectRoundTrip(frame: Buffer): void {
   if (frame.length % 8 !== 0) return;
-  // Byte fields are views of what is read: of plain bytes here, so that they compare with what is written.
+  // Decoded byte fields are views of the input. Use a plain Uint8Array, so that they compare equal after the round trip.
   const reader = new Reader(Uint8Array.from(frame));
   const { apiKey, apiVersion } = readRequestHeader(reader);
   const schema = apiDefinitions.get(apiKey)?.request;
-  // The one request that is answered although it cannot be read (F7).
+  // Only ApiVersions gets a response when its version is unsupported (F7).
   if (schema === undefined || apiVersion < schema.versions[0] || apiVersion > schema.versions[1]) return;
   const body = decodeBody(schema, apiVersion, reader);
   const again = decodeBody(schema, apiVersion, encodeBody(schema, apiVersion, body));
@@ -148,7 +148,7 @@ function expectRoundTrip(frame: Buffer): void {
 
 const served = handlers.map(({ apiKey }) => apiDefinitions.get(apiKey)).filter((definition) => definition !== undefined);
 
-/** Two requests of every API and version, with values that mean something to a broker. */
+/** Returns two requests for every API and version, with realistic values. */
 function seeds(prng: Prng): Uint8Array[] {
   const generator = new RequestGenerator(prng, {
     topics: new Map([['orders', 'AAAAAAAAAAAAAAAAAAAAAQ']]),
@@ -165,7 +165,7 @@ function seeds(prng: Prng): Uint8Array[] {
         try {
           frames.push(Buffer.concat(encodeRequestFrame({ schema: request, header, body: generator.draft(key, apiVersion) })));
         } catch (error) {
-          // The generator drew something that this version cannot say.
+          // The generator produced values that this version cannot encode.
           if (!(error instanceof ProtocolError) && !(error instanceof TypeError)) throw error;
         }
       }
@@ -193,7 +193,7 @@ function fieldsOf(frame: Uint8Array): Field[] {
   }
 }
 
-/** Mostly the body: another key or version is soon refused. */
+/** Usually skips the three header fields, because a mutated API key or version is rejected early. */
 function prngSkip(frame: Uint8Array): number {
   return frame.length % 8 === 0 ? 0 : 3;
 }

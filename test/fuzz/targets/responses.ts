@@ -1,6 +1,6 @@
 /**
- * What a broker answers, read by our own client: frames cut out of the stream, the response decoded, and what the client makes
- * of metadata, fetched batches, subscriptions and assignments. A broker that lies may end a connection, never the program.
+ * Fuzzes broker responses in Jackdaw's client: framing, decoding, and the handling of metadata, fetched batches, subscriptions
+ * and assignments. A faulty broker may end a connection, but must never crash the client.
  */
 import type { Prng } from '@jackdaw/base';
 import { nodeCodecs } from '@jackdaw/broker';
@@ -46,7 +46,7 @@ const byKey: ReadonlyMap<number, AnyApi> = new Map(
 );
 const prefixBytes = 4;
 
-/** Key and version of the request, then what the socket brings. */
+/** Decodes an input that is the request's API key and version, followed by the bytes from the socket. */
 function receive(input: Uint8Array): Outcome {
   const given = Buffer.from(input.buffer, input.byteOffset, input.length);
   const api = given.length < prefixBytes ? undefined : byKey.get(given.readInt16BE(0));
@@ -77,7 +77,7 @@ function use(api: AnyApi, body: unknown): void {
   }
 }
 
-/** Batches one after the other, as they stand in a Fetch response. */
+/** Reads concatenated batches, as they appear in a Fetch response. */
 function readBatches(input: Uint8Array): Outcome {
   return refusing(() => {
     const aborted = [{ producerId: 7, firstOffset: 0 }];
@@ -91,7 +91,7 @@ function readBatches(input: Uint8Array): Outcome {
   });
 }
 
-/** What members of a group say to each other, as the coordinator and clients read it. */
+/** Decodes a consumer protocol subscription or assignment, as the coordinator and the client do. */
 function readConsumerProtocol(input: Uint8Array): Outcome {
   const topics = subscribedTopicsOf(input);
   return refusing(() => {
@@ -126,7 +126,7 @@ function responseSeeds(prng: Prng): Uint8Array[] {
   return inputs;
 }
 
-/** Frames of the same API, behind the key and version that all of them share. */
+/** Mutates the response frames, keeping the API key and version that precede them. */
 const mutateResponse: NonNullable<Target['mutate']> = (input, prng, other) => {
   if (input.length < prefixBytes) return null;
   const given = Buffer.from(input);
@@ -179,7 +179,7 @@ export const responseTargets: readonly Target[] = [
       repair: repairBatch,
     }),
     repair: repairBatches,
-    // zlib and WebAssembly set memory aside for what they may inflate to.
+    // zlib and the WebAssembly codecs reserve memory up to the decompression limit.
     allocation: { fixedBytes: 24 * 1_048_576, bytesPerInputByte: 4_096 },
   },
   {

@@ -1,6 +1,6 @@
 /**
- * Records with a schema, as the console, the command line and the HTTP gateway decode them: anybody who may write to a topic
- * chooses their bytes. What can be decoded can be encoded again, and is the same then.
+ * Fuzzes the decoding of schema-encoded records in the console, the CLI and the HTTP gateway. Any producer controls these
+ * bytes. Whatever decodes must survive a round trip.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { dataCodecOf, InvalidDataError, type SchemaType } from '@jackdaw/schemas';

@@ -1,6 +1,6 @@
 /**
- * What strangers and files say about who somebody is: tokens of logins, access tokens, key stores, JAAS. Nothing here may throw
- * anything but its own error, take long, or let somebody in by chance.
+ * Fuzzes authentication input: SASL messages, access tokens, key stores and JAAS configs. The parsers must throw only their
+ * documented errors, must be fast, and must never authenticate a client by accident.
  */
 import { createPrivateKey, createPublicKey, sign } from 'node:crypto';
 import type { Prng } from '@jackdaw/base';
@@ -29,7 +29,7 @@ function stepOutcome(step: SaslExchange.SaslStep): Outcome {
   return step.kind === 'refused' ? 'refused' : 'accepted';
 }
 
-/** Errors of these names are answers; any other one is a finding. */
+/** Runs a parser. Errors with these names count as rejections, and any other error is a finding. */
 function orError(names: readonly string[], run: () => void): Outcome {
   try {
     run();
