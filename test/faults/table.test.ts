@@ -7,7 +7,7 @@ import { chooseRows, table } from './table.ts';
 
 const families: readonly string[] = ['process', 'network', 'disk', 'resource', 'clock'];
 
-test('every row has a name of its own, which is not that of a family', () => {
+test('row names are unique and differ from family names', () => {
   const names = table.map(({ name }) => name);
   assert.deepEqual(names, [...new Set(names)]);
   for (const name of names) assert.match(name, /^[a-z]+(-[a-z0-9]+)*$/);
@@ -17,7 +17,7 @@ test('every row has a name of its own, which is not that of a family', () => {
   );
 });
 
-test('every row says what is done, what must hold, and which statements of correctness it is about', () => {
+test('every row describes its fault, its expected behavior and its invariants', () => {
   for (const { name, fault, expected, statements, cycles } of table) {
     assert.ok(fault.length > 10 && expected.length > 10 && cycles > 0, name);
     assert.ok(statements.length > 0 && statements.every((statement) => /^[A-F]\d+$/.test(statement)), name);
@@ -25,7 +25,7 @@ test('every row says what is done, what must hold, and which statements of corre
   assert.equal(listOf(table).length, 2 * table.length);
 });
 
-test('rows that could not be run are named in the verdict, and a run of none but these does not pass', () => {
+test('the verdict names skipped rows, and a run with only skipped rows does not pass', () => {
   const [first, second] = table;
   assert.ok(first !== undefined && second !== undefined);
   const kept = { row: first, verdict: 'kept' } as const;
@@ -39,7 +39,7 @@ test('rows that could not be run are named in the verdict, and a run of none but
   assert.deepEqual(verdictOf([failed, skipped]), { verdict: `FAILED: ${first.name}; SKIPPED: ${second.name}`, exitCode: 1 });
 });
 
-test('rows are chosen by name and by family, and a word that is neither is refused', () => {
+test('rows are selected by name or family, and an unknown name is rejected', () => {
   assert.deepEqual(
     chooseRows(['kill-leader', 'power-cut']).map(({ name }) => name),
     ['kill-leader', 'power-cut'],
@@ -49,7 +49,7 @@ test('rows are chosen by name and by family, and a word that is neither is refus
   assert.throws(() => chooseRows(['kill-everybody']), /neither a row nor a family/);
 });
 
-test('the command line is read whole, and what makes no sense is refused', () => {
+test('all options are parsed, and invalid ones are rejected', () => {
   const options = readOptions([
     '--only',
     'stop,network',

@@ -10,7 +10,7 @@ import { loadRegressions } from './regressions.ts';
 import { targets } from './targets/table.ts';
 
 for (const { file, target: name, broke, input } of loadRegressions()) {
-  test(`F5: ${file} is no finding any more (${broke})`, async () => {
+  test(`F5: regression ${file} stays fixed (${broke})`, async () => {
     const target = targets.find((candidate) => candidate.name === name);
     assert.ok(target !== undefined, `no target ${name}`);
     const given = Buffer.from(input);
@@ -20,7 +20,7 @@ for (const { file, target: name, broke, input } of loadRegressions()) {
 }
 
 for (const target of targets) {
-  test(`F5: ${target.name} bears its seeds and its corpus`, async () => {
+  test(`F5: ${target.name} handles its seeds and its corpus`, async () => {
     let accepted = 0;
     for (const input of target.seeds(new Prng(1))) if ((await target.run(Buffer.from(input))) === 'accepted') accepted++;
     assert.ok(accepted > 0, 'some seeds are valid');

@@ -39,11 +39,11 @@ const syncDirectory = 'const d = fs.openSync(dir); fs.fsyncSync(d);';
 const writeAndSync = `const f = fs.openSync(dir + '/a', 'w+'); fs.writeSync(f, 'synced'); fs.fdatasyncSync(f); ${syncDirectory}`;
 const seeds = Array.from({ length: 8 }, (_, seed) => seed);
 
-test('B1: what was synced, with its directory, survives every power cut', { skip }, () => {
+test('B1: a file that was synced along with its directory survives every power cut', { skip }, () => {
   for (const seed of seeds) assert.equal(readFileSync(join(cutAfter('synced', writeAndSync, seed), 'a'), 'utf8'), 'synced');
 });
 
-test('B2: of what was appended and overwritten after the sync, some cuts keep all, some nothing, some a part', { skip }, () => {
+test('B2: unsynced appends and overwrites are kept fully, partly or not at all', { skip }, () => {
   const script = `${writeAndSync}; fs.writeSync(f, 'X', 0); fs.writeSync(f, 'y'.repeat(3000), 6)`;
   const contents = seeds.map((seed) => readFileSync(join(cutAfter('appended', script, seed), 'a'), 'utf8'));
   assert.ok(contents.includes('synced'));
@@ -51,14 +51,14 @@ test('B2: of what was appended and overwritten after the sync, some cuts keep al
   assert.ok(contents.some((content) => content.length > 6 && content.length < 3006));
 });
 
-test('B2: what was cut off after the sync can come back', { skip }, () => {
+test('B2: an unsynced truncation can be undone', { skip }, () => {
   const script = `${writeAndSync}; fs.ftruncateSync(f, 2)`;
   const contents = seeds.map((seed) => readFileSync(join(cutAfter('cut', script, seed), 'a'), 'utf8'));
   assert.ok(contents.includes('synced'));
   assert.ok(contents.includes('sy'));
 });
 
-test('B8: a file, a rename and a removal whose directory was not synced can be undone', { skip }, () => {
+test('B8: a create, rename or unlink can be undone if its directory was not synced', { skip }, () => {
   const script = `${writeAndSync}; fs.writeFileSync(dir + '/b', 'b', { flush: true }); fs.renameSync(dir + '/b', dir + '/a')`;
   const names = seeds.map((seed) => {
     const dir = cutAfter('renamed', script, seed);
@@ -72,11 +72,11 @@ test('B8: a file, a rename and a removal whose directory was not synced can be u
   assert.deepEqual(new Set(removed), new Set([true, false]));
 });
 
-test('B1: with a disk that lies, what was synced can go: the cut is seen to cut', { skip }, () => {
+test('B1: synced data can be lost if the disk ignores fsync', { skip }, () => {
   assert.ok(seeds.some((seed) => !existsSync(join(cutAfter('lying', writeAndSync, seed), 'a'))));
 });
 
-test('undoing changes from the last to the first gives the content before them', () => {
+test('undoing changes in reverse order restores the original contents', () => {
   const changes = [
     { kind: 'write', inode: 1, offset: 2, oldSize: 4, data: Buffer.from('cd') },
     { kind: 'truncate', inode: 1, offset: 1, oldSize: 6, data: Buffer.from('bXXYY') },

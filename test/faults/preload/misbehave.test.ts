@@ -39,7 +39,7 @@ function outputOf(broker: BrokerLayout, script: string): string[] {
   return run.stdout.trim().split('\n');
 }
 
-test('a call fails as often as the order says, in the files whose path it names', { skip }, () => {
+test('a call on a matching path fails as many times as the rule specifies', { skip }, () => {
   const broker = brokerAt('failing');
   misbehave(broker, [
     { call: 'sync', error: 'EIO', times: 1, part: '/a' },
@@ -59,7 +59,7 @@ test('a call fails as often as the order says, in the files whose path it names'
   assert.deepEqual(outputOf(broker, script), allWell);
 });
 
-test('a call takes longer', { skip }, () => {
+test('a rule delays a call', { skip }, () => {
   const broker = brokerAt('slow');
   misbehave(broker, [{ call: 'sync', delayMs: [60, 90] }]);
   const script = `const a = fs.openSync(dir + '/a', 'w+');
@@ -68,7 +68,7 @@ test('a call takes longer', { skip }, () => {
   assert.ok(Number(outputOf(broker, script)[0]) >= 60);
 });
 
-test('B19: the wall clock is shifted, the monotonic one is not', { skip }, () => {
+test('B19: the wall clock is shifted and the monotonic clock is not', { skip }, () => {
   const broker = brokerAt('clock');
   const hourMs = 3_600_000;
   shiftClock(broker, -hourMs);

@@ -34,20 +34,20 @@ function kind(i, { even, 'a:b': text }) {
 }
 `;
 
-test('code with probes gives the same result, on the same lines', () => {
+test('instrumentation preserves results and line numbers', () => {
   const expected: unknown = JSON.parse(String(runInNewContext(`${branches}\nJSON.stringify(run())`)));
   const { value, text } = run(branches);
   assert.deepEqual(value, expected);
   assert.equal(text.split('\n').length, branches.split('\n').length);
 });
 
-test('a probe counts how often its branch is taken, the way past an if without else included', () => {
+test('probes count branch hits, including the implicit else of an if', () => {
   const { marks } = run('function run() { let n = 0; for (let i = 0; i < 5; i++) if (i > 2) n++; return n; }');
   const [body, loop, taken, passed] = marks;
   assert.deepEqual([body, loop, taken, passed], [1, 5, 2, 3]);
 });
 
-test('what cannot be read as code is an error and no guess', () => {
+test('unparsable code throws a SyntaxError', () => {
   assert.throws(() => instrument('function f() { return [1; }', 0), SyntaxError);
   assert.throws(() => instrument('const a = `x${', 0), SyntaxError);
 });
