@@ -1,15 +1,15 @@
 /**
  * CRC-32C (Castagnoli), the checksum of record batches.
  *
- * Pure JavaScript, slicing by 16 over one flat table (about 1 GB/s); a native implementation may be installed at
- * start-up and takes over above the length where calling out of JavaScript pays. The broker installs one in
- * `codecs/native-crc32c.ts`; the simulator and clients do without.
+ * The default is pure JavaScript, using slicing-by-16 with one flat table (about 1 GB/s). A native implementation can be
+ * installed at startup, and is used for inputs long enough to outweigh the call overhead. The broker installs one in
+ * `codecs/native-crc32c.ts`; the simulator and clients do not.
  */
 
-/** A native CRC-32C: the checksum of `bytes` continued from `seed`, as an unsigned or signed 32-bit integer. */
+/** A native CRC-32C function. It continues from `seed`, and may return a signed or an unsigned 32-bit integer. */
 export type NativeCrc32c = (bytes: Uint8Array, seed?: number) => number;
 
-/** Shortest input, in bytes, that is handed to the native implementation: below it the call costs more than the sum. */
+/** The minimum input size for the native implementation. Below it, the call overhead exceeds the cost of the checksum. */
 export const nativeCrc32cThresholdBytes = 128;
 
 const polynomial = 0x82f63b78;
@@ -19,8 +19,8 @@ const tables = buildTables();
 let native: NativeCrc32c | undefined;
 
 /**
- * The CRC-32C of `bytes[start, end)`, an unsigned 32-bit integer. `seed` is the result for the bytes before these, so
- * that a sum can be taken piece by piece.
+ * Returns the CRC-32C of `bytes[start, end)` as an unsigned 32-bit integer. To checksum incrementally, pass the result for the
+ * preceding bytes as `seed`.
  */
 export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 0): number {
   if (native !== undefined && end - start >= nativeCrc32cThresholdBytes) {
@@ -29,18 +29,19 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 
   return crc32cInJavaScript(bytes, { start, end, seed });
 }
 
-/** Uses `implementation` for long inputs from now on; `undefined` returns to JavaScript alone. */
+/** Installs a native implementation for long inputs. Passing `undefined` reverts to pure JavaScript. */
 export function installNativeCrc32c(implementation: NativeCrc32c | undefined): void {
   native = implementation;
 }
 
-/** The portable sum, whatever is installed; exported as the oracle of the native one. */
+/** The pure JavaScript implementation. Exported as the reference against which native implementations are tested. */
 export function crc32cInJavaScript(bytes: Uint8Array, range: { start: number; end: number; seed: number }): number {
   const t = tables;
   const { end } = range;
   let position = range.start;
   let crc = ~range.seed;
-  // One step folds 16 bytes: the first four with the running sum, the others by tables that already carry the shift.
+  // Each iteration consumes 16 bytes. The first four are XORed with the running CRC, and each byte has its own pre-shifted
+  // table.
   for (const last = end - slices; position <= last; position += slices) {
     const a = crc ^ word(bytes, position);
     crc =
@@ -67,7 +68,7 @@ export function crc32cInJavaScript(bytes: Uint8Array, range: { start: number; en
   return ~crc >>> 0;
 }
 
-/** Four bytes as a little-endian 32-bit word. */
+/** Reads four bytes as a little-endian 32-bit word. */
 function word(bytes: Uint8Array, position: number): number {
   return (
     (bytes[position] as number) |
@@ -77,7 +78,7 @@ function word(bytes: Uint8Array, position: number): number {
   );
 }
 
-/** Table k (256 entries at k·256) is the effect of one byte followed by k zero bytes. */
+/** Builds the lookup tables. Table k, with 256 entries at index k·256, holds the CRC of one byte followed by k zero bytes. */
 function buildTables(): Int32Array {
   const result = new Int32Array(slices * 256);
   for (let byte = 0; byte < 256; byte++) {

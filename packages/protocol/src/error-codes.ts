@@ -1,8 +1,8 @@
 /**
- * Kafka's error codes, -1 to 136 as of Kafka 4.4.0, with their names and whether trying again can help.
+ * Kafka's error codes, -1 to 136 as of Kafka 4.4.0, with their names and whether they are retriable.
  *
- * A code is a value inside a well-formed response, never an exception (architecture rule 3). Retriable means what it means
- * to Kafka's own clients: the exception class of the code is a RetriableException (`Errors.java`).
+ * An error code is a value in a well-formed response, never an exception (architecture rule 3). As in Kafka's clients, a code
+ * is retriable if its exception class in `Errors.java` is a RetriableException.
  */
 
 export const ErrorCode = {
@@ -149,7 +149,7 @@ export const ErrorCode = {
 export type ErrorName = keyof typeof ErrorCode;
 export type ErrorCode = (typeof ErrorCode)[ErrorName];
 
-/** Codes that a client may retry, perhaps after it has looked up the leader or coordinator again. */
+/** The codes that a client may retry, possibly after looking up the leader or coordinator again. */
 const retriable: ReadonlySet<number> = new Set([
   ErrorCode.CORRUPT_MESSAGE,
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -189,17 +189,17 @@ const nameByCode: ReadonlyMap<number, ErrorName> = new Map(
   (Object.entries(ErrorCode) as [ErrorName, ErrorCode][]).map(([name, code]) => [code, name]),
 );
 
-/** Kafka's name of a code. A code newer than this table becomes `UNKNOWN_SERVER_ERROR`, as in Kafka's clients. */
+/** Returns Kafka's name for a code. Unknown codes map to `UNKNOWN_SERVER_ERROR`, as in Kafka's clients. */
 export function errorName(code: number): ErrorName {
   return nameByCode.get(code) ?? 'UNKNOWN_SERVER_ERROR';
 }
 
-/** Whether `code` is in the table. */
+/** Whether `code` is a known Kafka error code. */
 export function isKnownError(code: number): code is ErrorCode {
   return nameByCode.has(code);
 }
 
-/** Whether the same request can succeed later. */
+/** Whether a request that failed with this code may succeed if retried. */
 export function isRetriable(code: number): boolean {
   return retriable.has(code);
 }

@@ -1,9 +1,9 @@
 /**
- * What stands before a body: the frame's size, the API key and version, the correlation id, the client's name.
+ * Encodes and decodes frames and their headers: the size, API key and version, correlation id and client id.
  *
- * Header versions follow from the API and its version. Two exceptions are fixed by history: the client id keeps its
- * two-byte length in flexible headers, and the ApiVersions response never gets a flexible header, since a client reads both
- * before it knows what the broker speaks (KIP-482, KIP-511).
+ * The header version depends on the API and its version, with two historical exceptions: the client id keeps its two-byte
+ * length in flexible headers, and the ApiVersions response never has a flexible header. Both must be readable before versions
+ * have been negotiated (KIP-482, KIP-511).
  */
 import type { ApiDefinition } from './apis.ts';
 import { ApiKey, apiDefinitions } from './apis.ts';
@@ -17,24 +17,30 @@ import { maxMessageBytes, tooLong, Writer } from './writer.ts';
 export interface RequestHeader {
   readonly apiKey: number;
   readonly apiVersion: number;
-  /** Chosen by the client; the response repeats it. */
+  /** Chosen by the client and echoed in the response. */
   readonly correlationId: number;
   readonly clientId: string | null;
 }
 
 const frameSizeBytes = 4;
 const encoder = new Writer();
-/** A millisecond of work, ten before the code has been optimised: the metadata of a thousand topics. */
+/**
+ * The most bytes to copy when encoding a response without yielding. That is about the metadata of a thousand topics, and takes
+ * 1 ms, or 10 ms before JIT optimization.
+ */
 const mostSmallBytesAtOnce = 131_072;
-/** For many pieces of a long message. */
+/** The slab size for a response that is encoded incrementally. One slab holds many steps. */
 const longSlabBytes = 1_048_576;
 
-/** 2 for flexible versions, else 1. A key or version that we do not know is taken for the nearest that we do. */
+/**
+ * Returns 2 for flexible versions and 1 otherwise. An unknown key gets 1, and an unknown version is treated like the nearest
+ * known one.
+ */
 export function requestHeaderVersion(apiKey: number, apiVersion: number): 1 | 2 {
   return isFlexible(apiDefinitions.get(apiKey), apiVersion) ? 2 : 1;
 }
 
-/** 1 for flexible versions, else 0; always 0 for ApiVersions. */
+/** Returns 1 for flexible versions and 0 otherwise. ApiVersions always uses 0. */
 export function responseHeaderVersion(apiKey: number, apiVersion: number): 0 | 1 {
   return apiKey !== ApiKey.ApiVersions && isFlexible(apiDefinitions.get(apiKey), apiVersion) ? 1 : 0;
 }
@@ -44,8 +50,8 @@ function isFlexible(definition: ApiDefinition | undefined, apiVersion: number): 
 }
 
 /**
- * The header of the request at the reader's position, which then stands at the body. The header of an unknown key is read
- * as version 1, which is enough to answer UNSUPPORTED_VERSION. Throws ProtocolError.
+ * Reads a request header and leaves the reader at the body. An unknown key's header is read as version 1, which suffices to
+ * respond with UNSUPPORTED_VERSION. Throws ProtocolError.
  */
 export function readRequestHeader(reader: Reader): RequestHeader {
   const apiKey = reader.int16();
@@ -56,7 +62,7 @@ export function readRequestHeader(reader: Reader): RequestHeader {
   return { apiKey, apiVersion, correlationId, clientId };
 }
 
-/** The correlation id of the response at the reader's position, which then stands at the body. Throws ProtocolError. */
+/** Reads a response header and returns its correlation id, leaving the reader at the body. Throws ProtocolError. */
 export function readResponseHeader(reader: Reader, apiKey: number, apiVersion: number): number {
   const correlationId = reader.int32();
   if (responseHeaderVersion(apiKey, apiVersion) === 1) reader.skipTags();
@@ -84,12 +90,12 @@ export interface RequestFrame<B, D> {
 
 export interface ResponseFrame<B, D> {
   readonly schema: MessageSchema<B, D>;
-  /** Of the request that is answered; its version is the version of the body. */
+  /** The header of the corresponding request, whose version is also the response body's. */
   readonly header: Omit<RequestHeader, 'clientId'>;
   readonly body: D;
 }
 
-/** A whole request: size, header, body; large byte fields by reference. */
+/** Encodes a request frame (size, header and body) as chunks. Large byte fields are not copied. */
 export function encodeRequestFrame<B, D>({ schema, header, body }: RequestFrame<B, D>): Uint8Array[] {
   beginFrame();
   writeRequestHeader(encoder, header);
@@ -97,7 +103,7 @@ export function encodeRequestFrame<B, D>({ schema, header, body }: RequestFrame<
   return endFrame();
 }
 
-/** A whole response: size, header, body; large byte fields by reference. */
+/** Encodes a response frame (size, header and body) as chunks. Large byte fields are not copied. */
 export function encodeResponseFrame<B, D>({ schema, header, body }: ResponseFrame<B, D>): Uint8Array[] {
   beginFrame();
   writeResponseHeader(encoder, header);
@@ -105,7 +111,10 @@ export function encodeResponseFrame<B, D>({ schema, header, body }: ResponseFram
   return endFrame();
 }
 
-/** As `encodeResponseFrame`; null where that would take long, and {@link responseFrameSteps} is to be used. */
+/**
+ * Like `encodeResponseFrame`, but returns null if the response is too large to encode without yielding. Use {@link
+ * responseFrameSteps} then.
+ */
 export function encodeShortResponseFrame<B, D>(frame: ResponseFrame<B, D>): Uint8Array[] | null {
   encoder.mostSmallBytes = mostSmallBytesAtOnce;
   try {
@@ -118,7 +127,10 @@ export function encodeShortResponseFrame<B, D>(frame: ResponseFrame<B, D>): Uint
   }
 }
 
-/** As `encodeResponseFrame`, in steps of a millisecond or two that yield the size so far. The body must not change meanwhile. */
+/**
+ * Encodes a response frame incrementally, yielding the size so far every millisecond or two. The body must not change
+ * meanwhile.
+ */
 export function* responseFrameSteps<B, D>(
   { schema, header, body }: ResponseFrame<B, D>,
   maxBytes = Infinity,

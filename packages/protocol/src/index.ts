@@ -1,7 +1,7 @@
 /**
- * The Kafka wire protocol: tables of messages and what encodes and decodes them, headers, error codes, record batches.
+ * The Kafka wire protocol: message schemas and codecs, headers, error codes and record batches.
  *
- * Pure: bytes in, values out. Everything that other packages use is exported here, and nothing else is.
+ * The package performs no I/O. This file exports exactly what other packages use.
  */
 export {
   AclOperation,

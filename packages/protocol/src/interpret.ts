@@ -1,8 +1,8 @@
 /**
- * Reads and writes messages by walking their tables field by field.
+ * Reads and writes messages by interpreting their schemas field by field.
  *
- * Two uses: the oracle that compiled codecs are compared with in tests, and the fallback where the host forbids to turn
- * strings into code (`node --disallow-code-generation-from-strings`). Three to ten times slower than compiled code.
+ * This is the reference implementation for testing the compiled codecs, and the fallback when the runtime forbids code
+ * generation (`node --disallow-code-generation-from-strings`). It is three to ten times slower than compiled code.
  */
 import type { PlannedField, WireVersion } from './plan.ts';
 import { defaultOf, fixedBytes, minimalBytes, planStruct, wireVersion } from './plan.ts';
@@ -158,7 +158,7 @@ function writeScalar(kind: ScalarKind, writer: Writer, value: unknown): void {
   else writer[kind](value as number);
 }
 
-/** Whether a tagged value must be written. */
+/** Whether a tagged field differs from its default and must therefore be written. */
 function differsFromDefault(field: Pick<PlannedField, 'shape' | 'defaultValue'>, value: unknown): boolean {
   const { shape, defaultValue } = field;
   if (value === undefined) return false;

@@ -1,8 +1,8 @@
 /**
- * What a table means in one version: which fields are in place, which are tagged, which are absent and why null may be.
+ * Resolves a message schema for one version: which fields are positional, tagged, absent or nullable.
  *
- * The compiler and the interpreter both start from this, so that the rules of versions, defaults and minimal sizes are
- * stated once, and differ between the two only in how the reading and writing itself is done.
+ * The compiler and the interpreter share this module, so that the rules for versions, defaults and minimum sizes exist only
+ * once.
  */
 import { assert } from '@jackdaw/base';
 import type { DefaultValue, Field, MessageSchema, ScalarKind, Shape, StructShape, VersionRange } from './schema.ts';
@@ -19,19 +19,19 @@ export interface PlannedField {
   readonly name: string;
   readonly shape: Shape;
   readonly nullable: boolean;
-  /** null for a field in its place. */
+  /** The field's tag, or null for a positional field. */
   readonly tag: number | null;
   readonly defaultValue: DefaultValue | undefined;
-  /** Whether a draft may leave the field out. */
+  /** Whether a draft may omit the field. */
   readonly optional: boolean;
 }
 
 export interface StructPlan {
-  /** All fields in table order: the order of keys in a decoded body, so that its shape is the same in every version. */
+  /** All fields in schema order. Decoded bodies use this key order, so that all versions have the same object shape. */
   readonly all: readonly PlannedField[];
-  /** Fields in place, in wire order. */
+  /** The positional (untagged) fields, in wire order. */
   readonly inPlace: readonly PlannedField[];
-  /** Tagged fields by ascending tag. */
+  /** The tagged fields, in ascending tag order. */
   readonly tagged: readonly PlannedField[];
 }
 
@@ -78,12 +78,12 @@ const scalarBytes: Readonly<Record<ScalarKind, number>> = {
   uuid: 16,
 };
 
-/** Bytes of a scalar on the wire, null for what has no fixed size. */
+/** Returns a scalar's encoded size, or null for a variable-size shape. */
 export function fixedBytes(shape: Shape): number | null {
   return shape.kind in scalarBytes ? scalarBytes[shape.kind as ScalarKind] : null;
 }
 
-/** Fewest bytes that a value can take; at least 1, so that a count is always bounded by the bytes that remain. */
+/** Returns the minimum encoded size of a value. It is at least 1, so that the remaining bytes always bound an array's length. */
 export function minimalBytes(shape: Shape, wire: WireVersion): number {
   switch (shape.kind) {
     case 'string':
@@ -106,7 +106,7 @@ export function minimalBytes(shape: Shape, wire: WireVersion): number {
 
 const noBytes = new Uint8Array(0);
 
-/** A fresh default value, as it stands in a decoded body. */
+/** Creates a field's default value as it appears in a decoded body. */
 export function defaultOf({ shape, defaultValue }: Pick<Field, 'shape' | 'defaultValue'>): unknown {
   if (defaultValue !== undefined) return defaultValue;
   switch (shape.kind) {

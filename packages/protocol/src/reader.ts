@@ -1,9 +1,9 @@
 /**
- * A position in a frame, and the reads that depend on lengths the peer chose.
+ * A bounds-checked reader for Kafka messages.
  *
- * Every length is compared with the bytes that remain before anything is allocated or sliced (correctness F5), so a
- * 20-byte request cannot announce two billion elements. Compiled code asks `take` for the bytes of a run of fixed-size
- * fields and reads them through `view`; everything of variable size goes through a method here.
+ * Every length from the peer is checked against the remaining bytes before anything is allocated or sliced (correctness F5), so
+ * a 20-byte request cannot claim two billion elements. Compiled codecs call `take` once for a run of fixed-size fields and read
+ * them through `view`. All variable-size values go through this class's methods.
  */
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
 import { ProtocolError } from './protocol-error.ts';
@@ -11,20 +11,20 @@ import { longNameBytes, MessageLimitError, stringBytesPerElement } from './reque
 import { uuidBytes, uuidFromBytes } from './uuid.ts';
 
 /**
- * Array elements that one message may announce in all its arrays together. It bounds what a frame of many tiny elements
- * can blow up to in memory; the largest honest message, metadata of some 200,000 partitions, stays below it.
+ * The maximum total number of array elements in one message. It bounds the memory that a frame of many tiny elements can expand
+ * to. The largest legitimate message, the metadata of about 200,000 partitions, stays below it.
  */
 export const maxElementsPerMessage = 4_194_304;
 
-/** Longest string that Kafka accepts, in bytes of UTF-8. */
+/** The maximum string length that Kafka accepts, in UTF-8 bytes. */
 export const maxStringBytes = 0x7fff;
-/** Below this, building a string from character codes beats calling the decoder. */
+/** Up to this length, building a string from character codes is faster than calling the UTF-8 decoder. */
 const shortStringBytes = 40;
 
 export class Reader {
   readonly bytes: Uint8Array;
   readonly view: DataView;
-  /** Next byte to read; 0 ≤ position ≤ bytes.length. */
+  /** The index of the next byte to read. 0 ≤ position ≤ bytes.length. */
   position: number;
   /** Array elements, tagged fields and string bytes read so far, in elements. It estimates the size of the decoded message. */
   elements = 0;
@@ -53,7 +53,7 @@ export class Reader {
     );
   }
 
-  /** Moves past `size` bytes and returns where they begin. */
+  /** Advances by `size` bytes and returns the previous position. Throws if too few bytes remain. */
   take(size: number): number {
     const position = this.position;
     const next = position + size;
@@ -74,7 +74,7 @@ export class Reader {
     return this.view.getInt32(this.take(4));
   }
 
-  /** Rounded to the nearest number beyond ±2^53; Long.MAX_VALUE becomes 2^63. */
+  /** Reads an int64, rounded to the nearest double beyond ±2^53. Long.MAX_VALUE becomes 2^63. */
   int64(): number {
     const position = this.take(8);
     return this.view.getInt32(position) * 0x1_0000_0000 + this.view.getUint32(position + 4);
@@ -100,7 +100,7 @@ export class Reader {
     return uuidFromBytes(this.bytes, this.take(uuidBytes));
   }
 
-  /** An unsigned LEB128 number below 2^32, as lengths, tags and sizes are written in flexible versions. */
+  /** Reads an unsigned 32-bit LEB128 varint, the encoding of lengths, tags and sizes in flexible versions. */
   unsignedVarint(): number {
     const first = this.bytes[this.take(1)] as number;
     return first < 0x80 ? first : this.#longVarint(first & 0x7f);
@@ -153,12 +153,12 @@ export class Reader {
     return length === -1 ? null : this.#slice(length);
   }
 
-  /** How many elements follow; each takes `elementBytes` or more, which bounds the count by the bytes that remain. */
+  /** Reads an array length. Each element takes at least `elementBytes`, so the length is checked against the remaining bytes. */
   count(elementBytes: number): number {
     return this.#checkedCount(this.int32(), elementBytes);
   }
 
-  /** As `count`, with -1 for null. */
+  /** Like `count`, but returns -1 for a null array. */
   nullableCount(elementBytes: number): number {
     const count = this.int32();
     return count === -1 ? -1 : this.#checkedCount(count, elementBytes);
@@ -173,22 +173,22 @@ export class Reader {
     return count === -1 ? -1 : this.#checkedCount(count, elementBytes);
   }
 
-  /** Whether a struct that may be null is there: one byte, negative for null. */
+  /** Reads the one-byte marker of a nullable struct, which is negative for null. */
   isPresent(): boolean {
     return this.int8() >= 0;
   }
 
-  /** How many tagged fields follow. */
+  /** Reads the number of tagged fields. */
   tagCount(): number {
     const count = this.unsignedVarint();
     if (count === 0) return 0;
-    // A tagged field takes two bytes at least: its number and its size.
+    // A tagged field takes at least two bytes: its tag and its size.
     if (count * 2 > this.remaining) throw new ProtocolError(`${count} tagged fields in ${this.remaining} bytes`);
     this.addElements(count);
     return count;
   }
 
-  /** The number of the next tagged field, which must be above `previous`: KIP-482 wants them ascending and single. */
+  /** Reads the next tag. It must exceed `previous`, because KIP-482 requires strictly ascending tags. */
   tag(previous: number): number {
     const tag = this.unsignedVarint();
     if (tag <= previous) throw new ProtocolError(`tag ${tag} after tag ${previous}`);
@@ -202,12 +202,12 @@ export class Reader {
     return this.position + size;
   }
 
-  /** A field whose content and announced size disagree would shift all that follows. */
+  /** Throws unless a tagged field's content ended exactly at its declared size. */
   expectPosition(end: number): void {
     if (this.position !== end) throw new ProtocolError(`tagged field ends at byte ${this.position}, announced ${end}`);
   }
 
-  /** Passes over a tagged section that has no field this version knows. */
+  /** Skips a tagged field section for which this version defines no fields. */
   skipTags(): void {
     const count = this.tagCount();
     if (count > 0) this.#skipTags(count);
@@ -221,7 +221,7 @@ export class Reader {
     }
   }
 
-  /** For messages that must fill their bytes exactly. */
+  /** Throws if any bytes remain unread. */
   expectEnd(): void {
     if (this.remaining !== 0) throw new ProtocolError(`${this.remaining} bytes after the end of the message`);
   }
@@ -265,16 +265,18 @@ export class Reader {
   }
 }
 
-/** What stands for a malformed byte takes so many when it is written. */
+/** The UTF-8 size of the replacement character that stands in for a malformed byte. */
 const replacementBytes = 3;
 
-/** Malformed bytes become longer when they are written again: what was read must never be a text that cannot be. */
+/**
+ * Rejects a string that would be too long to encode again, because replacement characters are larger than the malformed bytes.
+ */
 function expectWritable(text: string): void {
   const length = text.includes('\ufffd') ? utf8Encode(text).length : 0;
   if (length > maxStringBytes) throw new ProtocolError(`string of ${length} bytes, with its malformed ones replaced`);
 }
 
-/** The text when all bytes are ASCII, else null. */
+/** Decodes the bytes if they are all ASCII, and returns null otherwise. */
 function asciiText(bytes: Uint8Array, start: number, length: number): string | null {
   const codes: number[] = [];
   for (let i = 0; i < length; i++) {
@@ -285,7 +287,7 @@ function asciiText(bytes: Uint8Array, start: number, length: number): string | n
   return String.fromCharCode.apply(null, codes);
 }
 
-/** The platform's decoder swallows a leading byte order mark, which Java keeps; so it is put back. */
+/** Decodes UTF-8, preserving a leading byte order mark as Java does. The platform's decoder would strip it. */
 function decodeText(bytes: Uint8Array): string {
   const hasMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
   return hasMark ? `\ufeff${utf8Decode(bytes.subarray(3))}` : utf8Decode(bytes);

@@ -9,7 +9,7 @@ export class MessageLimitError extends Error {
   override readonly name = 'MessageLimitError';
 }
 
-/** A string counts as one more element for each so many bytes. */
+/** The number of string bytes that count as one additional element toward the request limit. */
 export const stringBytesPerElement = 64;
 /** Every valid topic name is shorter than this. */
 export const longNameBytes = 256;

@@ -1,15 +1,15 @@
 /**
- * The vocabulary in which Kafka's messages are written down: one declarative table per message, all versions in it.
+ * The DSL for declaring Kafka messages: one schema per message, covering all of its versions.
  *
- * A table is plain data. `compile.ts` turns (table, version) into code, `interpret.ts` walks it, and the types `Body` and
- * `Draft` are inferred from it, so that a message is stated once. The order of keys is the order on the wire; keys are
- * Kafka's JSON field names with a lower-case first letter. Version ranges include both ends and need not go below the
- * oldest version that the message still has.
+ * A schema is plain data. `compile.ts` generates code from it, `interpret.ts` interprets it, and the `Body` and `Draft` types
+ * are inferred from it, so each message is defined only once. Key order is wire order, and keys are Kafka's JSON field names
+ * with a lower-case first letter. Version ranges are inclusive, and need not extend below the message's oldest supported
+ * version.
  */
 
 export type ScalarKind = 'int8' | 'int16' | 'int32' | 'int64' | 'uint16' | 'uint32' | 'float64' | 'boolean' | 'uuid';
 
-/** What a value looks like on the wire, apart from versions and nullability. */
+/** A value's wire type, independent of versions and nullability. */
 export type Shape =
   | { readonly kind: ScalarKind }
   | { readonly kind: 'string' | 'bytes' | 'records' }
@@ -18,39 +18,42 @@ export type Shape =
 
 export interface StructShape {
   readonly kind: 'struct';
-  /** In wire order; the order of the tagged ones among them has no meaning. */
+  /** The fields in wire order. The position of tagged fields in this list does not matter. */
   readonly fields: readonly (readonly [name: string, field: Field])[];
 }
 
 export type VersionRange = readonly [first: number, last: number];
 export type DefaultValue = number | string | boolean | null;
 
-/** Brings the inferred types along; holds no value at run time but tells a field from a table of fields. */
+/**
+ * The key of a phantom property that carries the inferred types. At run time, its presence distinguishes a field from a
+ * `Fields` object.
+ */
 export const fieldTypes: unique symbol = Symbol('field types');
 
 /**
- * One field. `B` is its type in a decoded body, `D` in a draft to encode; `Optional` says whether a draft may leave it
- * out. All three live in the type system only.
+ * A field definition. `B` is its type in a decoded body, `D` its type in a draft to encode, and `Optional` whether a draft may
+ * omit it. All three exist only at compile time.
  */
 export interface Field<B = unknown, D = unknown, Optional extends boolean = boolean> {
   readonly [fieldTypes]: { readonly body: B; readonly draft: D; readonly optional: Optional } | null;
   readonly shape: Shape;
-  /** Versions of the message that carry the field. In others its decoded value is the default. */
+  /** The message versions that include the field. Other versions decode it as its default. */
   readonly versions: VersionRange;
-  /** Versions in which the wire can say null; `null` when it never can. */
+  /** The versions in which the field may be null, or `null` if it never may. */
   readonly nullableVersions: VersionRange | null;
-  /** Number of a tagged field (KIP-482), which is written only when it differs from its default. */
+  /** The tag of a tagged field (KIP-482), which is written only if it differs from its default. */
   readonly tag: number | null;
-  /** `undefined` stands for the implicit default of the shape: 0, '', false, no elements, a struct of defaults. */
+  /** `undefined` selects the shape's implicit default: 0, '', false, an empty array, or a struct of defaults. */
   readonly defaultValue: DefaultValue | undefined;
 }
 
-/** Fields by name, in wire order: what an object literal between braces in a table is. */
+/** A struct's fields by name, in wire order. */
 export interface Fields {
   readonly [name: string]: Field;
 }
 
-/** The last version of a range that is still open. */
+/** The upper bound of an open-ended version range. */
 export const latest = 0x7fff;
 const always: VersionRange = [0, latest];
 
@@ -61,30 +64,30 @@ function plain<B, D = B>(shape: Shape): Field<B, D, false> {
 export const int8 = plain<number>({ kind: 'int8' });
 export const int16 = plain<number>({ kind: 'int16' });
 export const int32 = plain<number>({ kind: 'int32' });
-/** A number; beyond ±2^53 it is rounded, and Java's Long.MAX_VALUE reads as 2^63 and is written back as itself. */
+/** Decoded as a number, which is rounded beyond ±2^53. Java's Long.MAX_VALUE decodes to 2^63 and is encoded back exactly. */
 export const int64 = plain<number>({ kind: 'int64' });
 export const uint16 = plain<number>({ kind: 'uint16' });
 export const uint32 = plain<number>({ kind: 'uint32' });
 export const float64 = plain<number>({ kind: 'float64' });
 export const boolean = plain<boolean>({ kind: 'boolean' });
 export const string = plain<string>({ kind: 'string' });
-/** Decoded without a copy: a view of the frame. */
+/** Decoded as a view into the frame, without copying. */
 export const bytes = plain<Uint8Array>({ kind: 'bytes' });
-/** Record batches, decoded without a copy. A draft may give them in pieces, which are written one after the other. */
+/** Record batches, decoded without copying. A draft may supply several chunks, which are concatenated. */
 export const records = plain<Uint8Array, Uint8Array | readonly Uint8Array[]>({ kind: 'records' });
-/** 128 bits in Kafka's text form of 22 characters; see `uuid.ts`. */
+/** A 128-bit id, decoded to Kafka's 22-character text form (see `uuid.ts`). */
 export const uuid = plain<string>({ kind: 'uuid' });
 
-/** How an int64 of Java's Long.MAX_VALUE reads here; Kafka uses it for "no limit" and "unknown". */
+/** The decoded value of Java's Long.MAX_VALUE, which Kafka uses for "no limit" and "unknown". */
 export const int64Max = 2 ** 63;
 export const int32Max = 0x7fff_ffff;
 
-/** One struct inside another message. */
+/** Declares a nested struct. */
 export function struct<const F extends Fields>(fields: F): Field<BodyOf<F>, DraftOf<F>, false> {
   return plain({ kind: 'struct', fields: Object.entries(fields) });
 }
 
-/** A list of scalars, of strings, or of the structs that an object literal describes. */
+/** Declares an array of scalars, strings, or structs given as an object literal. */
 export function array<const E extends Field | Fields>(
   element: E,
 ): Field<BodyOfElement<E>[], readonly DraftOfElement<E>[], false> {
@@ -95,54 +98,54 @@ function isField(element: Field | Fields): element is Field {
   return fieldTypes in element;
 }
 
-/** May be null on the wire: always, from a version on, or between two versions. */
+/** Makes a field nullable in the versions from `first` to `last`, by default all of them. */
 export function nullable<B, D, O extends boolean>(field: Field<B, D, O>, first = 0, last = latest): Field<B | null, D | null, O> {
   return { ...field, [fieldTypes]: null, nullableVersions: [first, last] };
 }
 
-/** Present in every version, and a draft may leave it out. */
+/** Gives a field a default value, so that a draft may omit it. */
 export function withDefault<B, D>(field: Field<B, D>, defaultValue: DefaultValue): Field<B, D, true> {
   return { ...field, [fieldTypes]: null, defaultValue };
 }
 
-/** Present from version `first` on. Without an explicit default the implicit one of the shape counts. */
+/** Restricts a field to version `first` and later. Without an explicit default, the shape's implicit default applies. */
 export function since<B, D>(first: number, field: Field<B, D>, defaultValue?: DefaultValue): Field<B, D, true> {
   return between([first, latest], field, defaultValue);
 }
 
-/** Present up to and including version `last`. */
+/** Restricts a field to versions up to and including `last`. */
 export function until<B, D>(last: number, field: Field<B, D>, defaultValue?: DefaultValue): Field<B, D, true> {
   return between([0, last], field, defaultValue);
 }
 
-/** Present from the first to the last of these versions. */
+/** Restricts a field to an inclusive version range. */
 export function between<B, D>(versions: VersionRange, field: Field<B, D>, defaultValue?: DefaultValue): Field<B, D, true> {
   return { ...field, [fieldTypes]: null, versions, defaultValue: defaultValue === undefined ? field.defaultValue : defaultValue };
 }
 
-/** Carried in the tagged section instead of in its place: `tagged(0, since(12, nullable(string), null))`. */
+/** Makes a field a tagged field, as in `tagged(0, since(12, nullable(string), null))`. */
 export function tagged<B, D>(tag: number, field: Field<B, D>): Field<B, D, true> {
   return { ...field, [fieldTypes]: null, tag };
 }
 
 /**
- * The first tag of fields that Kafka does not have: between our own brokers, in requests of our own client, and in answers to a
- * client that asked for them with such a field. No other client ever gets one, and Kafka's brokers pass over them.
+ * The first tag of Jackdaw's custom fields. They are used between brokers, in requests from Jackdaw's client, and in responses
+ * to a client that opted in with such a field. Other clients never receive them, and Kafka brokers ignore them.
  */
 export const ownTag = 10_000;
 
-/** What a message is apart from its fields. */
+/** A message's name, key and versions. */
 export interface MessageInfo {
-  /** Kafka's name, such as FetchRequest. It names the generated code in profiles and stack traces. */
+  /** Kafka's name for the message, such as FetchRequest. It also identifies the generated code in profiles and stack traces. */
   readonly name: string;
-  /** API key of a request or response, type number of a record that has one, else null. */
+  /** The API key of a request or response, or the type number of a record. Null if there is neither. */
   readonly key: number | null;
   readonly versions: VersionRange;
-  /** First version with compact lengths and tagged sections, or null when there is none. */
+  /** The first flexible version (compact lengths and tagged fields), or null if there is none. */
   readonly flexibleFrom: number | null;
 }
 
-/** The table of one message. */
+/** The schema of one message. */
 export interface MessageSchema<B = unknown, D = unknown> extends MessageInfo {
   readonly [fieldTypes]: { readonly body: B; readonly draft: D } | null;
   readonly shape: StructShape;
@@ -153,9 +156,9 @@ export function message<const F extends Fields>(info: MessageInfo, fields: F): M
   return { ...info, [fieldTypes]: null, shape: { kind: 'struct', fields: Object.entries(fields) } };
 }
 
-/** The decoded form of a message: every field present, whatever the version. */
+/** The decoded form of a message, in which every field is present regardless of the version. */
 export type Body<S> = S extends MessageSchema<infer B, unknown> ? B : never;
-/** The form to encode: a field that has a default, or that only some versions carry, may be left out. */
+/** The input for encoding a message. Fields that have a default, or that exist only in some versions, may be omitted. */
 export type Draft<S> = S extends MessageSchema<unknown, infer D> ? D : never;
 
 type BodyOf<F extends Fields> = { -readonly [K in keyof F]: F[K] extends Field<infer B> ? B : never };

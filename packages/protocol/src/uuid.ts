@@ -1,17 +1,17 @@
 /**
- * Kafka's 128-bit ids as text: 22 characters of unpadded base64url, the form that Kafka prints and its tools accept.
+ * Converts Kafka's 128-bit ids to and from their text form: 22 characters of unpadded base64url, as Kafka's tools use.
  *
- * Ids are strings everywhere in memory, so that they can be Map keys and be compared with `===`; they are 16 bytes
- * only on the wire and on disk. Both directions sit on the Fetch path (one id per topic), hence the tables.
+ * In memory, ids are always strings, so that they work as Map keys and with `===`. They are 16 bytes only on the wire and on
+ * disk. Both conversions use lookup tables because they run for every topic in a Fetch.
  */
 import { ProtocolError } from './protocol-error.ts';
 
 /** The id that means "none"; Kafka's `Uuid.ZERO_UUID`. */
 export const zeroUuid = 'AAAAAAAAAAAAAAAAAAAAAA';
-/** Reserved id of the metadata topic `__cluster_metadata`; Kafka's `Uuid.METADATA_TOPIC_ID`. */
+/** The reserved id of the `__cluster_metadata` topic (Kafka's `Uuid.METADATA_TOPIC_ID`). */
 export const metadataTopicUuid = 'AAAAAAAAAAAAAAAAAAAAAQ';
 
-/** Size of an id on the wire, in bytes. */
+/** The encoded size of an id. */
 export const uuidBytes = 16;
 const textLength = 22;
 const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
@@ -25,7 +25,7 @@ function buildValueTable(): Uint8Array {
   return table;
 }
 
-/** The text of the 16 bytes at `position`. The caller has checked that they are there. */
+/** Returns the text form of the id at `position`. The caller must ensure that 16 bytes are available. */
 export function uuidFromBytes(bytes: Uint8Array, position: number): string {
   if (isZero(bytes, position)) return zeroUuid;
   const codes: number[] = [];
@@ -49,7 +49,7 @@ function isZero(bytes: Uint8Array, position: number): boolean {
   return true;
 }
 
-/** Writes the 16 bytes of `text` at `position`; throws ProtocolError when it is not such an id. */
+/** Writes the id's 16 bytes at `position`. Throws ProtocolError if `text` is not a valid id. */
 export function uuidToBytes(text: string, bytes: Uint8Array, position: number): void {
   if (typeof text !== 'string' || text.length !== textLength) throw new ProtocolError(`not a uuid: ${String(text)}`);
   let at = position;
@@ -67,7 +67,7 @@ export function uuidToBytes(text: string, bytes: Uint8Array, position: number): 
   const a = sextet(text, 20);
   const b = sextet(text, 21);
   bytes[at] = (a << 2) | (b >> 4);
-  // A sextet fits six bits; the marker of a foreign character does not.
+  // Valid sextets are at most 63, while the marker for an invalid character is larger.
   if ((invalid | a | b) > 63) throw new ProtocolError(`not a uuid: ${text}`);
 }
 
@@ -76,13 +76,13 @@ function sextet(text: string, index: number): number {
   return code < 128 ? (valueOf[code] as number) : notInAlphabet;
 }
 
-/** The id made of these 16 bytes, for instance random ones. */
+/** Creates an id from exactly 16 bytes, such as random ones. */
 export function uuidOf(bytes: Uint8Array): string {
   if (bytes.length !== uuidBytes) throw new ProtocolError(`a uuid has ${uuidBytes} bytes, not ${bytes.length}`);
   return uuidFromBytes(bytes, 0);
 }
 
-/** Whether `text` is an id in Kafka's text form, whose spare low bits are zero. */
+/** Whether `text` is an id in Kafka's canonical text form, in which the unused low bits are zero. */
 export function isUuid(text: string): boolean {
   if (text.length !== textLength) return false;
   for (let i = 0; i < textLength; i++) if (sextet(text, i) === notInAlphabet) return false;

@@ -1,29 +1,32 @@
 /**
- * Collects an encoded message: small fields in one growing buffer, large byte fields by reference.
+ * Encodes a message, copying small fields into a growing buffer and keeping large byte fields by reference.
  *
- * A Fetch response is a few hundred bytes of fields around megabytes of batches that are already in memory. Copying
- * those would cost more than everything else in the response, so from `referenceBytes` on they become chunks of their
- * own and the socket gathers them (`writev`). Small fields of many messages share a slab, as Node's own buffers do.
+ * A Fetch response is a few hundred bytes of fields around megabytes of batches that are already in memory. Copying those would
+ * dominate the cost, so fields of `referenceBytes` or more become separate chunks for a vectored write (`writev`). The small
+ * fields of many messages share a slab, like Node's pooled buffers.
  */
 import { utf8Encode } from '@jackdaw/base';
 import { ProtocolError } from './protocol-error.ts';
 import { maxStringBytes } from './reader.ts';
 import { uuidBytes, uuidToBytes } from './uuid.ts';
 
-/** Byte fields of this size or more are not copied: below, the copy is cheaper than one more chunk. */
+/** Byte fields of at least this size are not copied. For smaller ones, a copy is cheaper than an extra chunk. */
 export const referenceBytes = 16_384;
-/** Size of a slab. What is handed out by `takeChunks` keeps its slab alive, so it must not be much larger than a message. */
+/**
+ * The default slab size. Chunks from `takeChunks` keep their slab alive, so it should not be much larger than a typical
+ * message.
+ */
 const defaultSlabBytes = 65_536;
-/** A step of a long message writes so much, which takes a millisecond or two. */
+/** The number of bytes written per step of incremental encoding, which takes a millisecond or two. */
 const pieceBytes = 131_072;
-/** With less than this left, the next message begins in a new slab rather than being moved to one half-way. */
+/** If less space than this remains, the next message starts in a new slab, to avoid moving it midway. */
 const minSlabRestBytes = 2_048;
-/** Most bytes of a message, chunks included: lengths are int32. */
+/** The maximum message size, including referenced chunks. Lengths on the wire are int32. */
 export const maxMessageBytes = 0x7fff_ffff;
 const two32 = 0x1_0000_0000;
 const two63 = 2 ** 63;
 
-/** A list and where its bytes are. */
+/** The most recently written array and the location of its encoded bytes. */
 interface WrittenList {
   readonly elements: unknown;
   readonly write: unknown;
@@ -32,28 +35,28 @@ interface WrittenList {
   readonly end: number;
 }
 
-/** A run of bytes to insert before the small byte at `position`, counted from the start of the message. */
+/** An uncopied byte field, to be inserted at `position` in the message's copied bytes. */
 interface Reference {
   readonly position: number;
   readonly bytes: Uint8Array;
 }
 
-/** Thrown when a message has more small bytes than `mostSmallBytes`. */
+/** Thrown when the copied bytes of a message exceed the writer's limit. */
 export const tooLong = new Error('message longer than its writer may write in one go');
 
 export class Writer {
-  /** Big-endian access to the slab; replaced whenever the message moves to another, so fetch it after `reserve`. */
+  /** A view of the current slab. It is replaced when the message moves to a new slab, so read it after calling `reserve`. */
   view: DataView;
   #slab: Uint8Array;
-  /** Where the message begins. Bytes before it may belong to whoever received an earlier message. */
+  /** The start of the current message in the slab. Earlier bytes may still be in use as chunks of previous messages. */
   #start = 0;
-  /** Next byte of the slab to write. */
+  /** The slab index of the next byte to write. */
   #position = 0;
   #references: Reference[] = [];
   #referencedBytes = 0;
-  /** Tagged fields around the current one; inside them everything is copied, for their size must be known. */
+  /** The nesting depth of tagged fields. Inside one, all bytes are copied, because its size must be computed. */
   #tagDepth = 0;
-  /** Small bytes, those that are copied, before `tooLong` is thrown; looked at when the slab is full. */
+  /** The limit on copied bytes, beyond which `tooLong` is thrown. It is checked only when the slab must grow. */
   mostSmallBytes = maxMessageBytes;
   readonly #slabBytes: number;
   #lastList: WrittenList | null = null;
@@ -64,7 +67,7 @@ export class Writer {
     this.view = new DataView(this.#slab.buffer);
   }
 
-  /** Begins a new message. One that was not handed out as chunks is overwritten. */
+  /** Starts a new message, discarding the current one unless it was taken with `takeChunks`. */
   reset(): void {
     this.#position = this.#start;
     this.#tagDepth = 0;
@@ -75,19 +78,19 @@ export class Writer {
     if (length > this.#slabBytes || length - this.#start < minSlabRestBytes) this.#moveTo(this.#slabBytes);
   }
 
-  /** Bytes written so far, referenced ones included. */
+  /** The number of bytes written so far, including referenced chunks. */
   get size(): number {
     return this.#position - this.#start + this.#referencedBytes;
   }
 
-  /** Whether it is time to take the chunks of a message that is written in steps. */
+  /** Whether enough has been written that an incremental encoder should yield and take the chunks. */
   get hasPiece(): boolean {
     return this.#position - this.#start >= pieceBytes;
   }
 
   /**
-   * Makes room for `size` bytes and returns where they begin in `view`. That holds only until the next call, which may
-   * move the message.
+   * Reserves `size` bytes and returns their position in `view`. The position is valid only until the next call, which may move
+   * the message.
    */
   reserve(size: number): number {
     if (this.#position + size > this.#slab.length) this.#grow(size);
@@ -96,7 +99,7 @@ export class Writer {
     return position;
   }
 
-  /** The message as one array of bytes, a copy. */
+  /** Returns a copy of the message as a single byte array. */
   toBytes(): Uint8Array {
     const small = this.#slab.subarray(this.#start, this.#position);
     if (this.#references.length === 0) return small.slice();
@@ -110,8 +113,8 @@ export class Writer {
   }
 
   /**
-   * Hands the message out in pieces, in order, and begins a new one: views of the slab, and the referenced bytes
-   * themselves. For messages that are soon sent and forgotten; to keep one, copy it with `toBytes`.
+   * Returns the message as a list of slab views and referenced byte fields, and starts a new message. Meant for messages that
+   * are sent right away; use `toBytes` for one that must be retained.
    */
   takeChunks(): Uint8Array[] {
     const chunks = this.#interleaved(this.#slab.subarray(this.#start, this.#position));
@@ -152,7 +155,7 @@ export class Writer {
     this.setInt64(this.reserve(8), value);
   }
 
-  /** Into reserved bytes; what lies outside a Java long becomes its nearest end, so 2^63 is Long.MAX_VALUE again. */
+  /** Writes an int64 into reserved bytes, clamped to the range of a Java long. 2^63 therefore becomes Long.MAX_VALUE. */
   setInt64(position: number, value: number): void {
     if (value >= two63) {
       this.view.setUint32(position, 0x7fff_ffff);
@@ -252,14 +255,14 @@ export class Writer {
     else this.compactByteString(bytes);
   }
 
-  /** Writes how many elements follow, and returns that number. */
+  /** Writes an array's length and returns it. */
   count(elements: readonly unknown[]): number {
     const { length } = expectPresent(elements);
     this.int32(length);
     return length;
   }
 
-  /** As `count`, and -1 for null. */
+  /** Like `count`, but writes and returns -1 for null. */
   nullableCount(elements: readonly unknown[] | null): number {
     if (elements !== null) return this.count(elements);
     this.int32(-1);
@@ -279,8 +282,8 @@ export class Writer {
   }
 
   /**
-   * Calls `write`, or copies what it wrote the last time when that was the same list: ten thousand topics may have the same
-   * settings. For messages that are written in steps, whose bytes stay as they are.
+   * Calls `write`, or copies its previous output if the array is the same object as last time, as when ten thousand topics
+   * share their configs. Used only in incremental encoding, where written bytes are never modified.
    */
   list<T>(elements: T, write: (writer: Writer, elements: T) => void): void {
     const last = this.#lastList;
@@ -296,7 +299,7 @@ export class Writer {
     this.#lastList = isCopied ? { elements, write, ...place } : null;
   }
 
-  /** Writes number and a place for the size of a tagged field; what it returns is for `endTag`. */
+  /** Writes a tagged field's tag and a placeholder for its size. Pass the result to `endTag`. */
   beginTag(tag: number): number {
     this.unsignedVarint(tag);
     this.#tagDepth++;
@@ -304,7 +307,10 @@ export class Writer {
     return this.#position - this.#start;
   }
 
-  /** Fills in the size of the tagged field whose content began at `begin`, and makes room if it needs more bytes. */
+  /**
+   * Writes the size of the tagged field whose content starts at `begin`, shifting the content if the size needs more than one
+   * byte.
+   */
   endTag(begin: number): void {
     this.#tagDepth--;
     const size = this.#position - this.#start - begin;
@@ -328,7 +334,7 @@ export class Writer {
     this.#slab[position] = value;
   }
 
-  /** Copies ASCII text behind `prefix` reserved bytes; writes nothing and says false when there is another character. */
+  /** Writes ASCII text after `prefix` reserved bytes. If the text is not ASCII, writes nothing and returns false. */
   #ascii(text: string, prefix: number): boolean {
     const { length } = text;
     const start = this.reserve(prefix + length);

@@ -1,5 +1,5 @@
 /**
- * The registry of APIs, with the exceptions that history made.
+ * Tests the API registry, including its historical exceptions.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

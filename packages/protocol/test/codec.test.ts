@@ -1,5 +1,5 @@
 /**
- * Every message in every version through the compiled and the interpreted codec.
+ * Tests every version of every message with both the compiled and the interpreted codec.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -242,7 +242,7 @@ test('a message that is written in steps has the same bytes, whatever lists it h
   }
 });
 
-/** The same with a hundred times as many elements in its own lists. */
+/** Returns a copy of the draft with each top-level array repeated a hundred times. */
 function lengthened(draft: Record<string, unknown>): Record<string, unknown> {
   const repeated = ([key, value]: [string, unknown]): [string, unknown] =>
     Array.isArray(value) ? [key, Array.from({ length: 100 }, () => value as unknown[]).flat()] : [key, value];

@@ -1,5 +1,5 @@
 /**
- * The table of error codes.
+ * Tests the error code table.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

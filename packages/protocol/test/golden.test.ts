@@ -1,10 +1,9 @@
 /**
- * Bytes that others wrote: Kafka's own serializers, and request frames of two JavaScript clients.
+ * Compares the codecs with bytes produced by Kafka's serializers and by two JavaScript clients.
  *
- * `testdata/golden-messages.json` was written by Kafka's generated message classes from random values, for each message in
- * its oldest, first flexible and newest version;
- * `node dist/test/peer/golden/main.js` adds what a new table needs. The frames below come from the encoders of kafkajs 2.2.4 and
- * @platformatic/kafka 1.35.
+ * `testdata/golden-messages.json` was written by Kafka's generated message classes from random values, for the oldest, first
+ * flexible and latest version of each message. `node dist/test/peer/golden/main.js` adds entries for new schemas. The frames in
+ * this file come from kafkajs 2.2.4 and @platformatic/kafka 1.35.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -40,7 +39,7 @@ test("every message is read from, and written as, the bytes of Kafka's own seria
   assert.equal(new Set(golden.map(({ name }) => name)).size, allSchemas.length);
 });
 
-/** Ours, which Kafka does not know, wherever they stand. */
+/** Recursively removes Jackdaw's custom tagged fields, which Kafka does not have. */
 function withoutOwnFields(shape: Shape, value: unknown): unknown {
   if (shape.kind === 'array' && Array.isArray(value)) return value.map((one) => withoutOwnFields(shape.element, one));
   if (shape.kind !== 'struct' || value === null) return value;
@@ -53,7 +52,7 @@ function withoutOwnFields(shape: Shape, value: unknown): unknown {
   );
 }
 
-/** A body as JSON carries it: bytes become text. */
+/** Converts a body to its JSON form, with byte fields as base64 strings. */
 function printable(body: unknown): unknown {
   const text = JSON.stringify(body, (_, value: unknown) =>
     value instanceof Uint8Array ? `base64:${Buffer.from(value).toString('base64')}` : value,

@@ -1,5 +1,5 @@
 /**
- * Request and response headers of every API, and whole frames.
+ * Tests the request and response headers of every API, and complete frames.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

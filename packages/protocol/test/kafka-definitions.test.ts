@@ -1,8 +1,8 @@
 /**
- * Compares every table, field by field, with Kafka's own message definitions.
+ * Compares every schema with Kafka's own message definitions, field by field.
  *
- * The definitions are in Kafka's jars. Where nobody has fetched those (test/clients/java/run.sh does, and CLIENTS_KAFKA_LIBS
- * names a place that has them), the test says so loudly and counts as skipped.
+ * The definitions come from Kafka's jars, which test/clients/java/run.sh downloads and CLIENTS_KAFKA_LIBS can point to. Without
+ * them, the test prints a notice and is skipped.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -15,7 +15,7 @@ const absent = `SKIPPED: no table was compared with Kafka's message definitions:
 if (directory === null) console.log(absent);
 const options = { skip: directory === null ? absent : false };
 
-/** First versions that Kafka 4 has dropped and Jackdaw serves; golden.test.ts compares them with the bytes of Kafka 3.9. */
+/** The minimum versions that Jackdaw still serves although Kafka 4 removed them. golden.test.ts checks them against Kafka 3.9. */
 const keptFrom: ReadonlyMap<string, number> = new Map([
   ['ListOffsets', 0],
   ['OffsetCommit', 0],

@@ -1,5 +1,5 @@
 /**
- * The reads whose lengths a peer chooses.
+ * Tests the Reader's handling of lengths supplied by the peer.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

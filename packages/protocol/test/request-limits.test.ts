@@ -1,4 +1,4 @@
-/** The limits on the elements of a request and on the size of a response. */
+/** Tests the limits on the number of elements in a request and on the size of a response. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {

@@ -1,9 +1,9 @@
 /**
- * Produce (api key 0): append record batches to partitions. Versions 3-13, flexible from 9.
+ * Produce (api key 0): appends record batches to partitions. Versions 3-13, flexible from 9.
  *
- * 3 is the oldest that carries message format v2 and the transactional id; 0-2 are advertised for a librdkafka bug
- * (KAFKA-18659) and refused. 5 answers logStartOffset, 7 allows zstd, 8 answers recordErrors (KIP-467), 10 answers the new
- * leader when it has moved (KIP-951), 12 adds partitions to the transaction by itself (KIP-890), 13 names topics by id.
+ * v3 is the oldest version with message format v2 and the transactional id. v0-2 are advertised to work around a librdkafka bug
+ * (KAFKA-18659), but rejected. v5 returns logStartOffset, v7 allows zstd, v8 returns recordErrors (KIP-467), v10 returns the
+ * new leader (KIP-951), v12 implicitly adds partitions to the transaction (KIP-890), and v13 identifies topics by id.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -28,7 +28,7 @@ export const produceRequest = message(
   { name: 'ProduceRequest', key: 0, versions: [3, 13], flexibleFrom: 9 },
   {
     transactionalId: withDefault(nullable(string), null),
-    /** 0 none, 1 the leader, -1 all in-sync replicas. */
+    /** 0 requires no acknowledgement, 1 the leader's, and -1 that of all in-sync replicas. */
     acks: int16,
     timeoutMs: int32,
     topicData: array({
@@ -54,7 +54,7 @@ export const produceResponse = message(
         index: int32,
         errorCode: int16,
         baseOffset: int64,
-        /** -1 unless the topic stamps records at append time. */
+        /** -1 unless the topic uses LogAppendTime. */
         logAppendTimeMs: withDefault(int64, -1),
         logStartOffset: since(5, int64, -1),
         recordErrors: since(
@@ -78,7 +78,7 @@ export const produceResponse = message(
       }),
     }),
     throttleTimeMs: withDefault(int32, 0),
-    /** The leaders that `currentLeader` names. */
+    /** The endpoints of the brokers referenced by `currentLeader`. */
     nodeEndpoints: tagged(
       0,
       since(
@@ -97,7 +97,6 @@ export type ProduceResponse = Body<typeof produceResponse>;
 export type ProduceResponseDraft = Draft<typeof produceResponse>;
 
 export const produceApi = api({ name: 'Produce', key: 0 }, [produceRequest, produceResponse], {
-  // Kafka says that it has 0 to 2, which it refuses, because librdkafka takes their absence for the absence of compression
-  // codecs (KAFKA-18659).
+  // Like Kafka, advertise v0-2 but reject them. Without them, librdkafka assumes that compression is unsupported (KAFKA-18659).
   advertisedMinVersion: 0,
 });

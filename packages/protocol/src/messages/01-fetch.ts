@@ -1,10 +1,11 @@
 /**
- * Fetch (api key 1): read record batches of partitions. Versions 4-18, flexible from 12.
+ * Fetch (api key 1): reads record batches from partitions. Versions 4-18, flexible from 12.
  *
- * 4 is the oldest with transactional reads. 5 adds logStartOffset, 7 incremental sessions (KIP-227), 9 the leader epoch
- * check (KIP-320), 11 rack ids (KIP-392), 12 divergence detection (KIP-595), 13 topic ids, 15 the replica's epoch (KIP-903),
- * 16 node endpoints (KIP-951), 17 directory ids (KIP-853), 18 the follower's high watermark (KIP-1166).
- * Consumers send it; our followers do not: replication between brokers is gRPC.
+ * v4 is the oldest version with transactional reads. v5 adds logStartOffset, v7 incremental fetch sessions (KIP-227), v9 the
+ * leader epoch check (KIP-320), v11 rack ids (KIP-392), v12 divergence detection (KIP-595), v13 topic ids, v15 the replica
+ * epoch (KIP-903), v16 node endpoints (KIP-951), v17 directory ids (KIP-853), and v18 the follower's high watermark (KIP-1166).
+ *
+ * Jackdaw's followers do not use this API, because they replicate over gRPC.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -48,9 +49,9 @@ export const fetchRequest = message(
     maxWaitMs: int32,
     minBytes: int32,
     maxBytes: withDefault(int32, int32Max),
-    /** 0 reads everything below the high watermark, 1 only below the last stable offset. */
+    /** 0 (read_uncommitted) reads up to the high watermark, and 1 (read_committed) up to the last stable offset. */
     isolationLevel: withDefault(int8, 0),
-    /** 0 with epoch -1 is a full fetch outside of any session. */
+    /** Session id 0 with epoch -1 requests a full fetch without a session. */
     sessionId: since(7, int32, 0),
     sessionEpoch: since(7, int32, -1),
     topics: array({
@@ -76,7 +77,7 @@ export const fetchRequest = message(
       }),
     ),
     rackId: since(11, string, ''),
-    /** Jackdaw's own, for mirrors: also the records that wait for their topic's delay. */
+    /** A Jackdaw extension for mirrors: also return records that the topic's delay still hides from consumers. */
     withDelayed: tagged(ownTag, since(12, boolean, false)),
   },
 );
@@ -96,7 +97,7 @@ export const fetchResponse = message(
         partitionIndex: int32,
         errorCode: int16,
         highWatermark: int64,
-        /** -1 where it is unknown, as on errors. */
+        /** -1 if unknown, for example on an error. */
         lastStableOffset: withDefault(int64, -1),
         logStartOffset: since(5, int64, -1),
         divergingEpoch: tagged(
@@ -135,7 +136,7 @@ export const fetchResponse = message(
             firstOffset: int64,
           }),
         ),
-        /** The replica to read from instead, -1 for this one (KIP-392). */
+        /** The replica that the consumer should fetch from instead, or -1 to keep using this broker (KIP-392). */
         preferredReadReplica: since(11, int32, -1),
         records: nullable(records),
       }),

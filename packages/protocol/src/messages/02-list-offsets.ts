@@ -1,9 +1,9 @@
 /**
- * ListOffsets (api key 2): find offsets by timestamp. Versions 0-11, flexible from 6.
+ * ListOffsets (api key 2): looks up offsets by timestamp. Versions 0-11, flexible from 6.
  *
- * Negative timestamps have meanings: -1 latest, -2 earliest, -3 (since 7) of the largest timestamp, -4 (8) earliest on local
- * disk, -5 (9) last tiered, -6 (11) earliest pending upload. 2 adds the isolation level, 4 leader epochs. 0 answers a list of
- * offsets at which segments begin; Kafka dropped it in 4.0, librdkafka before 1.8 knows no other.
+ * Negative timestamps are special: -1 latest, -2 earliest, -3 max timestamp (v7), -4 earliest local (v8), -5 latest tiered
+ * (v9), and -6 earliest pending upload (v11). v2 adds the isolation level and v4 leader epochs. v0 returns a list of segment
+ * base offsets. Kafka removed v0 in 4.0, but librdkafka before 1.8 supports no other version.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -24,7 +24,7 @@ export const listOffsetsRequest = message(
       }),
     }),
     timeoutMs: since(10, int32),
-    /** Jackdaw's own, as in Fetch. */
+    /** A Jackdaw extension for mirrors: include records that the topic's delay still hides from consumers. */
     withDelayed: tagged(ownTag, since(6, boolean, false)),
   },
 );
@@ -40,7 +40,7 @@ export const listOffsetsResponse = message(
       partitions: array({
         partitionIndex: int32,
         errorCode: int16,
-        /** Descending. */
+        /** The v0 result, in descending order. */
         oldStyleOffsets: until(0, array(int64)),
         timestamp: since(1, int64, -1),
         offset: since(1, int64, -1),

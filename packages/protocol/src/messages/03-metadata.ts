@@ -1,9 +1,9 @@
 /**
- * Metadata (api key 3): brokers, topics, partitions and their leaders. Versions 0-13, flexible from 9.
+ * Metadata (api key 3): describes brokers, topics, partitions and their leaders. Versions 0-13, flexible from 9.
  *
- * No topics asked for means all of them in version 0; from 1 on that is null, and an empty list means none. 4 lets the client
- * forbid automatic creation, 5 answers offline replicas, 7 leader epochs, 8 authorised operations, 10 topic ids, 12 allows to
- * ask by topic id alone, 13 answers a top-level error code.
+ * In v0, an empty topic list requests all topics. From v1, null requests all and an empty list none. v4 lets the client disable
+ * auto-creation, v5 returns offline replicas, v7 leader epochs, v8 authorized operations, and v10 topic ids. v12 allows lookup
+ * by topic id alone, and v13 adds a top-level error code.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,9 +1,9 @@
 /**
- * OffsetCommit (api key 8): store the positions of a group. Versions 0-10, flexible from 8.
+ * OffsetCommit (api key 8): commits a group's offsets. Versions 0-10, flexible from 8.
  *
- * 1 adds the member and carries the time of the commit, 2-4 a retention time, both dropped since. 6 adds the leader epoch of
- * the last record read, 7 static members (KIP-345), 9 is the first that KIP-848 consumer groups use (the generation field is
- * then the member epoch), 10 names topics by id. Kafka dropped 0 and 1 in 4.0.
+ * v1 adds the member id. Only v1 has a commit timestamp, and only v2-4 have a retention time. v6 adds the leader epoch of the
+ * last consumed record, and v7 static members (KIP-345). v9 is the first version for KIP-848 consumer groups, where the
+ * generation field holds the member epoch. v10 identifies topics by id. Kafka removed v0 and v1 in 4.0.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -13,7 +13,7 @@ export const offsetCommitRequest = message(
   { name: 'OffsetCommitRequest', key: 8, versions: [0, 10], flexibleFrom: 8 },
   {
     groupId: string,
-    /** -1 for a commit outside of group management. */
+    /** -1 for a commit from a consumer that does not use group management. */
     generationIdOrMemberEpoch: since(1, int32, -1),
     memberId: since(1, string),
     groupInstanceId: since(7, nullable(string), null),
@@ -25,7 +25,7 @@ export const offsetCommitRequest = message(
         partitionIndex: int32,
         committedOffset: int64,
         committedLeaderEpoch: since(6, int32, -1),
-        /** −1: now. */
+        /** -1 means the broker's current time. */
         commitTimestamp: between([1, 1], int64, -1),
         committedMetadata: nullable(string),
       }),

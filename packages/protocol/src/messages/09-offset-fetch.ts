@@ -1,9 +1,9 @@
 /**
- * OffsetFetch (api key 9): the stored positions of groups. Versions 0-10, flexible from 6.
+ * OffsetFetch (api key 9): returns groups' committed offsets. Versions 0-10, flexible from 6.
  *
- * 2 answers a group error code and takes null for "all topics", 5 answers leader epochs, 7 can wait for transactions
- * (requireStable, KIP-447), 8 asks for many groups at once in place of one, 9 adds member id and epoch (KIP-848), 10 names
- * topics by id. Kafka dropped 0 in 4.0.
+ * v2 adds a group-level error code and accepts null for all topics, v5 returns leader epochs, v7 adds requireStable for pending
+ * transactions (KIP-447), v8 batches multiple groups, v9 adds the member id and epoch (KIP-848), and v10 identifies topics by
+ * id. Kafka removed v0 in 4.0.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,8 +1,8 @@
 /**
- * FindCoordinator (api key 10): which broker coordinates a group or transaction. Versions 0-6, flexible from 3.
+ * FindCoordinator (api key 10): finds the coordinator of a group or transaction. Versions 0-6, flexible from 3.
  *
- * 1 adds the key type (0 group, 1 transaction, 2 share group), 4 asks for many keys at once in place of one (KIP-699),
- * 5 may answer TRANSACTION_ABORTABLE, 6 knows share groups (KIP-932).
+ * v1 adds the key type, v4 batches multiple keys (KIP-699), v5 may return TRANSACTION_ABORTABLE, and v6 supports share groups
+ * (KIP-932).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -12,7 +12,7 @@ export const findCoordinatorRequest = message(
   { name: 'FindCoordinatorRequest', key: 10, versions: [0, 6], flexibleFrom: 3 },
   {
     key: until(3, string),
-    /** 0 group, 1 transactional id, 2 share group partition. */
+    /** 0 for a group, 1 for a transactional id, 2 for a share partition. */
     keyType: since(1, int8, 0),
     coordinatorKeys: since(4, array(string)),
   },

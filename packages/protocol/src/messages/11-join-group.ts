@@ -1,9 +1,9 @@
 /**
- * JoinGroup (api key 11): enter a classic group and its rebalance. Versions 0-9, flexible from 6.
+ * JoinGroup (api key 11): joins a classic group and takes part in its rebalance. Versions 0-9, flexible from 6.
  *
- * 1 separates rebalance and session timeouts. From 4 on a new member is first told its id and asks again (KIP-394). 5 adds
- * static members (KIP-345), 7 answers the protocol type (KIP-559), 8 gives a reason (KIP-800), 9 can tell the leader to skip
- * the assignment (KIP-814).
+ * v1 separates the rebalance and session timeouts. From v4, a new member first receives its id and then joins again (KIP-394).
+ * v5 adds static members (KIP-345), v7 returns the protocol type (KIP-559), v8 adds a reason (KIP-800), and v9 can instruct the
+ * leader to skip the assignment (KIP-814).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -15,7 +15,7 @@ export const joinGroupRequest = message(
     groupId: string,
     sessionTimeoutMs: int32,
     rebalanceTimeoutMs: since(1, int32, -1),
-    /** Empty until the coordinator has given one. */
+    /** Empty until the coordinator has assigned a member id. */
     memberId: string,
     groupInstanceId: since(5, nullable(string), null),
     protocolType: string,

@@ -1,8 +1,8 @@
 /**
- * Heartbeat (api key 12): a member of a classic group is alive. Versions 0-4, flexible from 4.
+ * Heartbeat (api key 12): keeps a classic group member's session alive. Versions 0-4, flexible from 4.
  *
- * 1 answers the throttle time, 3 adds static members (KIP-345). REBALANCE_IN_PROGRESS in the answer tells the member to join
- * again.
+ * v1 returns the throttle time, and v3 adds static members (KIP-345). A REBALANCE_IN_PROGRESS response means that the member
+ * must rejoin.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

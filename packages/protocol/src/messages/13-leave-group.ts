@@ -1,7 +1,7 @@
 /**
- * LeaveGroup (api key 13): members leave a classic group. Versions 0-5, flexible from 4.
+ * LeaveGroup (api key 13): removes members from a classic group. Versions 0-5, flexible from 4.
  *
- * 3 replaces the single member by a list, so that an administrator can remove static members; 5 adds a reason (KIP-800).
+ * v3 replaces the single member with a list, so that an administrator can remove static members. v5 adds a reason (KIP-800).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,8 +1,8 @@
 /**
- * SyncGroup (api key 14): hand out the assignment of a classic group. Versions 0-5, flexible from 4.
+ * SyncGroup (api key 14): distributes a classic group's assignment. Versions 0-5, flexible from 4.
  *
- * The leader sends all assignments, the others none; every member is answered its own. 3 adds static members, 5 checks the
- * protocol type and name (KIP-559).
+ * Only the group leader sends assignments, and each member receives its own in the response. v3 adds static members, and v5
+ * checks the protocol type and name (KIP-559).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

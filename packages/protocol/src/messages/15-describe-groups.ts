@@ -1,8 +1,8 @@
 /**
- * DescribeGroups (api key 15): state and members of classic groups. Versions 0-6, flexible from 5.
+ * DescribeGroups (api key 15): describes the state and members of classic groups. Versions 0-6, flexible from 5.
  *
- * 3 answers authorised operations, 4 static members, 6 answers GROUP_ID_NOT_FOUND for an unknown group in place of the state
- * "Dead" (KIP-1043).
+ * v3 returns authorized operations and v4 static members. For an unknown group, v6 returns GROUP_ID_NOT_FOUND instead of the
+ * state "Dead" (KIP-1043).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

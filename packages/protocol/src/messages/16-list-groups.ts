@@ -1,7 +1,7 @@
 /**
- * ListGroups (api key 16): groups that a broker coordinates. Versions 0-5, flexible from 3.
+ * ListGroups (api key 16): lists the groups that a broker coordinates. Versions 0-5, flexible from 3.
  *
- * 4 filters by state (KIP-518), 5 by type (KIP-848).
+ * v4 adds a state filter (KIP-518), and v5 a type filter (KIP-848).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,8 +1,8 @@
 /**
- * SaslHandshake (api key 17): choose the SASL mechanism. Versions 0-1, never flexible.
+ * SaslHandshake (api key 17): selects the SASL mechanism. Versions 0-1, never flexible.
  *
- * After version 0 the tokens follow as bare frames, after version 1 inside SaslAuthenticate requests. The version cannot grow:
- * old clients negotiate it wrongly (KAFKA-9577).
+ * After a v0 handshake, SASL tokens are sent as raw frames; after v1, in SaslAuthenticate requests. No further versions can be
+ * added, because old clients negotiate this API incorrectly (KAFKA-9577).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

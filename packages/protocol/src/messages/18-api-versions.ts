@@ -1,9 +1,9 @@
 /**
- * ApiVersions (api key 18): which versions of which APIs the broker speaks. Versions 0-5, flexible from 3.
+ * ApiVersions (api key 18): lists the APIs and versions that the broker supports. Versions 0-5, flexible from 3.
  *
- * The response header is always version 0, and a request of an unknown version is answered with a version 0 body and error
- * 35, or a client could not read it. 3 adds the client's software name and features (KIP-511, KIP-584), 4 allows a feature's
- * minimum to be 0 (KAFKA-17011), 5 says which node of which cluster the client means to speak to (KIP-1242).
+ * So that any client can parse the response, its header is always version 0, and an unsupported request version gets a v0 body
+ * with error 35. v3 adds the client software name and features (KIP-511, KIP-584), v4 allows a minimum feature level of 0
+ * (KAFKA-17011), and v5 adds the cluster and node that the client expects to reach (KIP-1242).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -14,7 +14,7 @@ export const apiVersionsRequest = message(
   {
     clientSoftwareName: since(3, string),
     clientSoftwareVersion: since(3, string),
-    /** Both are given, or neither: null and −1. */
+    /** The expected cluster id. It is set together with `nodeId`; otherwise they are null and -1. */
     clusterId: since(5, nullable(string), null),
     nodeId: since(5, int32, -1),
   },
@@ -43,7 +43,7 @@ export const apiVersionsResponse = message(
         }),
       ),
     ),
-    /** Metadata offset at which the features were read; -1 is unknown. */
+    /** The metadata offset at which the features were read, or -1 if unknown. */
     finalizedFeaturesEpoch: tagged(1, since(3, int64, -1)),
     finalizedFeatures: tagged(
       2,

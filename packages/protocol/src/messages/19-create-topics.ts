@@ -1,8 +1,8 @@
 /**
- * CreateTopics (api key 19): create topics. Versions 2-7, flexible from 5.
+ * CreateTopics (api key 19): creates topics. Versions 2-7, flexible from 5.
  *
- * 4 lets partitions and replication factor be -1, the broker's default (KIP-464). 5 answers the topic's configuration
- * (KIP-525), 6 may answer THROTTLING_QUOTA_EXCEEDED, 7 answers the topic id.
+ * v4 accepts -1 as the partition count or replication factor to use the broker's default (KIP-464). v5 returns the topic's
+ * configs (KIP-525), v6 may return THROTTLING_QUOTA_EXCEEDED, and v7 returns the topic id.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -13,9 +13,9 @@ export const createTopicsRequest = message(
   {
     topics: array({
       name: string,
-      /** -1 for the broker's default, and beside `assignments`. */
+      /** -1 to use the broker's default, or if `assignments` is given. */
       numPartitions: int32,
-      /** As `numPartitions`. */
+      /** -1 to use the broker's default, or if `assignments` is given. */
       replicationFactor: int16,
       assignments: array({
         partitionIndex: int32,

@@ -1,7 +1,7 @@
 /**
- * DeleteTopics (api key 20): delete topics. Versions 1-6, flexible from 4.
+ * DeleteTopics (api key 20): deletes topics. Versions 1-6, flexible from 4.
  *
- * 3 may answer TOPIC_DELETION_DISABLED, 5 answers messages, 6 replaces the names by pairs of name or topic id.
+ * v3 may return TOPIC_DELETION_DISABLED, v5 returns error messages, and v6 identifies each topic by name or by id.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

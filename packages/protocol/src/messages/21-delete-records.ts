@@ -1,7 +1,7 @@
 /**
- * DeleteRecords (api key 21): raise the start of partitions. Versions 0-2, flexible from 2.
+ * DeleteRecords (api key 21): advances the log start offset of partitions. Versions 0-2, flexible from 2.
  *
- * An offset of -1 stands for the high watermark.
+ * An offset of -1 means the high watermark.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,8 +1,8 @@
 /**
- * InitProducerId (api key 22): a producer id for idempotence or transactions. Versions 0-6, flexible from 2.
+ * InitProducerId (api key 22): obtains a producer id for idempotent or transactional writes. Versions 0-6, flexible from 2.
  *
- * 3 lets a producer resume with the id and epoch it has (KIP-360), 4 may answer PRODUCER_FENCED, 5 TRANSACTION_ABORTABLE.
- * 6 (two-phase commit, KIP-939) is unstable in Kafka 4.4 and not offered.
+ * v3 lets a producer resume with its current id and epoch (KIP-360). v4 may return PRODUCER_FENCED, and v5
+ * TRANSACTION_ABORTABLE. v6 (two-phase commit, KIP-939) is unstable in Kafka 4.4 and is not advertised.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -37,6 +37,6 @@ export type InitProducerIdResponse = Body<typeof initProducerIdResponse>;
 export type InitProducerIdResponseDraft = Draft<typeof initProducerIdResponse>;
 
 export const initProducerIdApi = api({ name: 'InitProducerId', key: 22 }, [initProducerIdRequest, initProducerIdResponse], {
-  // 6 is two-phase commit (KIP-939), which is not stable.
+  // v6 adds two-phase commit (KIP-939) and is still unstable.
   maxVersion: 5,
 });

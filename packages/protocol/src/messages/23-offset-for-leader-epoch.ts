@@ -1,8 +1,8 @@
 /**
- * OffsetForLeaderEpoch (api key 23): where a leader epoch ends in a log. Versions 2-4, flexible from 4.
+ * OffsetForLeaderEpoch (api key 23): finds the end offset of a leader epoch. Versions 2-4, flexible from 4.
  *
- * 2 is the oldest with the fencing leader epoch (KIP-320); 3 adds the replica id, where -2 is a consumer that may see beyond
- * the high watermark.
+ * v2 is the oldest version with the current leader epoch for fencing (KIP-320). v3 adds the replica id, where -2 denotes a
+ * consumer that may read beyond the high watermark.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -35,7 +35,7 @@ export const offsetForLeaderEpochResponse = message(
         errorCode: int16,
         partition: int32,
         leaderEpoch: withDefault(int32, -1),
-        /** Where the next epoch begins; -1 where the epoch is not known. */
+        /** The start offset of the next epoch, or -1 if the epoch is unknown. */
         endOffset: withDefault(int64, -1),
       }),
     }),

@@ -1,8 +1,8 @@
 /**
- * AddPartitionsToTxn (api key 24): enlist partitions in a transaction. Versions 0-5, flexible from 3.
+ * AddPartitionsToTxn (api key 24): adds partitions to a transaction. Versions 0-5, flexible from 3.
  *
- * 0-3 come from clients and name one transaction; from 4 on brokers verify many at once (verifyOnly, KIP-890). 2 may answer
- * PRODUCER_FENCED, 5 TRANSACTION_ABORTABLE.
+ * Clients use v0-3, for a single transaction. Brokers use v4 and later to verify several at once (verifyOnly, KIP-890). v2 may
+ * return PRODUCER_FENCED, and v5 TRANSACTION_ABORTABLE.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * AddOffsetsToTxn (api key 25): enlist a group's offsets in a transaction. Versions 0-4, flexible from 3.
+ * AddOffsetsToTxn (api key 25): adds a group's offsets to a transaction. Versions 0-4, flexible from 3.
  *
- * 2 may answer PRODUCER_FENCED, 4 TRANSACTION_ABORTABLE (KIP-890).
+ * v2 may return PRODUCER_FENCED, and v4 TRANSACTION_ABORTABLE (KIP-890).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,8 +1,8 @@
 /**
- * EndTxn (api key 26): commit or abort a transaction. Versions 0-5, flexible from 3.
+ * EndTxn (api key 26): commits or aborts a transaction. Versions 0-5, flexible from 3.
  *
- * 2 may answer PRODUCER_FENCED, 4 TRANSACTION_ABORTABLE, 5 answers the producer id and the epoch, bumped with every
- * transaction (KIP-890 part 2).
+ * v2 may return PRODUCER_FENCED, and v4 TRANSACTION_ABORTABLE. v5 returns the producer id and an epoch that is bumped after
+ * every transaction (KIP-890 part 2).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -14,7 +14,7 @@ export const endTxnRequest = message(
     transactionalId: string,
     producerId: int64,
     producerEpoch: int16,
-    /** True commits, false aborts. */
+    /** True to commit, false to abort. */
     committed: boolean,
   },
 );

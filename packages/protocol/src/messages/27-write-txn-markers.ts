@@ -1,7 +1,7 @@
 /**
- * WriteTxnMarkers (api key 27): write commit or abort markers to partitions. Versions 1-2, flexible from 1.
+ * WriteTxnMarkers (api key 27): writes commit or abort markers to partitions. Versions 1-2, flexible from 1.
  *
- * Sent by the transaction coordinator. 2 adds the transaction version of the marker (KIP-1228).
+ * Sent by the transaction coordinator. v2 adds the marker's transaction version (KIP-1228).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -13,7 +13,7 @@ export const writeTxnMarkersRequest = message(
     markers: array({
       producerId: int64,
       producerEpoch: int16,
-      /** True commits, false aborts. */
+      /** True to commit, false to abort. */
       transactionResult: boolean,
       topics: array({
         name: string,

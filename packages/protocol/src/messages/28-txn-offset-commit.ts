@@ -1,8 +1,8 @@
 /**
- * TxnOffsetCommit (api key 28): store positions as part of a transaction. Versions 0-6, flexible from 3.
+ * TxnOffsetCommit (api key 28): commits offsets as part of a transaction. Versions 0-6, flexible from 3.
  *
- * 2 adds leader epochs, 3 member and generation for fencing (KIP-447), 4 may answer TRANSACTION_ABORTABLE, 5 enlists the
- * group in the transaction by itself (KIP-890 part 2), 6 names topics by id (KIP-1319).
+ * v2 adds leader epochs, and v3 the member id and generation for fencing (KIP-447). v4 may return TRANSACTION_ABORTABLE, v5
+ * implicitly adds the group to the transaction (KIP-890 part 2), and v6 identifies topics by id (KIP-1319).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

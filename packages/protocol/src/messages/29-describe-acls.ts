@@ -1,7 +1,7 @@
 /**
- * DescribeAcls (api key 29): list access control entries. Versions 1-3, flexible from 2.
+ * DescribeAcls (api key 29): lists ACLs. Versions 1-3, flexible from 2.
  *
- * A filter with null names and ANY (1) for the rest matches all. 3 adds the resource type USER.
+ * A filter with null names and ANY (1) in the other fields matches every ACL. v3 adds the USER resource type.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -17,7 +17,7 @@ export const describeAclsRequest = message(
     hostFilter: nullable(string),
     operation: int8,
     permissionType: int8,
-    /** Entries are meant that are kept without effect, where no authorizer is configured. */
+    /** A Jackdaw extension: list the stored ACLs even if no authorizer is configured to enforce them. */
     withoutAuthorizer: tagged(ownTag, since(2, boolean)),
   },
 );

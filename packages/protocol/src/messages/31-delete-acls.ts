@@ -1,7 +1,7 @@
 /**
- * DeleteAcls (api key 31): remove the access control entries that match filters. Versions 1-3, flexible from 2.
+ * DeleteAcls (api key 31): deletes the ACLs that match the given filters. Versions 1-3, flexible from 2.
  *
- * 3 adds the resource type USER.
+ * v3 adds the USER resource type.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -19,7 +19,7 @@ export const deleteAclsRequest = message(
       operation: int8,
       permissionType: int8,
     }),
-    /** Entries are meant that are kept without effect, where no authorizer is configured. */
+    /** A Jackdaw extension: delete stored ACLs even if no authorizer is configured to enforce them. */
     withoutAuthorizer: tagged(ownTag, since(2, boolean)),
   },
 );

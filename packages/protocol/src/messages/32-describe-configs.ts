@@ -1,7 +1,7 @@
 /**
- * DescribeConfigs (api key 32): settings of topics, brokers and groups. Versions 1-4, flexible from 4.
+ * DescribeConfigs (api key 32): describes topic, broker and group configs. Versions 1-4, flexible from 4.
  *
- * 1 answers source and synonyms (KIP-226), 3 types and documentation (KIP-569).
+ * v1 returns sources and synonyms (KIP-226), and v3 types and documentation (KIP-569).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

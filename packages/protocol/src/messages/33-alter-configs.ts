@@ -1,7 +1,7 @@
 /**
- * AlterConfigs (api key 33): replace all settings of resources. Versions 0-2, flexible from 2.
+ * AlterConfigs (api key 33): replaces the entire config of resources. Versions 0-2, flexible from 2.
  *
- * The old way, which resets what it does not name; IncrementalAlterConfigs (44) is preferred.
+ * This legacy API resets every config that the request omits. IncrementalAlterConfigs (44) is preferred.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

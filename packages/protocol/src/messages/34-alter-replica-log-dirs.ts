@@ -1,7 +1,7 @@
 /**
- * AlterReplicaLogDirs (api key 34): move replicas between the log directories of one broker. Versions 1-2, flexible from 2.
+ * AlterReplicaLogDirs (api key 34): moves replicas between a broker's log directories. Versions 1-2, flexible from 2.
  *
- * The answer comes at once; DescribeLogDirs shows how far a move is.
+ * The broker responds immediately. DescribeLogDirs shows the progress.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

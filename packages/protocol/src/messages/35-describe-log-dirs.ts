@@ -1,8 +1,8 @@
 /**
- * DescribeLogDirs (api key 35): log directories and the size of their partitions. Versions 1-5, flexible from 2.
+ * DescribeLogDirs (api key 35): describes log directories and partition sizes. Versions 1-5, flexible from 2.
  *
- * 3 adds a top-level error code, 4 the total and usable bytes (KIP-827), 5 whether the directory is cordoned. Our own command
- * also asks how fast the broker lets moving partitions go, and how far mirrors are (`ownTag`).
+ * v3 adds a top-level error code, v4 the total and usable bytes (KIP-827), and v5 whether a directory is cordoned. Jackdaw's
+ * custom tagged fields (`ownTag`) report the reassignment rate limit and mirror progress to its CLI.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -32,7 +32,7 @@ export const describeLogDirsRequest = message(
       }),
     ),
     wantsMoveRate: tagged(ownTag, withDefault(boolean, false)),
-    /** How far partitions are that are copied from another cluster. */
+    /** Requests the progress of partitions that are mirrored from another cluster. */
     wantsMirrors: tagged(ownTag + 1, withDefault(boolean, false)),
   },
 );
@@ -54,19 +54,19 @@ export const describeLogDirsResponse = message(
           partitionSize: int64,
           offsetLag: int64,
           isFutureKey: boolean,
-          /** Of a partition that its leader copies from another cluster. */
+          /** The mirroring progress, if this broker leads the partition and copies it from another cluster. */
           mirror: tagged(
             ownTag,
             withDefault(
               nullable(
                 struct({
                   logEndOffset: int64,
-                  /** −1 until the source has said. */
+                  /** -1 until the source cluster has reported it. */
                   sourceEndOffset: int64,
-                  /** Of the newest record that was copied; −1 while there is none. */
+                  /** The timestamp of the latest copied record, or -1 if there is none. */
                   timestamp: int64,
                   isFinished: boolean,
-                  /** Why it is not copied now. */
+                  /** The reason why copying is stalled, or null. */
                   problem: nullable(string),
                 }),
               ),
@@ -79,7 +79,10 @@ export const describeLogDirsResponse = message(
       usableBytes: since(4, int64, -1),
       isCordoned: since(5, boolean, false),
     }),
-    /** Bytes a second that replicas which are being moved get from this broker; −1 while producers notice nothing. */
+    /**
+     * The rate in bytes per second to which this broker limits reassignment traffic to protect producers. -1 if it is not
+     * limiting.
+     */
     moveRate: tagged(ownTag, withDefault(int64, -1)),
   },
 );

@@ -1,7 +1,7 @@
 /**
- * SaslAuthenticate (api key 36): carries the tokens of a SASL mechanism. Versions 0-2, flexible from 2.
+ * SaslAuthenticate (api key 36): exchanges SASL tokens. Versions 0-2, flexible from 2.
  *
- * 1 answers how long the session lives before it must authenticate again (KIP-368).
+ * v1 returns the session lifetime, after which the client must re-authenticate (KIP-368).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

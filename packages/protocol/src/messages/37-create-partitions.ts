@@ -1,7 +1,7 @@
 /**
- * CreatePartitions (api key 37): add partitions to topics. Versions 0-3, flexible from 2.
+ * CreatePartitions (api key 37): adds partitions to topics. Versions 0-3, flexible from 2.
  *
- * The count is the new total. 3 may answer THROTTLING_QUOTA_EXCEEDED (KIP-599).
+ * The count is the new total. v3 may return THROTTLING_QUOTA_EXCEEDED (KIP-599).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * CreateDelegationToken (api key 38): a secret with which others may act for a user for some time. Versions 1-3, flexible from 2.
+ * CreateDelegationToken (api key 38): creates a time-limited token for acting as a user. Versions 1-3, flexible from 2.
  *
- * 3 lets somebody else than the owner ask for it.
+ * v3 lets a principal request a token for a different owner.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

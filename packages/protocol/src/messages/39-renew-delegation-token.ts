@@ -1,7 +1,7 @@
 /**
- * RenewDelegationToken (api key 39): let a delegation token live longer. Versions 1-2, flexible from 2.
+ * RenewDelegationToken (api key 39): extends a delegation token's expiry time. Versions 1-2, flexible from 2.
  *
- * The token is named by its HMAC.
+ * The token is identified by its HMAC.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * ExpireDelegationToken (api key 40): end the life of a delegation token. Versions 1-2, flexible from 2.
+ * ExpireDelegationToken (api key 40): expires a delegation token. Versions 1-2, flexible from 2.
  *
- * A negative period ends it at once.
+ * A negative period expires it immediately.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * DescribeDelegationToken (api key 41): list delegation tokens. Versions 1-3, flexible from 2.
+ * DescribeDelegationToken (api key 41): lists delegation tokens. Versions 1-3, flexible from 2.
  *
- * No owners, or null, means those of all whom the asker may see. 3 adds who asked for a token.
+ * A null or empty owner list selects all tokens that the caller is authorized to see. v3 adds each token's requester.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * DeleteGroups (api key 42): delete empty groups. Versions 0-3, flexible from 2.
+ * DeleteGroups (api key 42): deletes empty groups and their committed offsets. Versions 0-3, flexible from 2.
  *
- * Their committed offsets go with them. 3 can say why a group could not be deleted.
+ * v3 adds an error message for each group.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

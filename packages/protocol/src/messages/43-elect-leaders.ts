@@ -1,7 +1,7 @@
 /**
- * ElectLeaders (api key 43): elect preferred or unclean leaders. Versions 0-2, flexible from 2.
+ * ElectLeaders (api key 43): triggers preferred or unclean leader elections. Versions 0-2, flexible from 2.
  *
- * 0 elects preferred leaders only; 1 adds the election type (0 preferred, 1 unclean, KIP-460). Null partitions mean all.
+ * v0 supports only preferred elections, and v1 adds the election type (KIP-460). A null partition list selects all partitions.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -10,7 +10,7 @@ import { array, int16, int32, int8, message, nullable, since, string, withDefaul
 export const electLeadersRequest = message(
   { name: 'ElectLeadersRequest', key: 43, versions: [0, 2], flexibleFrom: 2 },
   {
-    /** 0 preferred, 1 unclean. */
+    /** 0 for a preferred election, 1 for an unclean one. */
     electionType: since(1, int8),
     topicPartitions: nullable(
       array({

@@ -1,7 +1,7 @@
 /**
- * IncrementalAlterConfigs (api key 44): change single settings of resources. Versions 0-1, flexible from 1.
+ * IncrementalAlterConfigs (api key 44): changes individual configs of resources. Versions 0-1, flexible from 1.
  *
- * Operations: 0 set, 1 delete, 2 append to a list, 3 subtract from a list (KIP-339).
+ * The operations are set, delete, append to a list, and subtract from a list (KIP-339).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * AlterPartitionReassignments (api key 45): give partitions another list of replicas. Versions 0-1, flexible from 0.
+ * AlterPartitionReassignments (api key 45): starts or cancels partition reassignments. Versions 0-1, flexible from 0.
  *
- * Null in place of replicas cancels a reassignment that is under way. 1 can forbid that their number changes (KIP-860).
+ * A null replica list cancels an ongoing reassignment. v1 can forbid changes to the replication factor (KIP-860).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

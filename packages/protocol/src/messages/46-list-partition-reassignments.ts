@@ -1,7 +1,8 @@
 /**
- * ListPartitionReassignments (api key 46): partitions whose replicas are being moved. Version 0, flexible from 0.
+ * ListPartitionReassignments (api key 46): lists ongoing reassignments. Version 0, flexible from 0.
  *
- * Null asks for all topics. Our own command also asks whether the balancer holds moves back (`ownTag`).
+ * A null topic list selects all topics. A custom tagged field (`ownTag`) tells Jackdaw's CLI whether the balancer is delaying
+ * reassignments.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -41,7 +42,10 @@ export const listPartitionReassignmentsResponse = message(
         removingReplicas: array(int32),
       }),
     }),
-    /** Of the moves that may be under way together, the share that producers put up with; −1: this is not the controller. */
+    /**
+     * The fraction of the concurrent reassignment limit that the balancer allows under the current producer load. -1 if this
+     * broker is not the controller.
+     */
     balancePace: tagged(ownTag, withDefault(float64, -1)),
   },
 );

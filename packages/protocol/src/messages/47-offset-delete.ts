@@ -1,7 +1,7 @@
 /**
- * OffsetDelete (api key 47): forget committed offsets of a group. Version 0, never flexible.
+ * OffsetDelete (api key 47): deletes a group's committed offsets. Version 0, never flexible.
  *
- * Refused for topics that a member of the group is subscribed to (KIP-496).
+ * It is rejected for topics to which a group member is subscribed (KIP-496).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

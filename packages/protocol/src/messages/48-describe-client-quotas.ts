@@ -1,7 +1,7 @@
 /**
- * DescribeClientQuotas (api key 48): quotas of users, clients and addresses. Versions 0-1, flexible from 1.
+ * DescribeClientQuotas (api key 48): describes user, client id and IP quotas. Versions 0-1, flexible from 1.
  *
- * Of each component a name is matched exactly (0), as the default (1), or whatever it is (2).
+ * Each filter component matches an exact name (0), the default entity (1), or any name (2).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * AlterClientQuotas (api key 49): set or remove quotas of users, clients and addresses. Versions 0-1, flexible from 1.
+ * AlterClientQuotas (api key 49): sets or removes user, client id and IP quotas. Versions 0-1, flexible from 1.
  *
- * A null name stands for the default entity.
+ * A null name denotes the default entity.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * DescribeUserScramCredentials (api key 50): which SCRAM mechanisms users have credentials for. Version 0, flexible from 0.
+ * DescribeUserScramCredentials (api key 50): lists each user's SCRAM mechanisms. Version 0, flexible from 0.
  *
- * The credentials themselves are never told. No users, or null, means all.
+ * The credentials themselves are never returned. A null or empty user list selects all users.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

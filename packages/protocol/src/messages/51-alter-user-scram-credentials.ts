@@ -1,7 +1,7 @@
 /**
- * AlterUserScramCredentials (api key 51): set or delete the SCRAM credentials of users. Version 0, flexible from 0.
+ * AlterUserScramCredentials (api key 51): sets or deletes users' SCRAM credentials. Version 0, flexible from 0.
  *
- * Passwords arrive salted and hashed.
+ * The client sends passwords already salted and hashed.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

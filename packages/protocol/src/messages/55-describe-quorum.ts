@@ -1,8 +1,8 @@
 /**
- * DescribeQuorum (api key 55): the state of the metadata quorum. Versions 0-2, flexible from 0.
+ * DescribeQuorum (api key 55): describes the metadata quorum. Versions 0-2, flexible from 0.
  *
- * 1 adds the times of last fetch and last catch-up (KIP-836), 2 error messages, directory ids and the voters' endpoints
- * (KIP-853).
+ * v1 adds the last fetch and last caught-up timestamps (KIP-836). v2 adds error messages, directory ids and the voters'
+ * endpoints (KIP-853).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,8 +1,8 @@
 /**
- * AlterPartition (api key 56): a leader changes its partition's in-sync replicas. Versions 2-3, flexible from 0.
+ * AlterPartition (api key 56): a leader's request to change its partition's ISR. Versions 2-3, flexible from 0.
  *
- * Not on the Kafka port: brokers send it to the controller over gRPC, in this encoding. 3 names the broker epoch of each
- * replica, so that a restarted one is not taken for its former self (KIP-903).
+ * Not served on the Kafka port: brokers send it to the controller over gRPC, in this encoding. v3 adds each replica's broker
+ * epoch, so that a restarted broker is not mistaken for its previous incarnation (KIP-903).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * UpdateFeatures (api key 57): raise or lower the levels of features. Versions 0-2, flexible from 0.
+ * UpdateFeatures (api key 57): upgrades or downgrades feature levels. Versions 0-2, flexible from 0.
  *
- * 1 tells a safe downgrade from an unsafe one; 2 answers for all features together.
+ * v1 distinguishes safe from unsafe downgrades. v2 returns one result for all features.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -13,10 +13,10 @@ export const updateFeaturesRequest = message(
     timeoutMs: withDefault(int32, 60000),
     featureUpdates: array({
       feature: string,
-      /** 0 removes the feature. */
+      /** The new level. 0 disables the feature. */
       maxVersionLevel: int16,
       allowDowngrade: until(0, boolean),
-      /** 1 is an upgrade, 2 a downgrade that loses nothing, 3 one that may. */
+      /** 1 for an upgrade, 2 for a safe (lossless) downgrade, 3 for an unsafe downgrade. */
       upgradeType: since(1, int8, 1),
     }),
     validateOnly: since(1, boolean, false),

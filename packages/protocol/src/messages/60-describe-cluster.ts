@@ -1,7 +1,7 @@
 /**
- * DescribeCluster (api key 60): cluster id, controller and brokers. Versions 0-2, flexible from 0.
+ * DescribeCluster (api key 60): returns the cluster id, controller and brokers. Versions 0-2, flexible from 0.
  *
- * 1 adds the endpoint type (1 brokers, 2 controllers, KIP-919), 2 can include fenced brokers (KIP-1073).
+ * v1 adds the endpoint type (1 for brokers, 2 for controllers; KIP-919). v2 can include fenced brokers (KIP-1073).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

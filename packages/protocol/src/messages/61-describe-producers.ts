@@ -1,7 +1,7 @@
 /**
- * DescribeProducers (api key 61): producers with state in partitions. Version 0, flexible from 0.
+ * DescribeProducers (api key 61): describes the producer state of partitions. Version 0, flexible from 0.
  *
- * Shows open transactions of a partition, to find hanging ones (KIP-664).
+ * It includes open transactions, which helps to find hanging ones (KIP-664).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

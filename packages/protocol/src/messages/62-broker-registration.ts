@@ -1,9 +1,9 @@
 /**
- * BrokerRegistration (api key 62): a broker enters the cluster. Versions 0-4, flexible from 0.
+ * BrokerRegistration (api key 62): registers a broker with the controller. Versions 0-4, flexible from 0.
  *
- * Not on the Kafka port: brokers send it to the controller over gRPC, in this encoding. 2 adds log directories (KIP-858),
- * 3 the previous broker epoch, by which an unclean restart is noticed (KIP-966).
- * One field is our own (`ownTag`): Kafka's broker cannot name a registration whose answer it has not heard.
+ * Not served on the Kafka port: brokers send it to the controller over gRPC, in this encoding. v2 adds log directories
+ * (KIP-858), and v3 the previous broker epoch, which reveals an unclean shutdown (KIP-966). Jackdaw adds one tagged field
+ * (`ownTag`), because a broker epoch cannot identify an earlier registration whose response was lost.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -45,7 +45,7 @@ export const brokerRegistrationRequest = message(
     isMigratingZkBroker: since(1, boolean, false),
     logDirs: since(2, array(uuid)),
     previousBrokerEpoch: since(3, int64, -1),
-    /** Former incarnations of the broker since which it has lost nothing that was acknowledged. */
+    /** The broker's earlier incarnations since which it has lost no acknowledged data. */
     wholeSinceIncarnationIds: tagged(ownTag, since(4, array(uuid))),
   },
 );

@@ -1,8 +1,9 @@
 /**
- * BrokerHeartbeat (api key 63): a broker is alive, and wants fencing or shutdown. Versions 0-2, flexible from 0.
+ * BrokerHeartbeat (api key 63): keeps a broker's session alive, and requests fencing or shutdown. Versions 0-2, flexible from
+ * 0.
  *
- * Not on the Kafka port: brokers send it to the controller over gRPC, in this encoding. 1 adds failed log directories
- * (KIP-858), 2 cordoned ones. What the balancer looks at are fields of our own (`ownTag`), used from `jackdaw.version` 1 on.
+ * Not served on the Kafka port: brokers send it to the controller over gRPC, in this encoding. v1 adds failed log directories
+ * (KIP-858), and v2 cordoned ones. The balancer's inputs are custom tagged fields (`ownTag`), used from `jackdaw.version` 1.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -36,19 +37,19 @@ export const brokerHeartbeatRequest = message(
     wantShutDown: boolean,
     offlineLogDirs: tagged(0, since(1, array(uuid))),
     cordonedLogDirs: tagged(1, since(2, nullable(array(uuid)), null)),
-    /** All disks with log directories together; −1 is unknown. */
+    /** The total capacity of all disks that hold log directories, or -1 if unknown. */
     diskTotalBytes: tagged(ownTag, withDefault(int64, -1)),
     diskFreeBytes: tagged(ownTag + 1, withDefault(int64, -1)),
-    /** The 99th percentile of what Produce has taken lately, in milliseconds; −1 while there are too few requests to tell. */
+    /** The recent p99 Produce latency, or -1 if there are too few requests. */
     produceP99Ms: tagged(ownTag + 2, withDefault(float64, -1)),
-    /** Only when the last answer asked for them. */
+    /** Sent only if the previous response requested them. */
     partitionSizes: tagged(
       ownTag + 3,
       withDefault(nullable(array({ topicId: uuid, partitions: array({ partition: int32, sizeBytes: int64 }) })), null),
     ),
     /** `recovered` if the broker has just started after a crash, or has found a corrupt log. */
     recoveryState: tagged(ownTag + 4, withDefault(int8, brokerRecoveryStates.unsupported)),
-    /** The logs that the previous response asked for, if their partitions have no leader. */
+    /** The log positions that the previous response requested, for partitions that have no leader. */
     logPositions: tagged(
       ownTag + 5,
       array({
@@ -62,7 +63,7 @@ export const brokerHeartbeatRequest = message(
         dueOffset: int64,
         /** The log's last leader epochs, oldest first. */
         epochs: array({ epoch: int32, endOffset: int64 }),
-        /** Whether recovery found damage, and cut the log there. */
+        /** Whether recovery found corruption and truncated the log. */
         isCorrupt: boolean,
       }),
     ),
@@ -79,7 +80,7 @@ export const brokerHeartbeatResponse = message(
     isCaughtUp: withDefault(boolean, false),
     isFenced: withDefault(boolean, true),
     shouldShutDown: boolean,
-    /** The next heartbeat shall say how large this broker's partitions are. */
+    /** Asks the broker to include its partition sizes in the next heartbeat. */
     wantsPartitionSizes: tagged(ownTag, withDefault(boolean, false)),
     /** The partitions whose log positions the next heartbeat should carry. */
     wantsLogPositions: tagged(ownTag + 1, array({ topicId: uuid, partition: int32 })),

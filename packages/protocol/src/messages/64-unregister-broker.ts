@@ -1,7 +1,7 @@
 /**
- * UnregisterBroker (api key 64): remove a broker from the cluster. Version 0, flexible from 0.
+ * UnregisterBroker (api key 64): removes a broker's registration. Version 0, flexible from 0.
  *
- * For brokers that are gone for good (KIP-500).
+ * It is meant for brokers that have been permanently decommissioned (KIP-500).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

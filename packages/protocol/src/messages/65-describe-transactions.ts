@@ -1,7 +1,7 @@
 /**
- * DescribeTransactions (api key 65): the state of transactional ids. Version 0, flexible from 0.
+ * DescribeTransactions (api key 65): describes the state of transactional ids. Version 0, flexible from 0.
  *
- * A coordinator tells those of its own partitions (KIP-664).
+ * A broker describes only the ids that it coordinates (KIP-664).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * ListTransactions (api key 66): the transactional ids that a coordinator knows. Versions 0-2, flexible from 0.
+ * ListTransactions (api key 66): lists the transactional ids that a broker coordinates. Versions 0-2, flexible from 0.
  *
- * 1 filters by age (KIP-994), 2 by a pattern of the id (KIP-1152).
+ * v1 adds a duration filter (KIP-994), and v2 an id pattern filter (KIP-1152).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,7 +1,7 @@
 /**
- * AllocateProducerIds (api key 67): a block of producer ids for one broker. Version 0, flexible from 0.
+ * AllocateProducerIds (api key 67): allocates a block of producer ids to a broker. Version 0, flexible from 0.
  *
- * Not on the Kafka port: brokers send it to the controller over gRPC, in this encoding.
+ * Not served on the Kafka port: brokers send it to the controller over gRPC, in this encoding.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

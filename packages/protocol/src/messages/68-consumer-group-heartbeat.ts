@@ -1,9 +1,9 @@
 /**
- * ConsumerGroupHeartbeat (api key 68): a member of a consumer group of KIP-848 joins, stays, says what it owns, and leaves.
- * Versions 0-1, flexible from 0.
+ * ConsumerGroupHeartbeat (api key 68): lets a member of a KIP-848 consumer group join, heartbeat, report its partitions and
+ * leave. Versions 0-1, flexible from 0.
  *
- * 1 adds subscriptions by regular expression, and members choose their own ids from it on (KIP-1082). What has not changed since
- * the last heartbeat is null, or -1.
+ * v1 adds regex subscriptions and client-generated member ids (KIP-1082). Fields that are unchanged since the last heartbeat
+ * are null or -1.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -19,7 +19,7 @@ export const consumerGroupHeartbeatRequest = message(
   {
     groupId: string,
     memberId: string,
-    /** 0 joins, -1 leaves, -2 leaves for a while: a static member that will come back. */
+    /** 0 to join, -1 to leave, and -2 for a static member that leaves temporarily. */
     memberEpoch: int32,
     instanceId: withDefault(nullable(string), null),
     rackId: withDefault(nullable(string), null),
@@ -27,7 +27,7 @@ export const consumerGroupHeartbeatRequest = message(
     subscribedTopicNames: withDefault(nullable(array(string)), null),
     subscribedTopicRegex: since(1, nullable(string), null),
     serverAssignor: withDefault(nullable(string), null),
-    /** What the member owns. */
+    /** The partitions that the member currently owns. */
     topicPartitions: withDefault(nullable(topicPartitions), null),
   },
 );
@@ -43,7 +43,7 @@ export const consumerGroupHeartbeatResponse = message(
     memberId: withDefault(nullable(string), null),
     memberEpoch: int32,
     heartbeatIntervalMs: int32,
-    /** Null when it has not changed. */
+    /** Null if the assignment has not changed. */
     assignment: withDefault(nullable(struct({ topicPartitions })), null),
   },
 );

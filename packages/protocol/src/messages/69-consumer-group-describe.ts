@@ -1,8 +1,8 @@
 /**
- * ConsumerGroupDescribe (api key 69): state, members and assignments of consumer groups of KIP-848. Versions 0-1, flexible from
- * 0.
+ * ConsumerGroupDescribe (api key 69): describes the state, members and assignments of KIP-848 consumer groups. Versions 0-1,
+ * flexible from 0.
  *
- * 1 answers the protocol that each member speaks (KIP-1099).
+ * v1 returns each member's protocol (KIP-1099).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -49,7 +49,7 @@ export const consumerGroupDescribeResponse = message(
         subscribedTopicRegex: withDefault(nullable(string), null),
         assignment,
         targetAssignment: assignment,
-        /** -1 unknown, 0 the classic protocol, 1 the consumer protocol. */
+        /** 0 for the classic protocol, 1 for the consumer protocol, -1 if unknown. */
         memberType: since(1, int8, -1),
       }),
       authorizedOperations: withDefault(int32, -2147483648),

@@ -1,8 +1,8 @@
 /**
- * AssignReplicasToDirs (api key 73): a broker says in which log directories its replicas are. Version 0, flexible from 0.
+ * AssignReplicasToDirs (api key 73): reports which log directory holds each of a broker's replicas. Version 0, flexible from 0.
  *
- * Not on the Kafka port: brokers send it to the controller over gRPC, in this encoding. A directory that is not online
- * means that the replica there cannot be used (KIP-858).
+ * Not served on the Kafka port: brokers send it to the controller over gRPC, in this encoding. A replica assigned to a
+ * directory that is not online is treated as offline (KIP-858).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

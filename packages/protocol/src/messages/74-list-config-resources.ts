@@ -1,7 +1,7 @@
 /**
- * ListConfigResources (api key 74): names of resources that have settings. Versions 0-1, flexible from 0.
+ * ListConfigResources (api key 74): lists the resources that have configs. Versions 0-1, flexible from 0.
  *
- * 0 lists client metrics only (its former name was ListClientMetricsResources), 1 filters by resource types (KIP-1142).
+ * v0, formerly ListClientMetricsResources, lists only client metrics. v1 adds a resource type filter (KIP-1142).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

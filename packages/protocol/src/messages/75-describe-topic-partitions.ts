@@ -1,7 +1,7 @@
 /**
- * DescribeTopicPartitions (api key 75): partitions of topics, page by page. Version 0, flexible from 0.
+ * DescribeTopicPartitions (api key 75): describes topics' partitions with pagination. Version 0, flexible from 0.
  *
- * The cursor says where the next page begins; answers eligible leader replicas (KIP-966).
+ * The cursor marks the start of the next page. The response includes eligible leader replicas (KIP-966).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

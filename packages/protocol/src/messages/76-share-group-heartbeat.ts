@@ -1,7 +1,8 @@
 /**
- * ShareGroupHeartbeat (api key 76): a member of a share group (KIP-932) joins, stays and leaves. Version 1, flexible.
+ * ShareGroupHeartbeat (api key 76): lets a member of a share group (KIP-932) join, heartbeat and leave. Version 1, flexible.
  *
- * The member chooses its own id. What has not changed since the last heartbeat is null. Version 0 was Kafka 4.0's early access.
+ * The member generates its own id. Fields that are unchanged since the last heartbeat are null. v0 was Kafka 4.0's early access
+ * version.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -12,7 +13,7 @@ export const shareGroupHeartbeatRequest = message(
   {
     groupId: string,
     memberId: string,
-    /** 0 joins, -1 leaves. */
+    /** 0 to join, -1 to leave. */
     memberEpoch: int32,
     rackId: withDefault(nullable(string), null),
     subscribedTopicNames: withDefault(nullable(array(string)), null),
@@ -30,7 +31,7 @@ export const shareGroupHeartbeatResponse = message(
     memberId: withDefault(nullable(string), null),
     memberEpoch: int32,
     heartbeatIntervalMs: int32,
-    /** Null when it has not changed. */
+    /** Null if the assignment has not changed. */
     assignment: withDefault(
       nullable(
         struct({

@@ -1,6 +1,6 @@
 /**
- * ShareGroupDescribe (api key 77): state, members and assignments of share groups (KIP-932). Version 1, flexible. Version 0 was
- * Kafka 4.0's early access.
+ * ShareGroupDescribe (api key 77): describes the state, members and assignments of share groups (KIP-932). Version 1, flexible.
+ * v0 was Kafka 4.0's early access version.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,8 +1,8 @@
 /**
- * ShareFetch (api key 78): a member of a share group gets records for itself for a while, and acknowledges earlier ones.
- * Versions 1-2, flexible.
+ * ShareFetch (api key 78): acquires records for a share group member, and acknowledges earlier ones. Versions 1-2, flexible.
  *
- * 2 adds the acquire mode (KIP-1206) and acknowledgements that renew a lock (KIP-1222). Version 0 was Kafka 4.0's early access.
+ * v2 adds the acquire mode (KIP-1206) and acknowledgements that renew a lock (KIP-1222). v0 was Kafka 4.0's early access
+ * version.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -29,16 +29,16 @@ export const shareFetchRequest = message(
   {
     groupId: withDefault(nullable(string), null),
     memberId: nullable(string),
-    /** 0 opens a session, -1 closes it; each request between counts one more. */
+    /** 0 opens a share session and -1 closes it. Each request in between increments the epoch. */
     shareSessionEpoch: int32,
     maxWaitMs: int32,
     minBytes: int32,
     maxBytes: withDefault(int32, int32Max),
-    /** More may come, so that batches stay whole. */
+    /** A soft limit: the broker may exceed it to keep batches whole. */
     maxRecords: int32,
-    /** Of batches of acquired records. */
+    /** The preferred number of records per batch of acquired records. */
     batchSize: int32,
-    /** 0 whole batches, 1 never more than `maxRecords`. */
+    /** 0 acquires whole batches, and 1 never exceeds `maxRecords`. */
     shareAcquireMode: since(2, int8, 0),
     isRenewAck: since(2, boolean, false),
     topics: array({
@@ -48,7 +48,7 @@ export const shareFetchRequest = message(
         acknowledgementBatches: array({
           firstOffset: int64,
           lastOffset: int64,
-          /** One for each offset, or one for all: 0 gap, 1 accept, 2 release, 3 reject, 4 renew. */
+          /** One type per offset, or a single one for the whole range: 0 gap, 1 accept, 2 release, 3 reject, 4 renew. */
           acknowledgeTypes: array(int8),
         }),
       }),
@@ -68,7 +68,7 @@ export const shareFetchResponse = message(
     throttleTimeMs: int32,
     errorCode: int16,
     errorMessage: withDefault(nullable(string), null),
-    /** How long the acquired records are locked. */
+    /** The duration of the lock on the acquired records. */
     acquisitionLockTimeoutMs: int32,
     responses: array({
       topicId: uuid,
@@ -90,7 +90,7 @@ export const shareFetchResponse = message(
         }),
       }),
     }),
-    /** Of the leaders named above. */
+    /** The endpoints of the brokers referenced by `currentLeader`. */
     nodeEndpoints: array({
       nodeId: int32,
       host: string,

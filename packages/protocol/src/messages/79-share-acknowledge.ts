@@ -1,8 +1,7 @@
 /**
- * ShareAcknowledge (api key 79): a member of a share group says what became of records, without asking for more. Versions 1-2,
- * flexible.
+ * ShareAcknowledge (api key 79): acknowledges a share group member's records without fetching more. Versions 1-2, flexible.
  *
- * 2 adds acknowledgements that renew a lock (KIP-1222). Version 0 was Kafka 4.0's early access.
+ * v2 adds acknowledgements that renew a lock (KIP-1222). v0 was Kafka 4.0's early access version.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -27,7 +26,7 @@ export const shareAcknowledgeRequest = message(
   {
     groupId: withDefault(nullable(string), null),
     memberId: nullable(string),
-    /** -1 closes the session; each request before counts one more. */
+    /** -1 closes the share session. Otherwise each request increments the epoch. */
     shareSessionEpoch: int32,
     isRenewAck: since(2, boolean, false),
     topics: array({
@@ -37,7 +36,7 @@ export const shareAcknowledgeRequest = message(
         acknowledgementBatches: array({
           firstOffset: int64,
           lastOffset: int64,
-          /** One for each offset, or one for all: 0 gap, 1 accept, 2 release, 3 reject, 4 renew. */
+          /** One type per offset, or a single one for the whole range: 0 gap, 1 accept, 2 release, 3 reject, 4 renew. */
           acknowledgeTypes: array(int8),
         }),
       }),
@@ -66,7 +65,7 @@ export const shareAcknowledgeResponse = message(
         }),
       }),
     }),
-    /** Of the leaders named above. */
+    /** The endpoints of the brokers referenced by `currentLeader`. */
     nodeEndpoints: array({
       nodeId: int32,
       host: string,

@@ -1,5 +1,5 @@
 /**
- * AddRaftVoter (api key 80): a node becomes a voter of the metadata quorum (KIP-853). Versions 0-1, flexible from 0.
+ * AddRaftVoter (api key 80): adds a voter to the metadata quorum (KIP-853). Versions 0-1, flexible from 0.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -11,14 +11,14 @@ export const addRaftVoterRequest = message(
     clusterId: nullable(string),
     timeoutMs: int32,
     voterId: int32,
-    /** Of the node's metadata directory. */
+    /** The id of the node's metadata directory. */
     voterDirectoryId: uuid,
     listeners: array({
       name: string,
       host: string,
       port: uint16,
     }),
-    /** False answers once the leader has the change in its log. */
+    /** If false, the leader responds as soon as it has appended the change, without waiting for the commit. */
     ackWhenCommitted: since(1, boolean, true),
   },
 );

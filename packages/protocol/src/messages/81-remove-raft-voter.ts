@@ -1,5 +1,5 @@
 /**
- * RemoveRaftVoter (api key 81): a voter leaves the metadata quorum (KIP-853). Version 0, flexible from 0.
+ * RemoveRaftVoter (api key 81): removes a voter from the metadata quorum (KIP-853). Version 0, flexible from 0.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,6 +1,6 @@
 /**
- * UpdateRaftVoter (api key 82): a voter tells the leader its current addresses and what it can run (KIP-853). Version 0,
- * flexible from 0. Not on the Kafka port.
+ * UpdateRaftVoter (api key 82): reports a voter's current endpoints and supported versions to the leader (KIP-853). Version 0,
+ * flexible from 0. Not served on the Kafka port.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

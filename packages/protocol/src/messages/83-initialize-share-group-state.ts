@@ -1,5 +1,5 @@
 /**
- * InitializeShareGroupState (api key 83): a group coordinator has the share coordinator begin the state of a group in partitions.
+ * InitializeShareGroupState (api key 83): a group coordinator's request that the share coordinator initialize share partitions.
  * Version 0, flexible.
  */
 import { api } from '../api.ts';
@@ -15,7 +15,7 @@ export const initializeShareGroupStateRequest = message(
       partitions: array({
         partition: int32,
         stateEpoch: int32,
-        /** -1 leaves it to the first leader that reads the state. */
+        /** If -1, the first partition leader to read the state chooses the start offset. */
         startOffset: int64,
       }),
     }),

@@ -1,6 +1,6 @@
 /**
- * ReadShareGroupState (api key 84): a partition's leader asks the share coordinator how far a share group is in it. Version 0,
- * flexible.
+ * ReadShareGroupState (api key 84): a partition leader's request to read share partition state from the share coordinator.
+ * Version 0, flexible.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -32,7 +32,7 @@ export const readShareGroupStateResponse = message(
         errorCode: int16,
         errorMessage: withDefault(nullable(string), null),
         stateEpoch: int32,
-        /** -1 while nobody has set it. */
+        /** -1 if the start offset has not been set yet. */
         startOffset: int64,
         stateBatches: array({
           firstOffset: int64,

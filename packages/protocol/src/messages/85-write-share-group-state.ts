@@ -1,6 +1,6 @@
 /**
- * WriteShareGroupState (api key 85): a partition's leader tells the share coordinator how far a share group is in it. Versions
- * 0-1, flexible. 1 adds the count from which a group's lag follows (KIP-1226).
+ * WriteShareGroupState (api key 85): a partition leader's request to persist share partition state at the share coordinator.
+ * Versions 0-1, flexible. v1 adds the delivery-complete count, from which lag is computed (KIP-1226).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -16,9 +16,9 @@ export const writeShareGroupStateRequest = message(
         partition: int32,
         stateEpoch: int32,
         leaderEpoch: int32,
-        /** -1 keeps the old one. */
+        /** -1 leaves the start offset unchanged. */
         startOffset: int64,
-        /** Of records from the start offset on that need no more delivery; -1 unknown. */
+        /** The number of records at or after the start offset whose delivery is complete, or -1 if unknown. */
         deliveryCompleteCount: since(1, int32, -1),
         stateBatches: array({
           firstOffset: int64,

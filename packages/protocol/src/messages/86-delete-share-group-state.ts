@@ -1,5 +1,5 @@
 /**
- * DeleteShareGroupState (api key 86): a group coordinator ends the state of a share group in partitions. Version 0, flexible.
+ * DeleteShareGroupState (api key 86): a group coordinator's request to delete share partition state. Version 0, flexible.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

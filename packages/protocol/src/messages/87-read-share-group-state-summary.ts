@@ -1,6 +1,6 @@
 /**
- * ReadShareGroupStateSummary (api key 87): where a share group starts in partitions, without the states of records. Versions 0-1,
- * flexible. 1 adds the count from which a group's lag follows (KIP-1226).
+ * ReadShareGroupStateSummary (api key 87): reads share partitions' start offsets without the per-record state. Versions 0-1,
+ * flexible. v1 adds the delivery-complete count, from which lag is computed (KIP-1226).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -34,7 +34,7 @@ export const readShareGroupStateSummaryResponse = message(
         stateEpoch: int32,
         leaderEpoch: int32,
         startOffset: int64,
-        /** Of records from the start offset on that need no more delivery; -1 unknown. */
+        /** The number of records at or after the start offset whose delivery is complete, or -1 if unknown. */
         deliveryCompleteCount: since(1, int32, -1),
       }),
     }),

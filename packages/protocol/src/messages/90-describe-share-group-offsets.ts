@@ -1,5 +1,5 @@
 /**
- * DescribeShareGroupOffsets (api key 90): where share groups start in partitions. Versions 0-1, flexible. 1 adds the lag
+ * DescribeShareGroupOffsets (api key 90): returns share groups' start offsets. Versions 0-1, flexible. v1 adds the lag
  * (KIP-1226).
  */
 import { api } from '../api.ts';
@@ -11,7 +11,7 @@ export const describeShareGroupOffsetsRequest = message(
   {
     groups: array({
       groupId: string,
-      /** Null stands for all. */
+      /** Null selects all topics. */
       topics: nullable(
         array({
           topicName: string,

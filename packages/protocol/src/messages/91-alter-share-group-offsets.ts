@@ -1,5 +1,5 @@
 /**
- * AlterShareGroupOffsets (api key 91): sets the start offsets of a share group without members. Version 0, flexible.
+ * AlterShareGroupOffsets (api key 91): sets the start offsets of an empty share group. Version 0, flexible.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

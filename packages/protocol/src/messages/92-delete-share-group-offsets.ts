@@ -1,5 +1,5 @@
 /**
- * DeleteShareGroupOffsets (api key 92): a share group without members forgets topics. Version 0, flexible.
+ * DeleteShareGroupOffsets (api key 92): deletes an empty share group's offsets for the given topics. Version 0, flexible.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

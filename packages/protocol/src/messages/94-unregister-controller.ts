@@ -1,5 +1,5 @@
 /**
- * UnregisterController (api key 94): a controller that is no voter any more is forgotten. Version 0, flexible from 0.
+ * UnregisterController (api key 94): unregisters a controller that is no longer a voter. Version 0, flexible from 0.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,9 +1,10 @@
 /**
- * Records of `__consumer_offsets` for consumer groups of KIP-848.
+ * The `__consumer_offsets` records of KIP-848 consumer groups.
  *
- * A group is one record of type 3, and for each member one of the types 5 (what it is), 7 (what it shall have) and 8 (what it
- * has). Type 6 says for which epoch of the group the assignment was computed, type 16 what a regular expression matched. Type 4
- * stands in logs of Kafka 4.0 and older only. The int16 before key and value is that of `coordinator-records.ts`.
+ * A group has one record of type 3, and each member has one of type 5 (metadata), 7 (target assignment) and 8 (current
+ * assignment). Type 6 holds the group epoch for which the target assignment was computed, and type 16 the topics that a regex
+ * matched. Type 4 appears only in logs from Kafka 4.0 and older. Keys and values have the int16 prefix described in
+ * `coordinator-records.ts`.
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, bytes, int32, int64, int8, message, nullable, string, struct, tagged, uuid, withDefault } from '../schema.ts';
@@ -11,7 +12,7 @@ import { array, bytes, int32, int64, int8, message, nullable, string, struct, ta
 const ownedPartitions = array({
   topicId: uuid,
   partitions: array(int32),
-  /** The member's epoch when it got each partition: commits of an older one are refused. As long as `partitions`. */
+  /** The member epoch at which each entry of `partitions` was assigned. Commits with an older epoch are rejected. */
   assignmentEpochs: tagged(0, withDefault(nullable(array(int32)), null)),
 });
 
@@ -28,7 +29,7 @@ export const consumerGroupMetadataValue = message(
   { name: 'ConsumerGroupMetadataValue', key: 3, versions: [0, 0], flexibleFrom: 0 },
   {
     epoch: int32,
-    /** Of the subscribed topics with their partitions and racks: when it changes, so does the assignment (KIP-1101). */
+    /** A hash of the subscribed topics' partitions and racks. A change triggers a new assignment (KIP-1101). */
     metadataHash: tagged(0, withDefault(int64, 0)),
   },
 );
@@ -51,7 +52,7 @@ export const consumerGroupPartitionMetadataValue = message(
       topicId: uuid,
       topicName: string,
       numPartitions: int32,
-      /** Not used since 4.0. */
+      /** Unused since Kafka 4.0. */
       partitionMetadata: array({
         partition: int32,
         racks: array(string),
@@ -83,7 +84,7 @@ export const consumerGroupMemberMetadataValue = message(
     subscribedTopicRegex: nullable(string),
     rebalanceTimeoutMs: withDefault(int32, -1),
     serverAssignor: nullable(string),
-    /** Only of members that speak the classic protocol. */
+    /** Set only for members that use the classic protocol. */
     classicMemberMetadata: tagged(
       0,
       withDefault(
@@ -161,7 +162,7 @@ export const consumerGroupCurrentMemberAssignmentValue = message(
   {
     memberEpoch: int32,
     previousMemberEpoch: int32,
-    /** 0 stable, 1 revokes partitions, 2 waits for partitions of others; 127 unknown. */
+    /** 0 stable, 1 revoking partitions, 2 waiting for other members to release partitions, 127 unknown. */
     state: int8,
     assignedPartitions: ownedPartitions,
     partitionsPendingRevocation: ownedPartitions,
@@ -183,9 +184,9 @@ export type ConsumerGroupRegularExpressionKeyDraft = Draft<typeof consumerGroupR
 export const consumerGroupRegularExpressionValue = message(
   { name: 'ConsumerGroupRegularExpressionValue', key: 16, versions: [0, 0], flexibleFrom: 0 },
   {
-    /** What it matched. */
+    /** The topics that the regular expression matched. */
     topics: array(string),
-    /** Of the metadata that it was matched with. */
+    /** The version of the metadata against which the regular expression was resolved. */
     version: int64,
     timestamp: int64,
   },

@@ -1,9 +1,9 @@
 /**
- * The payloads of the group protocol "consumer": what a member subscribes to, and what it is assigned.
+ * The subscription and assignment payloads of the "consumer" group protocol.
  *
- * Clients put them, behind an int16 version, into the opaque bytes of JoinGroup and SyncGroup. A newer version than ours is
- * read as our newest, because new versions only append fields. 1 adds owned partitions (KIP-429), 2 the generation,
- * 3 the rack (KIP-881). Never flexible.
+ * Clients embed them, after an int16 version, in the opaque bytes of JoinGroup and SyncGroup. An unknown newer version is read
+ * as the latest known one, because new versions only append fields. v1 adds owned partitions (KIP-429), v2 the generation, and
+ * v3 the rack (KIP-881). They are never flexible.
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, bytes, int32, message, nullable, since, string, withDefault } from '../schema.ts';

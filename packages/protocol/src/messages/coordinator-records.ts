@@ -1,9 +1,9 @@
 /**
- * Records of `__consumer_offsets` and `__transaction_state` for classic groups, offsets and transactions.
+ * The `__consumer_offsets` and `__transaction_state` records of classic groups, offsets and transactions.
  *
- * Key and value each begin with an int16: for keys the type of record, for values the version of the table here. Kafka's own
- * formats, so that its tools can read our topics. Keys 0 and 1 both commit an offset; 0 is only read, for old logs. Adding
- * anything but tagged fields would break a downgrade (KIP-915).
+ * Each key starts with an int16 record type, and each value with an int16 schema version. The formats are Kafka's, so its tools
+ * can read these topics. Key types 0 and 1 are both offset commits; type 0 is only read, for old logs. Adding anything other
+ * than tagged fields would break downgrades (KIP-915).
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, between, bytes, int16, int32, int64, int8, message, nullable, since, string, tagged, uuid } from '../schema.ts';
@@ -24,7 +24,7 @@ export const legacyOffsetCommitValue = message(
   {
     offset: int64,
     metadata: string,
-    /** Milliseconds since 1970, as all times here. */
+    /** Milliseconds since the Unix epoch, like all timestamps in these records. */
     commitTimestamp: int64,
   },
 );
@@ -49,7 +49,7 @@ export const offsetCommitValue = message(
     leaderEpoch: since(3, int32, -1),
     metadata: string,
     commitTimestamp: int64,
-    /** Version 1 only; later the retention of the broker counts. */
+    /** Present only in v1. Later versions use the broker's offset retention. */
     expireTimestamp: between([1, 1], int64, -1),
     topicId: tagged(0, since(4, uuid)),
   },
@@ -84,7 +84,7 @@ export const groupMetadataValue = message(
     generation: int32,
     protocol: nullable(string),
     leader: nullable(string),
-    /** When the group became empty or stable; -1 is unknown. */
+    /** When the group became empty or stable, or -1 if unknown. */
     currentStateTimestamp: since(2, int64, -1),
     members: array(memberMetadata),
   },

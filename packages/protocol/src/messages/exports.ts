@@ -1,4 +1,4 @@
-/** All messages; what stands here is exported by the package, and its APIs are known to `apis.ts`. */
+/** Re-exports all message schemas. The package exports everything listed here, and `apis.ts` collects the APIs from it. */
 export * from './00-produce.ts';
 export * from './01-fetch.ts';
 export * from './02-list-offsets.ts';

@@ -1,8 +1,8 @@
 /**
- * Records of the metadata log: the only thing that changes the cluster's state (architecture, idea 2).
+ * The records of the metadata log, which are the only way to change the cluster's state (architecture, idea 2).
  *
- * The controller decides on records, Raft commits them, every node replays them. The key of a table is the record's type
- * number in Kafka's metadata log. Directories come with KIP-858, eligible leader replicas with KIP-966.
+ * The controller generates records, Raft commits them, and every node replays them. A schema's key is the record's type number
+ * in Kafka's metadata log. Directory fields come from KIP-858, and eligible leader replicas from KIP-966.
  */
 import type { Body, Draft } from '../schema.ts';
 import {
@@ -28,15 +28,15 @@ export const registerBrokerRecord = message(
   {
     brokerId: int32,
     isMigratingZkBroker: since(2, boolean, false),
-    /** Of the broker's process: a restart is another incarnation. */
+    /** Identifies the broker process. Each restart has a new incarnation id. */
     incarnationId: uuid,
-    /** Raft index of the entry that registered this incarnation. */
+    /** The Raft index of the entry that registered this incarnation. */
     brokerEpoch: int64,
     endPoints: array({
       name: string,
       host: string,
       port: uint16,
-      /** Of Kafka's SecurityProtocol: 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL. */
+      /** Kafka's SecurityProtocol id: 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL. */
       securityProtocol: int16,
     }),
     features: array({
@@ -47,7 +47,7 @@ export const registerBrokerRecord = message(
     rack: nullable(string),
     fenced: withDefault(boolean, true),
     inControlledShutdown: since(1, boolean, false),
-    /** Those that are online. */
+    /** The ids of the broker's online log directories. */
     logDirs: tagged(0, since(3, array(uuid))),
     /** Null until the broker has reported them in a heartbeat. */
     cordonedLogDirs: tagged(1, since(4, nullable(array(uuid)), null)),
@@ -81,22 +81,22 @@ export const partitionRecord = message(
   {
     partitionId: withDefault(int32, -1),
     topicId: uuid,
-    /** In order of preference; `directories` has the same order. */
+    /** The replicas in order of leader preference. `directories` uses the same order. */
     replicas: array(int32),
     isr: array(int32),
     removingReplicas: array(int32),
     addingReplicas: array(int32),
-    /** -1 when there is none. */
+    /** -1 if the partition has no leader. */
     leader: withDefault(int32, -1),
-    /** 1 while it recovers from an unclean election. */
+    /** 1 while the leader is recovering from an unclean election. */
     leaderRecoveryState: tagged(0, withDefault(int8, 0)),
     leaderEpoch: withDefault(int32, -1),
     partitionEpoch: withDefault(int32, -1),
     directories: since(1, array(uuid)),
-    /** Of KIP-966; null is empty. */
+    /** The ELR (KIP-966). Null is equivalent to an empty list. */
     eligibleLeaderReplicas: tagged(1, since(2, nullable(array(int32)), null)),
     lastKnownElr: tagged(2, since(2, nullable(array(int32)), null)),
-    /** While it moves: the replicas from before, in their order. Of our own, from `jackdaw.version` 2 on. */
+    /** During a reassignment, the previous replicas in their original order. A Jackdaw extension, from `jackdaw.version` 2. */
     originalReplicas: tagged(ownTag, withDefault(nullable(array(int32)), null)),
   },
 );
@@ -110,7 +110,7 @@ export const configRecord = message(
     resourceType: int8,
     resourceName: string,
     name: string,
-    /** Null deletes the setting. */
+    /** Null deletes the config. */
     value: nullable(string),
   },
 );
@@ -122,19 +122,19 @@ export const partitionChangeRecord = message(
   {
     partitionId: withDefault(int32, -1),
     topicId: uuid,
-    /** In this record null means: as before. */
+    /** Null means unchanged, as it does for all lists in this record. */
     isr: tagged(0, withDefault(nullable(array(int32)), null)),
-    /** -1 for no leader, -2 for as before. Any other, the same leader too, raises the leader epoch. */
+    /** -1 means no leader, and -2 unchanged. Any value but -2 bumps the leader epoch, even if the leader stays the same. */
     leader: tagged(1, withDefault(int32, -2)),
     replicas: tagged(2, withDefault(nullable(array(int32)), null)),
     removingReplicas: tagged(3, withDefault(nullable(array(int32)), null)),
     addingReplicas: tagged(4, withDefault(nullable(array(int32)), null)),
-    /** -1 for as before. */
+    /** -1 means unchanged. */
     leaderRecoveryState: tagged(5, withDefault(int8, -1)),
     directories: tagged(8, since(1, nullable(array(uuid)), null)),
     eligibleLeaderReplicas: tagged(6, since(2, nullable(array(int32)), null)),
     lastKnownElr: tagged(7, since(2, nullable(array(int32)), null)),
-    /** Empty once it does not move any more. Of our own, from `jackdaw.version` 2 on. */
+    /** Set to an empty list when the reassignment ends. A Jackdaw extension, from `jackdaw.version` 2. */
     originalReplicas: tagged(ownTag, withDefault(nullable(array(int32)), null)),
   },
 );
@@ -174,7 +174,7 @@ export const featureLevelRecord = message(
   { name: 'FeatureLevelRecord', key: 12, versions: [0, 0], flexibleFrom: 0 },
   {
     name: string,
-    /** 0 for a feature that is off. */
+    /** 0 disables the feature. */
     featureLevel: int16,
   },
 );
@@ -186,7 +186,7 @@ export const producerIdsRecord = message(
   {
     brokerId: int32,
     brokerEpoch: withDefault(int64, -1),
-    /** First id of the next block to give away. */
+    /** The first id of the next block to allocate. */
     nextProducerId: int64,
   },
 );
@@ -198,11 +198,11 @@ export const brokerRegistrationChangeRecord = message(
   {
     brokerId: int32,
     brokerEpoch: int64,
-    /** 1 becomes fenced, -1 becomes unfenced, 0 stays. */
+    /** 1 fences the broker, -1 unfences it, and 0 means unchanged. */
     fenced: tagged(0, int8),
-    /** 1 begins its shutdown, 0 stays; only a new registration ends it. */
+    /** 1 starts a controlled shutdown, and 0 means unchanged. Only a new registration clears it. */
     inControlledShutdown: tagged(1, since(1, int8)),
-    /** Empty for as before. */
+    /** An empty list means unchanged. */
     logDirs: tagged(2, since(2, array(uuid))),
     cordonedLogDirs: tagged(3, since(3, nullable(array(uuid)), null)),
   },
@@ -217,7 +217,7 @@ export type NoOpRecordDraft = Draft<typeof noOpRecord>;
 export const clearElrRecord = message(
   { name: 'ClearElrRecord', key: 28, versions: [0, 0], flexibleFrom: 0 },
   {
-    /** Empty for all topics: `min.insync.replicas` has changed (KIP-966). */
+    /** The topic whose ELR is cleared because `min.insync.replicas` changed. Empty for all topics (KIP-966). */
     topicName: string,
   },
 );

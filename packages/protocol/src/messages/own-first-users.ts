@@ -1,6 +1,6 @@
 /**
- * RegisterFirstUsers: a broker hands over the SCRAM users of its own configuration, once in the life of a cluster. Jackdaw's own,
- * between its nodes only; the key lies far above Kafka's.
+ * RegisterFirstUsers: a broker submits the SCRAM users from its config, once in a cluster's lifetime. This is a
+ * Jackdaw-specific inter-node API, with a key far above Kafka's.
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, bytes, int16, int32, int64, int8, message, nullable, string } from '../schema.ts';
@@ -12,7 +12,7 @@ export const registerFirstUsersRequest = message(
   {
     brokerId: int32,
     brokerEpoch: int64,
-    /** With the fields of UserScramCredentialRecord. */
+    /** Each entry has the fields of a UserScramCredentialRecord. */
     users: array({
       name: string,
       mechanism: int8,

@@ -1,6 +1,7 @@
 /**
- * ImportUsers: SCRAM users of another cluster, with the keys that it has stored for them. AlterUserScramCredentials cannot take
- * these: it wants the salted password, which does not follow from them. Jackdaw's own; the key lies far above Kafka's.
+ * ImportUsers: imports SCRAM users with the keys that another cluster stored for them. AlterUserScramCredentials cannot do
+ * this, because it needs the salted password, which cannot be derived from the keys. This is a Jackdaw-specific API, with a key
+ * far above Kafka's.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -8,7 +9,10 @@ import { array, boolean, bytes, int16, int32, int8, message, nullable, string } 
 
 const key = 20_006;
 
-/** What becomes of a user. `same`: it is here with these keys. `kept`: it is here with others, and stays so. */
+/**
+ * The import result for a user. `same` means that it already exists with these keys, and `kept` that it exists with other keys
+ * and was left unchanged.
+ */
 export const userImportOutcomes = { refused: 0, created: 1, replaced: 2, same: 3, kept: 4 } as const;
 
 export const importUsersRequest = message(
@@ -16,7 +20,7 @@ export const importUsersRequest = message(
   {
     users: array({
       name: string,
-      /** One for each mechanism, with the fields of UserScramCredentialRecord. */
+      /** One entry per mechanism, with the fields of a UserScramCredentialRecord. */
       credentials: array({
         mechanism: int8,
         salt: bytes,
@@ -25,7 +29,7 @@ export const importUsersRequest = message(
         iterations: int32,
       }),
     }),
-    /** Users that exist lose their passwords, and get these. */
+    /** Whether to overwrite the credentials of existing users. */
     replaces: boolean,
     validateOnly: boolean,
   },
@@ -37,10 +41,10 @@ export const importUsersResponse = message(
   { name: 'ImportUsersResponse', key, versions: [0, 0], flexibleFrom: 0 },
   {
     throttleTimeMs: int32,
-    /** Of the whole request, which then has no results. */
+    /** The top-level error code. If it is an error, `results` is empty. */
     errorCode: int16,
     errorMessage: nullable(string),
-    /** In the order of the request. */
+    /** One result per user, in request order. */
     results: array({
       name: string,
       outcome: int8,

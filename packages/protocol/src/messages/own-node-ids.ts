@@ -1,6 +1,6 @@
 /**
- * AllocateNodeId: a new node asks the active controller for a free id. Jackdaw's own, between its nodes only; the key lies far
- * above Kafka's.
+ * AllocateNodeId: a new node requests an unused id from the active controller. This is a Jackdaw-specific inter-node API, with
+ * a key far above Kafka's.
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, int16, int32, message, nullable, string } from '../schema.ts';
@@ -10,7 +10,7 @@ export const allocateNodeIdKey = 20_000;
 export const allocateNodeIdRequest = message(
   { name: 'AllocateNodeIdRequest', key: allocateNodeIdKey, versions: [0, 0], flexibleFrom: 0 },
   {
-    /** Ids of nodes that are no registered brokers, such as controllers. */
+    /** Ids in use by nodes that are not registered brokers, such as dedicated controllers. */
     takenIds: array(int32),
   },
 );
@@ -22,7 +22,7 @@ export const allocateNodeIdResponse = message(
   {
     errorCode: int16,
     errorMessage: nullable(string),
-    /** −1 with an error. */
+    /** -1 on error. */
     nodeId: int32,
   },
 );

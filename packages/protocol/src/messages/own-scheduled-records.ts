@@ -1,6 +1,6 @@
 /**
- * Records that wait in a schedule topic until they are due: ListScheduledRecords tells which, AlterScheduledRecords delivers or
- * drops some now. Jackdaw's own, for its clients; the keys lie far above Kafka's.
+ * The APIs for pending records in schedule topics: ListScheduledRecords lists them, and AlterScheduledRecords delivers or drops
+ * them immediately. These are Jackdaw-specific client APIs, with keys far above Kafka's.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -12,9 +12,9 @@ const alterKey = 20_005;
 export const listScheduledRecordsRequest = message(
   { name: 'ListScheduledRecordsRequest', key: listKey, versions: [0, 0], flexibleFrom: 0 },
   {
-    /** Null: every schedule topic that the client may describe, as far as this broker leads its partitions. */
+    /** Null selects all schedule topic partitions that this broker leads and the client is authorized to describe. */
     topics: nullable(array({ name: string, partitions: array(int32) })),
-    /** Most records of each partition. */
+    /** The maximum number of records per partition. */
     limit: int32,
     timeoutMs: int32,
   },
@@ -26,7 +26,7 @@ export const listScheduledRecordsResponse = message(
   { name: 'ListScheduledRecordsResponse', key: listKey, versions: [0, 0], flexibleFrom: 0 },
   {
     throttleTimeMs: int32,
-    /** Of the whole request. */
+    /** The top-level error code. */
     errorCode: int16,
     errorMessage: nullable(string),
     topics: array({
@@ -35,16 +35,16 @@ export const listScheduledRecordsResponse = message(
         partitionIndex: int32,
         errorCode: int16,
         errorMessage: nullable(string),
-        /** The soonest first. */
+        /** The pending records, ordered by due time. */
         records: array({
           offset: int64,
           dueMs: int64,
-          /** Empty: it could not be delivered, and waits for a topic for dead letters. */
+          /** The target topic. Empty if the record is undeliverable and is waiting for a dead-letter topic. */
           target: string,
           deliverId: nullable(string),
-          /** Which retry it will be; 0 in topics without retries. */
+          /** The number of the upcoming retry, or 0 in topics without retries. */
           attempt: int32,
-          /** Of key, value and headers. */
+          /** The combined size of the key, value and headers. */
           sizeInBytes: int32,
         }),
       }),
@@ -59,7 +59,7 @@ export const listScheduledRecordsApi = api({ name: 'ListScheduledRecords', key: 
   listScheduledRecordsResponse,
 ]);
 
-/** What becomes of the records of an AlterScheduledRecords. */
+/** The actions that AlterScheduledRecords can apply to records. */
 export const scheduledRecordActions = { deliver: 0, drop: 1 } as const;
 
 export const alterScheduledRecordsRequest = message(
@@ -87,7 +87,7 @@ export const alterScheduledRecordsResponse = message(
         partitionIndex: int32,
         errorCode: int16,
         errorMessage: nullable(string),
-        /** Those that do not wait; the others are done when there is no error above. */
+        /** The requested records that are not pending. All others succeeded, unless the partition has an error. */
         refused: array({ offset: int64, errorCode: int16, errorMessage: nullable(string) }),
       }),
     }),

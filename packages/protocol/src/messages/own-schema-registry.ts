@@ -1,6 +1,6 @@
 /**
- * What the schema registries of two brokers ask each other: the records of `_schemas`, of which only the leader knows the end,
- * and to answer a request that changes something. Jackdaw's own, between its brokers only; the keys lie far above Kafka's.
+ * The APIs between brokers' schema registries: ReadSchemaLog reads `_schemas` from its leader, which alone knows the log's end,
+ * and ForwardToRegistry forwards write requests. These are Jackdaw-specific inter-broker APIs, with keys far above Kafka's.
  */
 import type { Body, Draft } from '../schema.ts';
 import { boolean, bytes, int16, int32, int64, message, nullable, records, string, uuid } from '../schema.ts';
@@ -11,7 +11,7 @@ export const readSchemaLogRequest = message(
   { name: 'ReadSchemaLogRequest', key: readSchemaLogKey, versions: [0, 0], flexibleFrom: 0 },
   {
     topicId: uuid,
-    /** 0: from the start of the log, wherever it is. */
+    /** The offset to read from. 0 means the log start offset, whatever its value. */
     offset: int64,
   },
 );
@@ -21,13 +21,13 @@ export type ReadSchemaLogRequestDraft = Draft<typeof readSchemaLogRequest>;
 export const readSchemaLogResponse = message(
   { name: 'ReadSchemaLogResponse', key: readSchemaLogKey, versions: [0, 0], flexibleFrom: 0 },
   {
-    /** OFFSET_OUT_OF_RANGE: the log does not reach to the offset any more. */
+    /** OFFSET_OUT_OF_RANGE if the log no longer contains the requested offset. */
     errorCode: int16,
-    /** After the records. */
+    /** The offset that follows the returned records. */
     nextOffset: int64,
-    /** Nothing more was in the log when the request came. */
+    /** True if the response reaches the end of the log as of the request's arrival. */
     isEnd: boolean,
-    /** Whole batches, all committed. */
+    /** Complete batches of committed records. */
     records,
   },
 );
@@ -40,11 +40,11 @@ export const forwardToRegistryRequest = message(
   { name: 'ForwardToRegistryRequest', key: forwardToRegistryKey, versions: [0, 0], flexibleFrom: 0 },
   {
     method: string,
-    /** Path and query. */
+    /** The path and query string. */
     url: string,
-    /** JSON; null without a body. */
+    /** The JSON request body, or null if there is none. */
     body: nullable(bytes),
-    /** For whom. */
+    /** The type of the principal that sent the original request. */
     principalType: string,
     principalName: string,
     address: string,
@@ -56,7 +56,7 @@ export type ForwardToRegistryRequestDraft = Draft<typeof forwardToRegistryReques
 export const forwardToRegistryResponse = message(
   { name: 'ForwardToRegistryResponse', key: forwardToRegistryKey, versions: [0, 0], flexibleFrom: 0 },
   {
-    /** Of HTTP. */
+    /** The HTTP status code. */
     status: int32,
     text: bytes,
   },

@@ -1,8 +1,8 @@
 /**
- * The file `<offset>.snapshot` of a partition: what its idempotent and transactional producers last wrote.
+ * The format of a partition's `<offset>.snapshot` file, which holds the state of its idempotent and transactional producers.
  *
- * Saved when a segment rolls, so that recovery need not read the whole log for it. The crc is CRC-32C over the bytes behind
- * it. Kafka's own format; the file begins with an int16 version, which is always 1.
+ * A snapshot is written when a segment rolls, so that recovery need not scan the whole log. The format is Kafka's: the file
+ * starts with an int16 version, which is always 1, and the crc is the CRC-32C of all bytes after it.
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, int16, int32, int64, message, uint32 } from '../schema.ts';

@@ -1,7 +1,8 @@
 /**
- * Records of the metadata log about who may do what: users, tokens, access control lists and quotas.
+ * The security-related metadata records: SCRAM users, delegation tokens, ACLs and quotas.
  *
- * Keys and fields are Kafka's. The numbers of operations, resource types, patterns and permissions are those of the ACL APIs.
+ * The keys and fields are Kafka's. Operations, resource types, pattern types and permissions use the same codes as the ACL
+ * APIs.
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, boolean, bytes, float64, int32, int64, int8, message, nullable, string, uuid } from '../schema.ts';
@@ -25,7 +26,7 @@ export const userScramCredentialRecord = message(
   { name: 'UserScramCredentialRecord', key: 11, versions: [0, 0], flexibleFrom: 0 },
   {
     name: string,
-    /** 1 is SCRAM-SHA-256, 2 SCRAM-SHA-512. */
+    /** 1 for SCRAM-SHA-256, 2 for SCRAM-SHA-512. */
     mechanism: int8,
     salt: bytes,
     storedKey: bytes,
@@ -41,7 +42,7 @@ export const clientQuotaRecord = message(
   {
     entity: array({
       entityType: string,
-      /** Null is the default of the type. */
+      /** Null denotes the default entity of this type. */
       entityName: nullable(string),
     }),
     key: string,

@@ -1,9 +1,9 @@
 /**
- * Records of `__consumer_offsets` for share groups (KIP-932).
+ * The `__consumer_offsets` records of share groups (KIP-932).
  *
- * A group is one record of type 11, and for each member one of the types 10 (what it is), 13 (what it shall have) and 14 (what it
- * has). Type 12 says for which epoch of the group the assignment was computed, type 15 in which partitions the share coordinator
- * keeps the group's state. The int16 before key and value is that of `coordinator-records.ts`.
+ * A group has one record of type 11, and each member has one of type 10 (metadata), 13 (target assignment) and 14 (current
+ * assignment). Type 12 holds the group epoch for which the target assignment was computed, and type 15 the partitions for which
+ * the share coordinator holds state. Keys and values have the int16 prefix described in `coordinator-records.ts`.
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, int32, int64, int8, message, nullable, string, tagged, uuid, withDefault } from '../schema.ts';
@@ -43,7 +43,7 @@ export const shareGroupMetadataValue = message(
   { name: 'ShareGroupMetadataValue', key: 11, versions: [0, 0], flexibleFrom: 0 },
   {
     epoch: int32,
-    /** Of the subscribed topics with their partitions and racks: when it changes, so does the assignment. */
+    /** A hash of the subscribed topics' partitions and racks. A change triggers a new assignment. */
     metadataHash: int64,
   },
 );
@@ -129,7 +129,7 @@ export type ShareGroupStatePartitionMetadataKeyDraft = Draft<typeof shareGroupSt
 export const shareGroupStatePartitionMetadataValue = message(
   { name: 'ShareGroupStatePartitionMetadataValue', key: 15, versions: [0, 0], flexibleFrom: 0 },
   {
-    /** Asked for, and not answered yet. */
+    /** Topics whose initialization has been requested but not yet confirmed by the share coordinator. */
     initializingTopics: array({
       topicId: uuid,
       topicName: string,

@@ -1,8 +1,8 @@
 /**
- * Records of `__share_group_state`: how far share groups are in partitions (KIP-932).
+ * The `__share_group_state` records, which hold the delivery state of share partitions (KIP-932).
  *
- * A snapshot (type 0) holds the whole state of a group in a partition, an update (type 1) what changed since the snapshot of the
- * same epoch. The int16 before key and value is that of `coordinator-records.ts`.
+ * A snapshot (type 0) holds a share partition's full state, and an update (type 1) holds changes since the snapshot with the
+ * same epoch. Keys and values have the int16 prefix described in `coordinator-records.ts`.
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, int16, int32, int64, int8, message, string, tagged, uuid, withDefault } from '../schema.ts';
@@ -25,7 +25,7 @@ export const shareSnapshotValue = message(
     stateEpoch: int32,
     leaderEpoch: int32,
     startOffset: int64,
-    /** Of records from the start offset on that need no more delivery; -1 unknown. */
+    /** The number of records at or after the start offset whose delivery is complete, or -1 if unknown. */
     deliveryCompleteCount: tagged(0, withDefault(int32, -1)),
     createTimestamp: int64,
     writeTimestamp: int64,
@@ -57,7 +57,7 @@ export const shareUpdateValue = message(
   {
     snapshotEpoch: int32,
     leaderEpoch: int32,
-    /** -1 keeps the old one. */
+    /** -1 leaves the start offset unchanged. */
     startOffset: int64,
     deliveryCompleteCount: tagged(0, withDefault(int32, -1)),
     stateBatches: array({

@@ -1,8 +1,8 @@
 /**
- * From bytes to batches: where one ends and the next begins.
+ * Finds the batch boundaries in a buffer.
  *
- * A fetch response or a read from a segment may end in the middle of a batch, so an incomplete tail is not an error:
- * the walk stops there (Kafka's ByteBufferLogInputStream). A length or magic that cannot be is an error.
+ * A fetch response or a segment read may end in the middle of a batch, so iteration simply stops at an incomplete batch, as in
+ * Kafka's ByteBufferLogInputStream. An impossible length or magic is an error.
  */
 import { readInt32 } from './big-endian.ts';
 import { batchMagic, batchSizeInBytes } from './header.ts';
@@ -10,8 +10,9 @@ import { batchHeaderBytes, bytesUpToMagic, currentMagic, lengthOverheadBytes, le
 import { corruptRecord } from './record-errors.ts';
 
 /**
- * Where the batch that starts at `position` ends, or −1 when `bytes` stops before that. Throws `CorruptRecordError` on
- * a length below the smallest of any format or a magic that never existed. Magic 0 and 1 pass: the caller refuses them.
+ * Returns the end position of the batch at `position`, or -1 if the batch is incomplete. Throws `CorruptRecordError` if the
+ * length is too small for any format or the magic is invalid. Magic 0 and 1 are accepted here and left for the caller to
+ * reject.
  */
 export function endOfBatch(bytes: Uint8Array, position: number, end = bytes.length): number {
   const remaining = end - position;
@@ -25,8 +26,8 @@ export function endOfBatch(bytes: Uint8Array, position: number, end = bytes.leng
 }
 
 /**
- * The position of each whole batch in `bytes`, in order. Only magic 2 is a batch here: an older magic, or a batch
- * shorter than its header, throws `CorruptRecordError`. The CRC is not checked.
+ * Yields the position of each complete batch. Throws `CorruptRecordError` for a magic other than 2 or a batch shorter than its
+ * header. Does not check the CRC.
  */
 export function* eachBatch(bytes: Uint8Array, start = 0): Generator<number, void> {
   let position = start;
@@ -39,7 +40,7 @@ export function* eachBatch(bytes: Uint8Array, start = 0): Generator<number, void
   }
 }
 
-/** Throws `CorruptRecordError` unless the batch has magic 2 and at least a whole header. */
+/** Throws `CorruptRecordError` unless the batch has magic 2 and a complete header. */
 export function expectCurrentBatch(bytes: Uint8Array, position: number): void {
   const magic = batchMagic(bytes, position);
   if (magic !== currentMagic) corruptRecord(`message format ${magic} is not supported`);

@@ -1,8 +1,8 @@
 /**
- * Big-endian integers read from and written to bytes in place: no view object, no allocation.
+ * Reads and writes big-endian integers directly in a byte array, without a DataView or any allocation.
  *
- * 64-bit values are numbers (architecture rule 8). Beyond 2^53 a read is rounded; whoever stores the value checks it
- * with `Number.isSafeInteger`.
+ * 64-bit values are JavaScript numbers (architecture rule 8). Reads are rounded beyond 2^53, so code that stores such a value
+ * must check it with `Number.isSafeInteger`.
  */
 
 const twoTo32 = 0x1_0000_0000;

@@ -1,8 +1,8 @@
 /**
- * The walk over the records of a produced batch: offsets, keys, timestamps.
+ * Validates the offsets, keys and timestamps of the records in a produced batch.
  *
- * Structure that lies ends the walk at once; a missing key or a bad timestamp is collected, because the producer is told
- * which of its records were at fault (KIP-467). No object is made for a sound record.
+ * A structural error stops validation immediately. Missing keys and invalid timestamps are collected, because the response
+ * lists the offending records (KIP-467). Valid records cause no allocation.
  */
 import { ErrorCode } from '../error-codes.ts';
 import { RecordCursor } from './cursor.ts';
@@ -10,19 +10,20 @@ import type { BatchHeader } from './header.ts';
 import { noTimestamp, type TimestampType } from './layout.ts';
 import { invalidRecord } from './record-errors.ts';
 
-/** One record at fault, for the produce response. */
+/** An invalid record, as reported in the produce response. */
 export interface RecordError {
-  /** Position of the record in its batch. */
+  /** The record's index in its batch. */
   batchIndex: number;
   message: string;
 }
 
-/** Most record errors that one refusal lists; the message still counts all of them. */
+/** The maximum number of record errors listed in a response. The error message still counts all of them. */
 export const maxRecordErrors = 1_000;
 
 /**
- * Most records and headers in one batch. Readers such as timestamp lookups make an object of each, and 100 KB of compressed data
- * can hold 50 million. An uncompressed batch of the default maximum size always has fewer.
+ * The maximum combined number of records and headers in a batch. Readers such as timestamp lookups allocate an object for each,
+ * and 100 KB of compressed data can hold 50 million. An uncompressed batch of the default maximum size is always below this
+ * limit.
  */
 export const maxRecordsAndHeaders = 1_000_000;
 
@@ -35,9 +36,9 @@ export interface RecordRules {
 }
 
 interface CheckedRecords {
-  /** Largest timestamp of a record; −1 when none has one. */
+  /** The largest record timestamp, or -1 if no record has one. */
   maxTimestamp: number;
-  /** Offset delta of the first record with it. */
+  /** The offset delta of the first record with the largest timestamp. */
   offsetOfMaxTimestamp: number;
 }
 
@@ -47,7 +48,7 @@ interface RefusedRecords {
   recordErrors: RecordError[];
 }
 
-/** Checks `records`, the uncompressed records of the batch with `header`. Throws `CorruptRecordError` on lies. */
+/** Validates a batch's uncompressed records against its header. Throws `CorruptRecordError` if they are malformed. */
 export function checkRecords(records: Uint8Array, header: BatchHeader, rules: RecordRules): CheckedRecords | RefusedRecords {
   const { recordsCount, baseTimestamp } = header;
   const faults = new Faults();
@@ -81,7 +82,10 @@ function tooManyRecords(): RefusedRecords {
   return { error: ErrorCode.MESSAGE_TOO_LARGE, message, recordErrors: [] };
 }
 
-/** LogValidator.validateTimestamp: a range for CreateTime topics, and no LogAppendTime flag from producers otherwise. */
+/**
+ * Follows Kafka's LogValidator.validateTimestamp: on CreateTime topics the timestamp must be in range, and otherwise the
+ * producer must not set the LogAppendTime flag.
+ */
 function isTimestampAllowed(timestamp: number, header: BatchHeader, rules: RecordRules): boolean {
   if (rules.timestampType === 'CreateTime' && timestamp !== noTimestamp) {
     const age = rules.nowMs - timestamp;
@@ -99,7 +103,7 @@ function timestampFault(timestamp: number, rules: RecordRules): string {
   return `the timestamp ${timestamp} is out of range: it should be within [${first}, ${last}]`;
 }
 
-/** The records at fault so far. */
+/** Collects the errors of invalid records. */
 class Faults {
   readonly #errors: RecordError[] = [];
   #count = 0;
@@ -111,7 +115,10 @@ class Faults {
     if (this.#errors.length < maxRecordErrors) this.#errors.push({ batchIndex, message });
   }
 
-  /** Null without faults. One bad timestamp makes the whole answer INVALID_TIMESTAMP. */
+  /**
+   * Returns the batch's rejection, or null if no record was invalid. Any invalid timestamp makes the error code
+   * INVALID_TIMESTAMP.
+   */
   refusal(): RefusedRecords | null {
     const recordErrors = this.#errors;
     const [first] = recordErrors;

@@ -1,11 +1,11 @@
 /**
- * Compression as seen from the pure side: an interface that the broker, the CLI and tests implement.
+ * The compression interface, implemented by the broker, the CLI and tests. This package contains no codecs; the Node
+ * implementation is in `broker/src/codecs`.
  *
- * Synchronous, because a batch is checked and appended in one turn of its partition's queue. The implementation for
- * Node is in `broker/src/codecs`; this package never compresses by itself.
+ * The interface is synchronous, because a batch is validated and appended in a single step of its partition's queue.
  */
 
-/** Compression codec of a batch: the low three bits of its attributes. */
+/** A batch's compression codec, stored in the low three bits of its attributes. */
 export type CodecId = 0 | 1 | 2 | 3 | 4;
 export type CodecName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
 
@@ -15,29 +15,32 @@ export const codecSnappy = 2;
 export const codecLz4 = 3;
 export const codecZstd = 4;
 
-/** Names as in `compression.type`, by codec id. */
+/** The codec names, indexed by codec id. */
 export const codecNames: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 
 export interface Codecs {
-  /** `bytes` compressed as Kafka's own producer frames them (snappy: xerial, lz4: frame). Never called with `none`. */
+  /**
+   * Compresses `bytes` with the framing that Kafka's producer uses (xerial for snappy, the frame format for lz4). Never called
+   * with `none`.
+   */
   compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array;
   /**
-   * The original bytes, at most `maxBytes` of them. Throws {@link DecompressedTooLargeError} as soon as the output
-   * would pass that limit, before inflating the rest, and {@link CorruptCompressedError} on malformed input.
+   * Decompresses `bytes`. Throws {@link DecompressedTooLargeError} as soon as the output would exceed `maxBytes`, and {@link
+   * CorruptCompressedError} for malformed input.
    */
   decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array;
   /**
-   * Whether all of Kafka's clients can read these compressed bytes; asked of such as `decompress` has read. A batch for which
-   * it is false is compressed again before it is stored. Default: true.
+   * Whether all Kafka clients can read this compressed data, which `decompress` has already accepted. If not, the batch is
+   * recompressed before it is stored. Assumed true if not implemented.
    */
   isReadableByAll?(codec: CodecId, bytes: Uint8Array): boolean;
 }
 
-/** The output would exceed the limit: a bomb, or a batch above `max.decompressed.message.bytes`. */
+/** Thrown when decompressed data would exceed `max.decompressed.message.bytes`, as with a decompression bomb. */
 export class DecompressedTooLargeError extends Error {
   override readonly name = 'DecompressedTooLargeError';
   readonly maxBytes: number;
-  /** What the output would have at least, as far as the input says it. */
+  /** A lower bound on the decompressed size. */
   readonly sizeBytes: number;
 
   constructor(codec: CodecId, maxBytes: number, sizeBytes = maxBytes + 1) {
@@ -47,7 +50,7 @@ export class DecompressedTooLargeError extends Error {
   }
 }
 
-/** The input is not what the codec's format allows. */
+/** Thrown when compressed data violates its codec's format. */
 export class CorruptCompressedError extends Error {
   override readonly name = 'CorruptCompressedError';
 
@@ -60,7 +63,7 @@ export function isCodecId(id: number): id is CodecId {
   return id >= codecNone && id <= codecZstd;
 }
 
-/** The id of a codec's name, or undefined when there is no such codec. */
+/** Returns the codec id for a name, or undefined if the name is unknown. */
 export function codecIdOf(name: string): CodecId | undefined {
   const id = codecNames.indexOf(name as CodecName);
   return isCodecId(id) ? id : undefined;

@@ -1,8 +1,8 @@
 /**
- * Control records: the markers that end a transaction on a partition (KIP-98).
+ * Encodes and decodes control records, the markers that end a transaction in a partition (KIP-98).
  *
- * A control batch holds one record whose key is {version int16, type int16} and whose value is, for a marker,
- * {version int16, coordinatorEpoch int32}. Types other than abort and commit belong to KRaft logs.
+ * A control batch holds one record. Its key is {version int16, type int16}, and a marker's value is {version int16,
+ * coordinatorEpoch int32}. Types other than abort and commit appear only in KRaft logs.
  */
 import { readInt16, readInt32, writeInt16, writeInt32 } from './big-endian.ts';
 import { RecordCursor } from './cursor.ts';
@@ -20,13 +20,16 @@ const markerValueBytes = 6;
 export interface EndTxnMarker {
   producerId: number;
   producerEpoch: number;
-  /** Commit or abort. */
+  /** True for a commit marker, false for an abort marker. */
   isCommit: boolean;
-  /** Epoch of the transaction coordinator that wrote the marker; a smaller one than seen is fenced. */
+  /**
+   * The epoch of the transaction coordinator that wrote the marker. A marker with an older epoch than one already seen is
+   * fenced.
+   */
   coordinatorEpoch: number;
 }
 
-/** The control batch, of one record, that ends a transaction. */
+/** Encodes a control batch with a single end-of-transaction marker. */
 export function encodeEndTxnMarker(
   marker: EndTxnMarker & { timestamp: number; leaderEpoch?: number; baseOffset?: number },
 ): Uint8Array {
@@ -45,7 +48,7 @@ export function encodeEndTxnMarker(
   });
 }
 
-/** The type in a control record's key. Throws `CorruptRecordError`. Unknown types are the caller's to ignore. */
+/** Returns the type from a control record's key. Throws `CorruptRecordError`. The caller should ignore unknown types. */
 export function controlRecordType(key: Uint8Array | null): number {
   if (key === null || key.length < keyBytes) invalidRecord('a control record key is shorter than 4 bytes');
   const version = readInt16(key, 0);
@@ -54,11 +57,11 @@ export function controlRecordType(key: Uint8Array | null): number {
 }
 
 /**
- * The marker in a control batch at `position`, or null when the batch's record is of another type. Control batches
- * are not compressed. Throws `CorruptRecordError`.
+ * Reads the marker from the control batch at `position`, or returns null if its record has another type. Control batches are
+ * never compressed. Throws `CorruptRecordError`.
  */
 export function readEndTxnMarker(bytes: Uint8Array, position = 0): EndTxnMarker | null {
-  // Kafka's compaction leaves the header of a control batch where it is all that is known of a producer.
+  // Kafka's compaction keeps an empty control batch if it is the last remaining batch of its producer.
   if (batchRecordsCount(bytes, position) === 0) return null;
   const end = Math.min(position + batchSizeInBytes(bytes, position), bytes.length);
   const cursor = new RecordCursor(bytes, position + batchHeaderBytes, end);

@@ -1,45 +1,45 @@
 /**
- * Walks the records of a batch, one after the other, without making an object for any of them.
+ * Iterates over the records of a batch without allocating an object per record.
  *
- * Validation, compaction and decoding all use this walk. A cursor is created for a batch, `advance` moves it to the
- * next record and fills its fields; keys, values and headers are positions in the same bytes. Every length is checked
- * against the record and every record against the data (Kafka's DefaultRecord.readFrom).
+ * Validation, compaction and decoding all use this cursor. `advance` moves to the next record and fills in the fields, with
+ * keys, values and headers given as positions in the same buffer. Every length is checked against its record, and every record
+ * against the buffer, as in Kafka's DefaultRecord.readFrom.
  */
 import { invalidRecord } from './record-errors.ts';
 import { readVarint, readVarlong, type ByteCursor } from './varint.ts';
 
 export class RecordCursor implements ByteCursor {
-  /** The records of one batch, uncompressed. */
+  /** The batch's uncompressed records. */
   readonly bytes: Uint8Array;
-  /** Between records: where the next record starts. */
+  /** Between calls to `advance`, the start of the next record. */
   position: number;
-  /** End of what may be read now: of the record inside `advance`, of the records outside. */
+  /** The read limit: the end of the current record during `advance`, and the end of all records otherwise. */
   end: number;
 
-  /** Where the current record starts, at its length, and where it ends. */
+  /** The start of the current record, including its length field. */
   recordStart = 0;
   recordEnd = 0;
   attributes = 0;
   timestampDelta = 0;
   offsetDelta = 0;
-  /** −1 for a null key. */
+  /** -1 for a null key. */
   keyLength = -1;
   keyPosition = 0;
-  /** −1 for a null value: a tombstone on a compacted topic. */
+  /** -1 for a null value, which is a tombstone in a compacted topic. */
   valueLength = -1;
   valuePosition = 0;
   headersCount = 0;
-  /** Where the first header starts, after the headers' count. */
+  /** The position of the first header, just after the header count. */
   headersPosition = 0;
 
-  /** A walk over `bytes[start, end)`. */
+  /** Creates a cursor over `bytes[start, end)`. */
   constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
     this.bytes = bytes;
     this.position = start;
     this.end = end;
   }
 
-  /** Reads the next record into the fields. Throws `CorruptRecordError` when it does not fit or contradicts itself. */
+  /** Reads the next record into the cursor's fields. Throws `CorruptRecordError` if the record is truncated or inconsistent. */
   advance(): void {
     const dataEnd = this.end;
     this.recordStart = this.position;
@@ -55,17 +55,17 @@ export class RecordCursor implements ByteCursor {
     this.end = dataEnd;
   }
 
-  /** True when no bytes are left behind the current record. */
+  /** Whether no bytes remain after the current record. */
   isAtEnd(): boolean {
     return this.position === this.end;
   }
 
-  /** The key, sharing memory, or null. */
+  /** Returns a view of the key, or null. */
   key(): Uint8Array | null {
     return this.keyLength < 0 ? null : this.bytes.subarray(this.keyPosition, this.keyPosition + this.keyLength);
   }
 
-  /** The value, sharing memory, or null. */
+  /** Returns a view of the value, or null. */
   value(): Uint8Array | null {
     return this.valueLength < 0 ? null : this.bytes.subarray(this.valuePosition, this.valuePosition + this.valueLength);
   }
@@ -89,7 +89,7 @@ export class RecordCursor implements ByteCursor {
     }
   }
 
-  /** Moves past a length and that many bytes; returns the length, −1 for null. */
+  /** Skips a length-prefixed field and returns its length, or -1 for null. */
   #skipNullable(what: string): number {
     const length = readVarint(this);
     if (length < -1 || length > this.recordEnd - this.position) invalidRecord(`a record ${what} claims ${length} bytes`);

@@ -1,8 +1,8 @@
 /**
- * Records as objects: for coordinators that load their state, for compaction, the console and tests.
+ * Decodes records into objects, for coordinator state loading, compaction, the console and tests.
  *
- * Not for produce and fetch, which keep bytes. Keys, values and header values share memory with the batch when it is
- * not compressed, and with one inflated buffer when it is.
+ * The produce and fetch paths do not use this, and keep batches as bytes. Keys, values and header values are views into the
+ * batch, or into a single decompressed buffer.
  */
 import { utf8Decode } from '@jackdaw/base';
 
@@ -23,10 +23,10 @@ import { batchHeaderBytes, bytesUpToMagic } from './layout.ts';
 import { corruptRecord, invalidRecord } from './record-errors.ts';
 import { readVarint } from './varint.ts';
 
-/** A record with its offset and timestamp worked out. */
+/** A record with its absolute offset and timestamp. */
 export interface DecodedRecord {
   offset: number;
-  /** The batch's maxTimestamp when the log sets timestamps; −1 for none. */
+  /** With LogAppendTime, the batch's maxTimestamp. -1 if the record has no timestamp. */
   timestamp: number;
   key: Uint8Array | null;
   value: Uint8Array | null;
@@ -34,18 +34,18 @@ export interface DecodedRecord {
 }
 
 export interface DecodeLimits {
-  /** Most bytes that the records of one batch may inflate to. */
+  /** The maximum decompressed size of one batch's records. */
   maxDecompressedBytes: number;
 }
 
 /**
- * The records of the batch that `batch` starts with. Throws `CorruptRecordError`, `CorruptCompressedError` or
- * `DecompressedTooLargeError`; the CRC is the caller's to check.
+ * Decodes the records of the first batch in the buffer. Throws `CorruptRecordError`, `CorruptCompressedError` or
+ * `DecompressedTooLargeError`. Does not check the CRC.
  */
 export function decodeRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeLimits): DecodedRecord[] {
   const bytes = uncompressedRecords(batch, codecs, limits);
   const count = batchRecordsCount(batch, 0);
-  // The smallest record takes 7 bytes: a count that the data cannot hold is refused before anything is set aside.
+  // A record takes at least 7 bytes, so reject an impossible count before allocating anything.
   if (count < 0 || count > bytes.length) invalidRecord(`a batch claims ${count} records in ${bytes.length} bytes`);
   const baseOffset = batchBaseOffset(batch, 0);
   const baseTimestamp = batchBaseTimestamp(batch, 0);
@@ -67,8 +67,8 @@ export function decodeRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeL
 }
 
 /**
- * Only the records at `offsets`, of a batch that was validated. Each is a copy, so a few records do not keep a large batch in
- * memory.
+ * Decodes only the records at `offsets` from a validated batch. Each is copied, so that a few records do not keep a large batch
+ * in memory.
  */
 export function decodeRecordsAt(
   batch: Uint8Array,
@@ -91,7 +91,7 @@ export function decodeRecordsAt(
   return records;
 }
 
-/** The bytes of the batch's records: part of `batch` when they are not compressed, inflated otherwise. */
+/** Returns the batch's record bytes: a view if they are uncompressed, and a decompressed copy otherwise. */
 export function uncompressedRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeLimits): Uint8Array {
   if (batch.length < bytesUpToMagic) corruptRecord(`${batch.length} bytes are no batch`);
   expectCurrentBatch(batch, 0);
@@ -105,7 +105,7 @@ export function uncompressedRecords(batch: Uint8Array, codecs: Codecs, limits: D
   return codecs.decompress(codec, records, limits.maxDecompressedBytes);
 }
 
-/** The headers of the record that the cursor is on. */
+/** Decodes the headers of the cursor's current record. */
 export function readHeaders(cursor: RecordCursor): RecordHeader[] {
   const headers: RecordHeader[] = [];
   if (cursor.headersCount === 0) return headers;

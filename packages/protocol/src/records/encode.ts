@@ -1,7 +1,7 @@
 /**
- * Builds a record batch (magic 2) from records: what coordinators, the metadata publisher, compaction and tests write.
+ * Encodes records into a batch (magic 2), for coordinators, the metadata publisher, compaction and tests.
  *
- * Produce requests never come this way; their bytes are kept as they are.
+ * The broker's produce path does not use this, and keeps the producer's bytes.
  */
 import { assert, expectDefined, utf8Encode } from '@jackdaw/base';
 
@@ -21,28 +21,31 @@ export interface RecordHeader {
 export interface RecordToWrite {
   key: Uint8Array | null;
   value: Uint8Array | null;
-  /** Milliseconds since 1970; −1, the default, for none. */
+  /** Milliseconds since the Unix epoch. Defaults to -1, meaning no timestamp. */
   timestamp?: number;
   headers?: readonly RecordHeader[];
-  /** Default: one after the record before it, the first at the batch's base offset. Ascending. */
+  /** Offsets must ascend. Defaults to the previous record's offset + 1, or the batch's base offset for the first record. */
   offset?: number;
 }
 
 export interface BatchToWrite {
   records: readonly RecordToWrite[];
-  /** Default none. */
+  /** Defaults to no compression. */
   codec?: CodecId;
-  /** Level of the codec; default the codec's own. */
+  /** Defaults to the codec's default level. */
   compressionLevel?: number;
-  /** Default 0, as producers send it. */
+  /** Defaults to 0, as in a produce request. */
   baseOffset?: number;
-  /** Offset of the batch's end; default that of the last record. Compaction keeps the original one. */
+  /** The batch's last offset. Defaults to that of the last record; compaction preserves the original value. */
   lastOffset?: number;
-  /** Default: the timestamp of the first record. */
+  /** Defaults to the first record's timestamp. */
   baseTimestamp?: number;
-  /** Default: the largest timestamp of a record. */
+  /** Defaults to the largest record timestamp. */
   maxTimestamp?: number;
-  /** When tombstones and markers of this batch may go (KIP-534); takes the place of the base timestamp. */
+  /**
+   * The time after which this batch's tombstones and markers may be removed (KIP-534). It is stored in the base timestamp
+   * field.
+   */
   deleteHorizonMs?: number;
   leaderEpoch?: number;
   producerId?: number;
@@ -53,13 +56,13 @@ export interface BatchToWrite {
   timestampType?: TimestampType;
 }
 
-/** What the records come to before they are written. */
+/** The sizes and header values that are computed before the records are written. */
 interface Plan {
-  /** Length of each record without its own length field, in order. */
+  /** Each record's size, excluding its length field. */
   bodySizes: number[];
-  /** UTF-8 of all header keys, in order of records and headers. */
+  /** The UTF-8 encoding of all header keys, in record and header order. */
   headerKeys: Uint8Array[];
-  /** Bytes of all records. */
+  /** The total encoded size of the records. */
   sizeInBytes: number;
   baseOffset: number;
   baseTimestamp: number;
@@ -67,7 +70,7 @@ interface Plan {
   lastOffset: number;
 }
 
-/** The bytes of one batch. `codecs` is needed when `batch.codec` is not none. */
+/** Encodes one batch. `codecs` is required if the batch is compressed. */
 export function encodeBatch(batch: BatchToWrite, codecs?: Codecs): Uint8Array {
   const plan = planBatch(batch);
   const codec = batch.codec ?? codecNone;
@@ -143,7 +146,7 @@ function writeRecords(bytes: Uint8Array, start: number, { batch, plan }: { batch
   assert(position === start + plan.sizeInBytes, 'records take the size that was planned');
 }
 
-/** Fills in the header of a batch whose records are in place. */
+/** Writes the header and CRC of a batch whose records have already been written. */
 function finishBatch(bytes: Uint8Array, batch: BatchToWrite, plan: Plan): Uint8Array {
   const { baseOffset, lastOffset } = plan;
   assert(Number.isSafeInteger(baseOffset) && lastOffset - baseOffset <= 0x7fff_ffff, `offsets ${baseOffset} to ${lastOffset}`);

@@ -1,5 +1,5 @@
 /**
- * The public names of the record-batch code; `src/index.ts` passes them on.
+ * The public API of the record batch modules, re-exported by `src/index.ts`.
  */
 export { crc32c, installNativeCrc32c, nativeCrc32cThresholdBytes, type NativeCrc32c } from '../crc32c.ts';
 export { eachBatch, endOfBatch, expectCurrentBatch } from './batches.ts';

@@ -1,9 +1,9 @@
 /**
- * A batch without some of its records: what compaction writes in its place (Kafka's MemoryRecords.filterTo).
+ * Rewrites a batch without some of its records, for compaction (Kafka's MemoryRecords.filterTo).
  *
- * The header stays as it is, offsets, sequence numbers and timestamps included, so that offsets go on to mean what they meant
- * and a producer's retry is known. Records are copied as they are. Only the first time that tombstones stay, the batch gets
- * the time from which on they may go (KIP-534): it takes the place of the base timestamp, and their deltas are rewritten.
+ * The header keeps its offsets, sequence numbers and timestamps, so that offsets keep their meaning and producer retries are
+ * still detected as duplicates. Records are copied unchanged, with one exception: the first time that tombstones are retained,
+ * the batch gets a delete horizon (KIP-534). The horizon replaces the base timestamp, so the timestamp deltas are rewritten.
  */
 import { writeInt16, writeInt32, writeInt64 } from './big-endian.ts';
 import { codecNone, type CodecId, type Codecs } from './codecs.ts';
@@ -24,29 +24,29 @@ import { replaceRecords } from './recompress.ts';
 import { invalidRecord } from './record-errors.ts';
 import { readVarint, readVarlong, sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from './varint.ts';
 
-/** The last time that can take the place of a base timestamp: differences to it are still exact numbers. In 142,000 years. */
+/** The largest delete horizon for which timestamp deltas remain exact in a double. It is about 142,000 years away. */
 const latestHorizonMs = 2 ** 52;
 
 export interface RecordFilter {
-  /** Whether the record that the cursor is on stays. */
+  /** Whether to keep the cursor's current record. */
   readonly retains: (record: RecordCursor) => boolean;
-  /** For a batch with tombstones that does not say yet when they may go; milliseconds since 1970. */
+  /** The delete horizon, in epoch milliseconds, for a batch that has tombstones but no horizon yet. */
   readonly deleteHorizonMs: number;
-  /** The batch itself may go then, such as the marker of a transaction of which no record is left. */
+  /** Sets the horizon even without tombstones, for example on the marker of a transaction that has no records left. */
   readonly mayGo?: boolean;
   readonly codecs: Codecs;
   readonly limits: DecodeLimits;
 }
 
-/** Where a record lies, its length field included. */
+/** A record's byte range, including its length field. */
 interface Range {
   readonly start: number;
   readonly end: number;
 }
 
 /**
- * `batch` itself when nothing changes, null when no record stays. Throws what `uncompressedRecords` and `RecordCursor` throw; the
- * CRC is the caller's to check.
+ * Returns the filtered batch: the same object if nothing changes, or null if no record is retained. Throws the errors of
+ * `uncompressedRecords` and `RecordCursor`. Does not check the CRC.
  */
 export function filterRecords(batch: Uint8Array, filter: RecordFilter): Uint8Array | null {
   const records = uncompressedRecords(batch, filter.codecs, filter.limits);
@@ -66,7 +66,7 @@ export function filterRecords(batch: Uint8Array, filter: RecordFilter): Uint8Arr
   if (retained.length === count && !needsHorizon) return batch;
   const parts = retained.map(({ start, end }) => records.subarray(start, end));
   if (!needsHorizon) return withRecords(batch, parts, filter.codecs);
-  // Records of a log that sets their time have no delta that counts.
+  // With LogAppendTime, timestamp deltas are ignored and need no adjustment.
   const isTimeOfLog = batchTimestampType(batch, 0) === 'LogAppendTime';
   const horizonMs = Math.min(filter.deleteHorizonMs, latestHorizonMs);
   const shiftMs = isTimeOfLog ? 0 : batchBaseTimestamp(batch, 0) - horizonMs;
@@ -81,13 +81,15 @@ export function filterRecords(batch: Uint8Array, filter: RecordFilter): Uint8Arr
   return result;
 }
 
-/** Whether another base timestamp leaves the records' times as they are; else tombstones stay for good. */
+/**
+ * Whether the records can be rebased on another timestamp without losing precision. If not, their tombstones are kept forever.
+ */
 function canShift(batch: Uint8Array): boolean {
   return Math.abs(batchBaseTimestamp(batch, 0)) <= latestHorizonMs && batchMaxTimestamp(batch, 0) <= latestHorizonMs;
 }
 
 function withRecords(batch: Uint8Array, parts: readonly Uint8Array[], codecs: Codecs): Uint8Array {
-  // One that there is not would not have been opened.
+  // The codec is valid, because the batch has already been decompressed.
   const codec = batchCodec(batch, 0) as CodecId;
   const records = joined(parts);
   const result = replaceRecords(batch, { records: codec === codecNone ? records : codecs.compress(codec, records), codec });
@@ -96,7 +98,7 @@ function withRecords(batch: Uint8Array, parts: readonly Uint8Array[], codecs: Co
   return result;
 }
 
-/** The record with another timestamp delta. */
+/** Returns a copy of the record with `shiftMs` added to its timestamp delta. */
 function shifted(record: Uint8Array, shiftMs: number): Uint8Array {
   const reader = { bytes: record, position: 0, end: record.length };
   readVarint(reader);

@@ -1,8 +1,8 @@
 /**
- * The batch header in place: accessors that allocate nothing, a decoded copy, and the patches a leader makes.
+ * Reads and patches batch headers in place, with allocation-free accessors and a fully decoded form.
  *
- * `position` is where the batch starts in `bytes`; the caller has checked (see `batches.ts`) that a whole batch is
- * there. Base offset and leader epoch lie outside the CRC; timestamps and attributes lie inside it.
+ * `position` is the batch's start in `bytes`, and the caller must have checked that the batch is complete (see `batches.ts`).
+ * The CRC covers the timestamps and attributes, but not the base offset or leader epoch.
  */
 import { assert } from '@jackdaw/base';
 
@@ -11,33 +11,33 @@ import { readInt16, readInt32, readInt64, writeInt16, writeInt32, writeInt64 } f
 import * as layout from './layout.ts';
 import type { TimestampType } from './layout.ts';
 
-/** A batch header, decoded. Offsets and timestamps are those in the bytes when it was read. */
+/** A decoded copy of a batch header. It does not reflect later patches to the bytes. */
 export interface BatchHeader {
-  /** Where the batch starts in the bytes it was read from. */
+  /** The batch's start position in the source buffer. */
   position: number;
   baseOffset: number;
-  /** The whole batch, header included. */
+  /** The size of the whole batch, including its header. */
   sizeInBytes: number;
-  /** −1 while no leader has appended the batch. */
+  /** -1 until a leader has appended the batch. */
   leaderEpoch: number;
   magic: number;
-  /** Unsigned. */
+  /** The stored CRC-32C, as an unsigned integer. */
   crc: number;
   attributes: number;
-  /** 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd; 5–7 are not valid and are refused by validation. */
+  /** 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd. Validation rejects 5–7. */
   codec: number;
   timestampType: TimestampType;
   isTransactional: boolean;
   isControl: boolean;
   hasDeleteHorizon: boolean;
   lastOffsetDelta: number;
-  /** baseOffset + lastOffsetDelta; compaction may have removed the record at it. */
+  /** baseOffset + lastOffsetDelta. Compaction may have removed the record at this offset. */
   lastOffset: number;
-  /** The delete horizon when `hasDeleteHorizon`. */
+  /** Holds the delete horizon instead if `hasDeleteHorizon` is set. */
   baseTimestamp: number;
-  /** −1 when no record has a timestamp. */
+  /** -1 if no record has a timestamp. */
   maxTimestamp: number;
-  /** −1 when the producer is neither idempotent nor transactional. */
+  /** -1 if the producer is neither idempotent nor transactional. */
   producerId: number;
   producerEpoch: number;
   baseSequence: number;
@@ -76,12 +76,12 @@ export function batchBaseOffset(bytes: Uint8Array, position: number): number {
   return readInt64(bytes, position + layout.baseOffsetPosition);
 }
 
-/** The length field: bytes after it, that is, the batch without its first 12 bytes. */
+/** Returns the length field, which is the batch size minus its first 12 bytes. */
 export function batchLength(bytes: Uint8Array, position: number): number {
   return readInt32(bytes, position + layout.lengthPosition);
 }
 
-/** The whole batch, header included. */
+/** Returns the size of the whole batch, including its header. */
 export function batchSizeInBytes(bytes: Uint8Array, position: number): number {
   return layout.lengthOverheadBytes + batchLength(bytes, position);
 }
@@ -94,17 +94,17 @@ export function batchMagic(bytes: Uint8Array, position: number): number {
   return ((bytes[position + layout.magicPosition] as number) << 24) >> 24;
 }
 
-/** The CRC that is stored in the batch, unsigned. */
+/** Returns the stored CRC as an unsigned integer. */
 export function batchCrc(bytes: Uint8Array, position: number): number {
   return readInt32(bytes, position + layout.crcPosition) >>> 0;
 }
 
-/** All 16 bits. */
+/** Returns all 16 attribute bits. */
 export function batchAttributes(bytes: Uint8Array, position: number): number {
   return readInt16(bytes, position + layout.attributesPosition) & 0xffff;
 }
 
-/** 0–7, of which 5–7 name no codec. */
+/** Returns the codec bits (0–7). The values 5–7 are invalid. */
 export function batchCodec(bytes: Uint8Array, position: number): number {
   return batchAttributes(bytes, position) & layout.codecMask;
 }
@@ -121,7 +121,7 @@ export function isControlBatch(bytes: Uint8Array, position: number): boolean {
   return (batchAttributes(bytes, position) & layout.controlFlag) !== 0;
 }
 
-/** True when compaction has put the time at which tombstones may go into the base timestamp (KIP-534). */
+/** Whether compaction has stored a delete horizon in the base timestamp field (KIP-534). */
 export function hasDeleteHorizon(bytes: Uint8Array, position: number): boolean {
   return (batchAttributes(bytes, position) & layout.deleteHorizonFlag) !== 0;
 }
@@ -158,14 +158,14 @@ export function batchRecordsCount(bytes: Uint8Array, position: number): number {
   return readInt32(bytes, position + layout.recordsCountPosition);
 }
 
-/** True when the batch is at least a header long, wholly inside `bytes`, and its stored CRC is the sum of its bytes. */
+/** Whether the batch has a full header, lies entirely within `bytes`, and matches its stored CRC. */
 export function isValidCrc(bytes: Uint8Array, position: number): boolean {
   const end = position + batchSizeInBytes(bytes, position);
   if (end - position < layout.batchHeaderBytes || end > bytes.length) return false;
   return batchCrc(bytes, position) === computeBatchCrc(bytes, position);
 }
 
-/** The CRC that the batch ought to have: over attributes, the rest of the header, and the records. */
+/** Computes the batch's CRC, which covers everything from the attributes to the end of the records. */
 export function computeBatchCrc(bytes: Uint8Array, position: number): number {
   return crc32c(bytes, position + layout.attributesPosition, position + batchSizeInBytes(bytes, position));
 }
@@ -182,8 +182,8 @@ export function patchLeaderEpoch(bytes: Uint8Array, position: number, leaderEpoc
 }
 
 /**
- * Sets what the log decides about timestamps, and the CRC when that changed anything. Unknown attribute bits are
- * cleared by a change, as in Kafka's DefaultRecordBatch.setMaxTimestamp. Returns whether bytes changed.
+ * Sets the timestamp type and max timestamp, and updates the CRC if they changed. A change also clears unknown attribute bits,
+ * as in Kafka's DefaultRecordBatch.setMaxTimestamp. Returns whether the batch changed.
  */
 export function patchMaxTimestampAndAttributes(
   bytes: Uint8Array,
@@ -202,7 +202,7 @@ export function patchMaxTimestampAndAttributes(
   return true;
 }
 
-/** Stores the CRC that the batch's bytes have now. */
+/** Recomputes and stores the batch's CRC. */
 export function patchCrc(bytes: Uint8Array, position: number): void {
   writeInt32(bytes, position + layout.crcPosition, computeBatchCrc(bytes, position));
 }

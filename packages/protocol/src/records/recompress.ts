@@ -1,8 +1,8 @@
 /**
- * Puts other record bytes behind a batch's header: the same records under another codec.
+ * Replaces a batch's payload, so that the same records can be stored with a different codec.
  *
- * Deltas inside records do not depend on the codec, so nothing but the payload, its length, the codec bits and the CRC
- * changes. Produce uses this when `compression.type` is not `producer`.
+ * Record deltas do not depend on the codec, so only the payload, length, codec bits and CRC change. The produce path uses this
+ * when `compression.type` is not `producer`.
  */
 import { batchAttributes, patchCrc } from './header.ts';
 import {
@@ -19,7 +19,10 @@ import {
 import { writeInt16, writeInt32 } from './big-endian.ts';
 import type { CodecId } from './codecs.ts';
 
-/** A new batch: the header of `batch` and `records`, which are compressed with `codec`. Unknown attributes are cleared. */
+/**
+ * Builds a batch from the header of `batch` and a payload that is already compressed with `codec`. Clears unknown attribute
+ * bits.
+ */
 export function replaceRecords(batch: Uint8Array, payload: { records: Uint8Array; codec: CodecId }): Uint8Array {
   const { records, codec } = payload;
   const result = new Uint8Array(batchHeaderBytes + records.length);

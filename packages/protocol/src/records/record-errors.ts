@@ -1,11 +1,14 @@
 /**
- * The one error that reading record bytes can throw.
+ * The error for malformed record data.
  *
- * Bytes that came from a disk or a peer are either sound or a `CorruptRecordError`; a walker never answers with a
- * RangeError or a wrong value. `reason` says which of Kafka's two error codes a produce request gets for it.
+ * Reading bytes from a disk or a peer either succeeds or throws `CorruptRecordError`, and never throws a RangeError or returns
+ * a wrong value. `reason` selects the error code for a produce response.
  */
 
-/** `corrupt` → CORRUPT_MESSAGE (bytes are damaged); `invalid` → INVALID_RECORD (the sender's counts or sizes lie). */
+/**
+ * `corrupt` maps to CORRUPT_MESSAGE (damaged bytes), and `invalid` to INVALID_RECORD (inconsistent counts or sizes from the
+ * sender).
+ */
 export type CorruptReason = 'corrupt' | 'invalid';
 
 export class CorruptRecordError extends Error {
@@ -18,12 +21,12 @@ export class CorruptRecordError extends Error {
   }
 }
 
-/** Refuses bytes whose structure contradicts itself. */
+/** Throws for record data whose structure is inconsistent. */
 export function invalidRecord(message: string): never {
   throw new CorruptRecordError('invalid', message);
 }
 
-/** Refuses bytes that cannot be a batch at all. */
+/** Throws for bytes that do not form a valid batch. */
 export function corruptRecord(message: string): never {
   throw new CorruptRecordError('corrupt', message);
 }

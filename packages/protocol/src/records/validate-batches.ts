@@ -1,11 +1,12 @@
 /**
- * What a leader checks before it appends a producer's bytes, and what it changes in them.
+ * The validation and patching that a leader applies to a producer's bytes before appending them.
  *
- * The rules and error codes are those of Kafka 4.4's ProduceRequest.validateRecords,
- * UnifiedLog.analyzeAndValidateRecords and LogValidator, in their order: one batch of magic 2 with base offset 0, size,
- * CRC, header counts, then each record. The caller then patches base offset and leader epoch and appends the result.
- * Stricter than Kafka on purpose: record offsets must run 0, 1, 2, … (Kafka rewrites a compressed batch and keeps an
- * uncompressed one as it is), and a bomb is refused while it inflates.
+ * The rules, error codes and order follow Kafka 4.4's ProduceRequest.validateRecords, UnifiedLog.analyzeAndValidateRecords and
+ * LogValidator: a single batch with magic 2 and base offset 0, then the size, CRC, header counts and each record. The caller
+ * then patches the base offset and leader epoch and appends the result.
+ *
+ * Two checks are deliberately stricter than Kafka's. Offset deltas must be 0, 1, 2, …, whereas Kafka rewrites a compressed
+ * batch and accepts an uncompressed one unchanged. Decompression bombs are rejected during decompression.
  */
 import { ErrorCode } from '../error-codes.ts';
 import { endOfBatch } from './batches.ts';
@@ -34,56 +35,59 @@ import { batchHeaderBytes, currentMagic, type TimestampType } from './layout.ts'
 import { CorruptRecordError } from './record-errors.ts';
 import { replaceRecords } from './recompress.ts';
 
-/** Topic configuration and circumstances of one append. */
+/** The topic configs and request context for one append. */
 export interface ValidateOptions {
-  /** `max.message.bytes`: largest batch, compressed as it is stored. */
+  /** `max.message.bytes`: the maximum batch size as stored, after compression. */
   maxMessageBytes: number;
   /** `message.timestamp.type`. */
   timestampType: TimestampType;
   /** `message.timestamp.before.max.ms` and `message.timestamp.after.max.ms`; Infinity for no limit. */
   beforeMaxMs: number;
   afterMaxMs: number;
-  /** The leader's wall clock, milliseconds. */
+  /** The leader's wall-clock time. */
   nowMs: number;
-  /** `compression.type`: `producer` keeps what the producer chose, `uncompressed` is Kafka's word for none. */
+  /** `compression.type`: `producer` keeps the producer's codec, and `uncompressed` means no compression. */
   compressionType: 'producer' | 'uncompressed' | Exclude<CodecName, 'none'>;
   /** `compression.<codec>.level` of the target codec. */
   compressionLevel?: number;
-  /** `cleanup.policy` has `compact`: every record needs a key. */
+  /** True if `cleanup.policy` includes `compact`, in which case every record needs a key. */
   isCompacted: boolean;
   codecs: Codecs;
-  /** `max.decompressed.message.bytes`: the most bytes that the records of the batch may inflate to. */
+  /** `max.decompressed.message.bytes`: the maximum decompressed size of the batch's records. */
   maxDecompressedBytes: number;
-  /** `client` (default) applies what clients may not do; `coordinator` is the broker writing its own records. */
+  /** `client` (the default) enforces the restrictions on producers. `coordinator` is for the broker's own writes. */
   origin?: 'client' | 'coordinator';
-  /** Version of the Produce request; zstd needs 7. Default: the newest. */
+  /** The Produce request's version; zstd requires 7 or later. Defaults to the latest version. */
   requestVersion?: number;
 }
 
-/** The bytes may be appended. */
+/** The result for a batch that passed validation. */
 export interface ValidBatches {
   error: null;
-  /** What to append: the caller's buffer (without a cut-off tail) unless the batch had to be compressed again. */
+  /**
+   * The bytes to append: the caller's buffer without any incomplete trailing batch, or a new buffer if the batch was
+   * recompressed.
+   */
   batches: Uint8Array;
   recordsCount: number;
-  /** −1 when no record has a timestamp; `nowMs` on a LogAppendTime topic. */
+  /** -1 if no record has a timestamp, and `nowMs` for a LogAppendTime topic. */
   maxTimestamp: number;
-  /** Offset of the first record with that timestamp, relative to the batch's base offset. */
+  /** The offset delta of the first record with the max timestamp. */
   offsetOfMaxTimestamp: number;
-  /** `nowMs` on a LogAppendTime topic, else −1: for the produce response. */
+  /** The value for the produce response: `nowMs` for a LogAppendTime topic, and -1 otherwise. */
   logAppendTimeMs: number;
 }
 
-/** The bytes may not be appended. */
+/** The result for a batch that failed validation. */
 export interface RefusedBatches {
-  /** Kafka error code. */
+  /** The Kafka error code. */
   error: number;
   message: string;
-  /** For the produce response, from version 8; empty when the batch itself is at fault. */
+  /** The invalid records, for produce responses from v8. Empty if the batch as a whole is invalid. */
   recordErrors: RecordError[];
 }
 
-/** Checks the bytes that a producer sent for one partition. Patches timestamp fields and CRC of `bytes` in place. */
+/** Validates the bytes that a producer sent for one partition. Patches the timestamp fields and CRC in place. */
 export function validateBatches(bytes: Uint8Array, options: ValidateOptions): ValidBatches | RefusedBatches {
   try {
     const end = expectOneBatch(bytes, options);
@@ -94,7 +98,7 @@ export function validateBatches(bytes: Uint8Array, options: ValidateOptions): Va
   }
 }
 
-/** Where the only batch ends, or why the bytes hold something else than one batch of magic 2. */
+/** Returns the batch's end position, or a rejection unless the bytes hold exactly one batch with magic 2. */
 function expectOneBatch(bytes: Uint8Array, options: ValidateOptions): number | RefusedBatches {
   const end = endOfBatch(bytes, 0);
   if (end < 0) return refuse(ErrorCode.INVALID_RECORD, 'a produce request must have one record batch for each partition');
@@ -105,7 +109,7 @@ function expectOneBatch(bytes: Uint8Array, options: ValidateOptions): number | R
   if (options.requestVersion !== undefined && options.requestVersion < 7 && batchCodec(bytes, 0) === codecZstd) {
     return refuse(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, 'zstd needs version 7 of the produce request or newer');
   }
-  // A cut-off batch behind the first one is dropped, as in Kafka; a whole one is refused.
+  // As in Kafka, an incomplete second batch is dropped, and a complete one is rejected.
   if (endOfBatch(bytes, end) >= 0) {
     return refuse(ErrorCode.INVALID_RECORD, 'a produce request may have only one record batch for each partition');
   }
@@ -143,7 +147,7 @@ function validateBatch(batch: Uint8Array, options: ValidateOptions): ValidBatche
   };
 }
 
-/** What can be said of a batch before its header is believed: place, size, checksum, codec. */
+/** Checks the base offset, size, CRC and codec, before the rest of the header is trusted. */
 function checkEnvelope(batch: Uint8Array, header: BatchHeader, options: ValidateOptions): RefusedBatches | null {
   const origin = options.origin ?? 'client';
   if (origin === 'client' && header.baseOffset !== 0) {
@@ -158,7 +162,7 @@ function checkEnvelope(batch: Uint8Array, header: BatchHeader, options: Validate
   return null;
 }
 
-/** The header's own consistency (LogValidator.validateBatch), and the flags of idempotent and transactional batches. */
+/** Checks the header's consistency (LogValidator.validateBatch) and its idempotence and transaction fields. */
 function checkHeader(header: BatchHeader, options: ValidateOptions): RefusedBatches | null {
   if ((options.origin ?? 'client') !== 'client') return null;
   const { lastOffsetDelta, recordsCount, producerId } = header;
@@ -182,7 +186,7 @@ function checkHeader(header: BatchHeader, options: ValidateOptions): RefusedBatc
   return null;
 }
 
-/** The codec to store the batch with; control batches stay as they were written. */
+/** Returns the codec with which to store the batch. Control batches stay uncompressed. */
 function targetCodec(source: CodecId, header: BatchHeader, options: ValidateOptions): CodecId {
   if (options.compressionType === 'producer') return source;
   if (header.isControl && source === codecNone) return source;
@@ -193,13 +197,13 @@ function refusalOf(error: unknown): RefusedBatches {
   if (error instanceof CorruptRecordError) {
     return refuse(error.reason === 'corrupt' ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.INVALID_RECORD, error.message);
   }
-  // A producer that gets MESSAGE_TOO_LARGE splits its batch and tries again, which is right for honest data.
+  // On MESSAGE_TOO_LARGE a producer splits the batch and retries, which is the right response for legitimate data.
   if (error instanceof DecompressedTooLargeError) {
     const { sizeBytes, maxBytes } = error;
     const limit = `the limit is max.decompressed.message.bytes=${maxBytes}`;
     return refuse(ErrorCode.MESSAGE_TOO_LARGE, `the batch decompresses to ${sizeBytes} bytes or more; ${limit}`);
   }
-  // The checksum was right, so the producer made it so: not worth a retry (Kafka answers UNKNOWN_SERVER_ERROR).
+  // The CRC matched, so the producer sent bad data and a retry cannot help. Kafka returns UNKNOWN_SERVER_ERROR here.
   if (error instanceof CorruptCompressedError) return refuse(ErrorCode.INVALID_RECORD, error.message);
   throw error;
 }
@@ -213,5 +217,5 @@ function refuse(error: number, message: string): RefusedBatches {
   return { error, message, recordErrors: [] };
 }
 
-/** `compression.type` values that a topic may have. */
+/** The valid values of a topic's `compression.type`. */
 export const compressionTypes: readonly string[] = ['producer', 'uncompressed', ...codecNames.slice(1)];

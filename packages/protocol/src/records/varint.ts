@@ -1,12 +1,12 @@
 /**
- * Zigzag varints: the integers inside records.
+ * Zigzag varints, the integer encoding inside records.
  *
- * Reading moves a cursor that its owner reuses, so that walking a batch allocates nothing; a read past the end or a
- * varint longer than its type allows is a `CorruptRecordError`. Values up to ±2^53 are exact, larger ones rounded.
+ * Reads advance a reusable cursor, so iterating over a batch allocates nothing. Reading past the end, or a varint that is too
+ * long for its type, throws `CorruptRecordError`. Values up to ±2^53 are exact, and larger ones are rounded.
  */
 import { invalidRecord } from './record-errors.ts';
 
-/** A position in bytes; `end` is the first byte that does not belong to what is read. */
+/** A read position in a buffer. `end` is the exclusive read limit. */
 export interface ByteCursor {
   readonly bytes: Uint8Array;
   position: number;
@@ -16,11 +16,11 @@ export interface ByteCursor {
 const twoTo27 = 0x800_0000;
 const twoTo55 = 2 ** 55;
 
-/** A signed 32-bit zigzag varint of at most 5 bytes. */
+/** Reads a signed 32-bit zigzag varint of at most 5 bytes. */
 export function readVarint(cursor: ByteCursor): number {
   const { bytes, end } = cursor;
   let position = cursor.position;
-  // Most varints of a record fit one byte.
+  // Fast path: most varints in a record fit into one byte.
   const first = bytes[position] as number;
   if (first < 0x80 && position < end) {
     cursor.position = position + 1;
@@ -39,11 +39,11 @@ export function readVarint(cursor: ByteCursor): number {
   return invalidRecord('a varint has more than 5 bytes');
 }
 
-/** A signed 64-bit zigzag varint of at most 10 bytes, as a number. */
+/** Reads a signed 64-bit zigzag varint of at most 10 bytes as a number. */
 export function readVarlong(cursor: ByteCursor): number {
   const { bytes, end } = cursor;
   let position = cursor.position;
-  // The 70 bits that ten bytes can hold, in three parts that each fit 32-bit arithmetic.
+  // Accumulate the up to 70 bits in three parts, each of which fits 32-bit arithmetic.
   let low = 0;
   let middle = 0;
   let high = 0;
@@ -77,7 +77,7 @@ export function writeVarint(bytes: Uint8Array, position: number, value: number):
 /** Writes `value` (a safe integer) and returns the position after it. */
 export function writeVarlong(bytes: Uint8Array, position: number, value: number): number {
   const magnitude = value < 0 ? -value - 1 : value;
-  // Six bits and the sign go into the first byte; the rest is a plain varint of what is above them.
+  // The first byte holds the sign and the low six bits. The remaining bits follow as a plain varint.
   let group = (magnitude % 64) * 2 + (value < 0 ? 1 : 0);
   let rest = Math.floor(magnitude / 64);
   while (rest > 0) {
@@ -89,13 +89,13 @@ export function writeVarlong(bytes: Uint8Array, position: number, value: number)
   return position;
 }
 
-/** Bytes that {@link writeVarint} takes for `value`. */
+/** Returns the number of bytes that {@link writeVarint} writes for `value`. */
 export function sizeOfVarint(value: number): number {
   const zigzag = ((value << 1) ^ (value >> 31)) >>> 0;
   return zigzag < 0x80 ? 1 : zigzag < 0x4000 ? 2 : zigzag < 0x20_0000 ? 3 : zigzag < 0x1000_0000 ? 4 : 5;
 }
 
-/** Bytes that {@link writeVarlong} takes for `value`. */
+/** Returns the number of bytes that {@link writeVarlong} writes for `value`. */
 export function sizeOfVarlong(value: number): number {
   let rest = Math.floor((value < 0 ? -value - 1 : value) / 64);
   let size = 1;

@@ -1,5 +1,5 @@
 /**
- * A short run of the fuzzer with every test run; `fuzz-requests.ts` is the program for long ones.
+ * A short fuzzing run for the regular test suite. Run `fuzz-requests.ts` directly for longer ones.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

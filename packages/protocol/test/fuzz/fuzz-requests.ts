@@ -1,9 +1,9 @@
 /**
- * Feeds mutated requests, responses and records of every message and version to the decoders (correctness F4, F5).
+ * Fuzzes the decoders with mutated requests, responses and records of every message and version (correctness F4, F5).
  *
- * The oracle: a frame is decoded, or refused with a ProtocolError; nothing else is thrown, no frame takes long, and what is
- * decoded has no more elements than the frame has bytes. Samples of the outcomes are compared with the interpreter, and
- * encoded and decoded again. As a program: `node dist/test/fuzz/fuzz-requests.js [count] [seed]`.
+ * Each frame must either decode or throw ProtocolError within a time limit, and a decoded body must have no more elements than
+ * the frame has bytes. A sample of the results is also compared with the interpreter and round-tripped. Usage: `node
+ * dist/test/fuzz/fuzz-requests.js [count] [seed]`.
  */
 import assert from 'node:assert/strict';
 import { performance } from 'node:perf_hooks';
@@ -34,16 +34,16 @@ export interface FuzzResult {
 interface Seed {
   readonly schema: MessageSchema;
   readonly version: number;
-  /** Whether a request header stands before the body. */
+  /** Whether a request header precedes the body. */
   readonly hasHeader: boolean;
   readonly frame: Uint8Array;
 }
 
 const samplesPerVersion = 4;
-/** One frame may take this long, pauses of the collector and of a busy machine included. */
+/** The time limit per frame, which allows for GC pauses and a busy machine. */
 const maxFrameMs = 1_000;
 const maxHeapBytes = 768 * 1_048_576;
-/** Every so many frames the slow checks are made. */
+/** The expensive checks run on one frame in this many. */
 const thoroughEvery = 8;
 const heapCheckEvery = 4_096;
 
@@ -79,14 +79,14 @@ function makeSeed(schema: MessageSchema, version: number, { draft, hasHeader }: 
   const writer = new Writer();
   writeRequestHeader(writer, { apiKey: schema.key ?? 0, apiVersion: version, correlationId: 1, clientId: 'client' });
   writer.byteString(body);
-  // The four bytes of the length that `byteString` wrote are cut out again.
+  // Remove the four-byte length that `byteString` wrote.
   const bytes = writer.toBytes();
   const headerBytes = bytes.length - body.length - 4;
   const frame = new Uint8Array([...bytes.subarray(0, headerBytes), ...body]);
   return { schema, version, hasHeader: true, frame };
 }
 
-/** True when the frame was decoded, false when it was refused as it should be. */
+/** Returns true if the frame decoded, and false if it was rejected with a ProtocolError. */
 function tryFrame(origin: Seed, frame: Uint8Array, thorough: boolean): boolean {
   try {
     const reader = new Reader(frame);
@@ -102,7 +102,7 @@ function tryFrame(origin: Seed, frame: Uint8Array, thorough: boolean): boolean {
   }
 }
 
-/** What the header asks for, as a broker finds out. */
+/** Reads the request header and resolves the schema and version, as a broker would. */
 function addressee(reader: Reader): { schema: MessageSchema; version: number } {
   const { apiKey, apiVersion } = readRequestHeader(reader);
   const definition = apiDefinitions.get(apiKey);

@@ -1,11 +1,11 @@
 /**
- * Turns valid messages into nearly valid ones: what a broken client, a hostile one or a flipped bit would send.
+ * Mutates valid messages into almost valid ones, like those from a buggy or malicious client or a bit flip.
  */
 import type { Prng } from '@jackdaw/base';
 
 type Mutation = (frame: Uint8Array, prng: Prng, other: Uint8Array) => Uint8Array;
 
-/** One to four mutations, one after the other; `other` is a second valid message, to splice with. */
+/** Applies one to four random mutations. `other` is a second valid message, used for splicing. */
 export function mutate(frame: Uint8Array, prng: Prng, other: Uint8Array): Uint8Array {
   let result = frame;
   for (let left = prng.between(1, 4); left > 0; left--) result = pick(mutations, prng)(result, prng, other);
@@ -27,7 +27,7 @@ function setByte(frame: Uint8Array, prng: Prng): Uint8Array {
   return overwrite(frame, prng, Uint8Array.of(pick([0, 1, 2, 0x7f, 0x80, 0xff, prng.below(256)], prng)));
 }
 
-/** Lengths at the edges: negative, null, just too long, huge. */
+/** Overwrites random bytes with a boundary length: negative, null, slightly too long or huge. */
 function setLength(frame: Uint8Array, prng: Prng): Uint8Array {
   const length = pick([-1, -2, 0, 1, 0x7fff, 0x8000, 0x7fff_ffff, -0x8000_0000, frame.length, frame.length + 1], prng);
   const encoded = new Uint8Array(prng.chance(0.5) ? 4 : 2);
@@ -50,7 +50,7 @@ function setVarint(frame: Uint8Array, prng: Prng): Uint8Array {
   return overwrite(frame, prng, Uint8Array.from(pick(varints, prng)));
 }
 
-/** A tagged section with random numbers, so sometimes with repeated or descending ones. */
+/** Inserts a tagged field section with random tags, which are sometimes duplicate or descending. */
 function insertTags(frame: Uint8Array, prng: Prng): Uint8Array {
   const section = [prng.below(4)];
   for (let left = prng.below(4); left > 0; left--) {
@@ -106,7 +106,7 @@ function insert(frame: Uint8Array, prng: Prng, bytes: Uint8Array): Uint8Array {
   return join(frame.subarray(0, position), bytes, frame.subarray(position));
 }
 
-/** Frames stay small, so that a run is about decoding and not about copying. */
+/** Frames are kept small so that the run spends its time decoding rather than copying. */
 const maxFrameBytes = 8_192;
 
 function join(...parts: readonly Uint8Array[]): Uint8Array {

@@ -1,5 +1,5 @@
 /**
- * Encoding and decoding of batches: identity, agreement with two other encoders, headers, patches, control records.
+ * Tests batch encoding and decoding: round trips, agreement with two other encoders, headers, patching and control records.
  */
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
@@ -42,7 +42,7 @@ test('kafkajs encodes the same batch to the same bytes', async () => {
   const sent = fc.array(anyRecord, { minLength: 1, maxLength: 8 });
   await fc.assert(
     fc.asyncProperty(sent, fc.boolean(), fc.nat(100_000), async (list, transactional, producerId) => {
-      // kafkajs cannot write null header values, nor two headers of one name in any order but by name.
+      // Omit headers, because kafkajs cannot write null header values or keep duplicate header names in order.
       const plain = list.map((record) => ({ ...record, headers: [] }));
       const baseTimestamp = plain[0]?.timestamp ?? 0;
       const maxTimestamp = Math.max(...plain.map((record) => record.timestamp));
@@ -73,7 +73,7 @@ test('kafkajs encodes the same batch to the same bytes', async () => {
 });
 
 test('a batch with headers has the bytes that @platformatic/kafka writes', () => {
-  // createRecordsBatch of version 1.35.0: two records, headers, times 1700000000000 and 1700000000123, epoch 0.
+  // The expected bytes come from createRecordsBatch in version 1.35.0, called with these two records and leader epoch 0.
   const ours = records.encodeBatch({
     records: [
       { key: Buffer.from('k1'), value: Buffer.from('value one'), timestamp: 1_700_000_000_000, headers: [] },

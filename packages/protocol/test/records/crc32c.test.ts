@@ -1,5 +1,5 @@
 /**
- * CRC-32C against published values, against another implementation, and with a native one installed.
+ * Tests CRC-32C against published vectors and another implementation, and with a native implementation installed.
  */
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
@@ -37,7 +37,7 @@ test('a native implementation is asked above the threshold only, and sees just t
   t.after(() => installNativeCrc32c(undefined));
   installNativeCrc32c((bytes, seed = 0) => {
     lengths.push(bytes.length);
-    // As a signed number, which some implementations return.
+    // Return a signed value, as some native implementations do.
     return crc32cInJavaScript(bytes, { start: 0, end: bytes.length, seed }) | 0;
   });
   const bytes = Buffer.alloc(1_000, 0xa5);

@@ -1,4 +1,4 @@
-/** What compaction writes in a batch's place: the records that stay say what they said, whatever the settings. */
+/** Tests that setting a delete horizon during compaction preserves the retained records' timestamps. */
 import fc from 'fast-check';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -6,10 +6,10 @@ import * as records from '../../src/records/exports.ts';
 import { gzipCodecs, limits } from './support.ts';
 
 const dayMs = 86_400_000;
-/** `delete.retention.ms=9223372036854775807`, as it is kept: the largest exact number. */
+/** The value that `delete.retention.ms=9223372036854775807` is clamped to. */
 const noLimit = Number.MAX_SAFE_INTEGER;
 
-/** Timestamps of a batch after a first compaction that keeps its tombstones until the horizon. */
+/** Compacts a batch of tombstones once with the given delete horizon, and returns the resulting timestamps. */
 function timestampsAfter(timestamps: readonly number[], deleteHorizonMs: number) {
   const list = timestamps.map((timestamp) => ({ key: Buffer.from('k'), value: null, timestamp }));
   const batch = records.encodeBatch({ records: list });

@@ -1,7 +1,6 @@
 /**
- * Damaged batches: 200,000 mutations of sound ones, half of them with a checksum made right again so that the damage
- * gets past it. Whatever the bytes, readers throw `CorruptRecordError` (or a codec's error) or give an answer; validation
- * never throws.
+ * Fuzzes batch reading with 200,000 mutations of valid batches. Half get a recomputed CRC, so that the corruption reaches the
+ * later checks. Readers must succeed or throw `CorruptRecordError` or a codec error, and validation must never throw.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -31,7 +30,7 @@ test('F6: 200,000 damaged batches are read, refused or found corrupt, and nothin
   const seeds = soundBatches();
   const seen = { valid: 0, refused: 0, decoded: 0, corrupt: 0 };
   for (let round = 0; round < mutations; round++) {
-    // Inflating costs fifty times what walking costs, so the compressed seed (the last) gets one round in twenty.
+    // Decompression costs fifty times as much as iteration, so the compressed (last) seed is used in one round in twenty.
     const choice = prng.below(20) === 0 ? seeds.length - 1 : prng.below(seeds.length - 1);
     const bytes = mutate(seeds[choice] as Uint8Array, prng);
     try {
@@ -47,7 +46,7 @@ test('F6: 200,000 damaged batches are read, refused or found corrupt, and nothin
       continue;
     }
     seen.valid++;
-    // What passed is whole: it decodes, and to as many records as it says.
+    // A batch that passes validation must decode to its declared number of records.
     assert.ok(records.isValidCrc(result.batches, 0));
     assert.equal(records.decodeRecords(result.batches, gzipCodecs, limits).length, result.recordsCount);
   }
@@ -72,7 +71,7 @@ function isDocumented(error: unknown): boolean {
   );
 }
 
-/** One to four changes: a random byte, a flipped bit, an extreme byte, or a cut; then perhaps a right checksum. */
+/** Applies one to four mutations (a random byte, a bit flip, an extreme byte or a truncation), and sometimes fixes the CRC. */
 function mutate(sound: Uint8Array, prng: Prng): Uint8Array {
   let bytes = Uint8Array.from(sound);
   for (let changes = prng.between(1, 4); changes > 0; changes--) {

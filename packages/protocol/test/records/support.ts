@@ -1,5 +1,5 @@
 /**
- * What the tests of record batches share: codecs by Node's zlib alone, and generators of records.
+ * Shared helpers for the record batch tests: a zlib-based codec and record generators.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
 
@@ -8,7 +8,7 @@ import fc from 'fast-check';
 import { codecGzip, CorruptCompressedError, DecompressedTooLargeError, type Codecs } from '../../src/records/codecs.ts';
 import type { RecordToWrite } from '../../src/records/encode.ts';
 
-/** gzip only; the broker's codecs are tested where they are. */
+/** Supports only gzip. The broker's codecs are tested in the broker package. */
 export const gzipCodecs: Codecs = {
   compress: (_codec, bytes, level = -1) => gzipSync(bytes, { level }),
   decompress: (_codec, bytes, maxBytes) => {
@@ -28,7 +28,7 @@ const payload = fc.option(
   { nil: null },
 );
 
-/** A record as a producer could send it. */
+/** Generates an arbitrary valid producer record. */
 export const anyRecord: fc.Arbitrary<Required<Omit<RecordToWrite, 'offset'>>> = fc.record({
   key: payload,
   value: payload,
@@ -36,7 +36,7 @@ export const anyRecord: fc.Arbitrary<Required<Omit<RecordToWrite, 'offset'>>> = 
   headers: fc.array(fc.record({ key: fc.string({ unit: 'grapheme', maxLength: 20 }), value: payload }), { maxLength: 4 }),
 });
 
-/** Comparable: bytes as hex, whatever kind of array they are. */
+/** Normalizes records for comparison by converting byte fields to hex. */
 export function normal(list: readonly (RecordToWrite & { offset: number })[]): unknown {
   const hex = (bytes: Uint8Array | null): string | null => (bytes === null ? null : Buffer.from(bytes).toString('hex'));
   return list.map((record) => ({

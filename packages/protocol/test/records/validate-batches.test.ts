@@ -1,5 +1,5 @@
 /**
- * The produce-side checks, one test a rule: which Kafka error code each kind of lie gets, and what is changed in sound bytes.
+ * Tests produce-side batch validation: the error code for each kind of invalid batch, and the changes made to valid ones.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -191,7 +191,7 @@ test('timestamps out of range are INVALID_TIMESTAMP, with each record at fault',
   );
   assert.match(refused.recordErrors[0]?.message ?? '', /1700003600001.*\[1699999940000, 1700003600000\]/);
   expectValid(validateBatches(batchOf({ records: [nowMs + 3_600_000, nowMs - 60_000].map(at) }), strict));
-  // Where the log sets the time, the producer's does not matter.
+  // With LogAppendTime, the producer's timestamps are not checked.
   expectValid(validateBatches(batchOf({ records: sent }), { ...strict, timestampType: 'LogAppendTime' }));
 });
 
@@ -233,7 +233,7 @@ test('a LogAppendTime topic gets the time of the append, in attributes, maxTimes
 
 test('a producer that sets LogAppendTime itself is treated as Kafka treats it', () => {
   const flagged = (maxTimestamp: number): Uint8Array => batchOf({ timestampType: 'LogAppendTime', maxTimestamp });
-  // On a CreateTime topic the flag is taken back; its records all count as having the batch's maxTimestamp.
+  // On a CreateTime topic the flag is cleared, and every record is validated with the batch's maxTimestamp.
   const result = expectValid(validateBatches(flagged(nowMs + 5), options));
   assert.equal(readBatchHeader(result.batches, 0).timestampType, 'CreateTime');
   assert.ok(isValidCrc(result.batches, 0));
@@ -290,12 +290,12 @@ function at(timestamp: number): RecordToWrite {
   return { key: null, value: Buffer.from('value'), timestamp };
 }
 
-/** Three records without keys, the second the latest. */
+/** Builds a batch of three keyless records, of which the second has the largest timestamp. */
 function batchOf(batch: Partial<BatchToWrite>): Uint8Array {
   return encodeBatch({ records: [nowMs, nowMs + 2, nowMs + 1].map(at), ...batch }, gzipCodecs);
 }
 
-/** A batch with `change` made to it and a checksum that is right for the result. */
+/** Builds a batch, applies `change` to it and recomputes the CRC. */
 function changed(batch: Partial<BatchToWrite>, change: (bytes: Uint8Array) => void): Uint8Array {
   const bytes = batchOf(batch);
   const size = bytes.length;
@@ -304,7 +304,7 @@ function changed(batch: Partial<BatchToWrite>, change: (bytes: Uint8Array) => vo
   return bytes;
 }
 
-/** A batch with a sound header around arbitrary record bytes. */
+/** Builds a batch with a valid header and arbitrary record bytes. */
 function rawBatch(recordsHex: string, count: number, codec = 0): Uint8Array {
   const head = encodeBatch({ records: [], maxTimestamp: nowMs, baseTimestamp: nowMs });
   const bytes = new Uint8Array(Buffer.concat([head, Buffer.from(recordsHex, 'hex')]));

@@ -1,5 +1,5 @@
 /**
- * Zigzag varints: the bytes that Kafka writes, every value back, and refusal of what is too long or cut off.
+ * Tests zigzag varints: Kafka's byte encoding, round trips, and rejection of overlong or truncated input.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -49,7 +49,7 @@ test('every safe integer is read back from the bytes it takes', () => {
       const cursor = { bytes, position: 0, end: bytes.length };
       assert.equal(readVarlong(cursor), value);
       assert.equal(cursor.position, bytes.length);
-      // The same bytes as 64-bit zigzag arithmetic gives.
+      // Compare with a BigInt implementation of 64-bit zigzag encoding.
       const wide = BigInt(value);
       assert.equal(bytes.toString('hex'), plainVarint(BigInt.asUintN(64, (wide << 1n) ^ (wide >> 63n))));
     }),
@@ -63,7 +63,7 @@ test('a varint that is cut off or too long is refused', () => {
   for (const hex of ['', '80', 'ffffffffffffffff', '8080808080808080808001']) {
     assert.throws(() => readVarlong(cursorOf(hex)), CorruptRecordError);
   }
-  // The end of the cursor counts, not that of the bytes.
+  // The cursor's end limits the read, even if the buffer is longer.
   assert.throws(() => readVarint({ bytes: Buffer.from('8001', 'hex'), position: 0, end: 1 }), CorruptRecordError);
 });
 

@@ -1,11 +1,11 @@
 /**
- * Every table of the package, for the tests that go over all of them.
+ * Collects the package's message schemas, for tests that iterate over all of them.
  */
 import * as protocol from '../../src/index.ts';
 import type { MessageSchema } from '../../src/schema.ts';
 import { fieldTypes } from '../../src/schema.ts';
 
-/** Keys from here on are Jackdaw's own: Kafka has nothing to compare those messages with. */
+/** The first Jackdaw-specific API key. Such messages have no Kafka definition to compare with. */
 export const firstOwnKey = 20_000;
 
 export const allSchemas: readonly MessageSchema[] = Object.values(protocol as Record<string, unknown>).filter(isSchema);
@@ -19,7 +19,7 @@ export function versionsOf({ versions: [first, last] }: MessageSchema): number[]
   return Array.from({ length: last - first + 1 }, (_, i) => first + i);
 }
 
-/** Each message in each of its versions, with a name for the test. */
+/** Returns every version of every message, with a display name. */
 export function eachVersion(): { schema: MessageSchema; version: number; name: string }[] {
   return allSchemas.flatMap((schema) =>
     versionsOf(schema).map((version) => ({ schema, version, name: `${schema.name} v${version}` })),
