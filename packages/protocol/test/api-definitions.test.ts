@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey, apiDefinitions, isSupportedVersion } from '../src/apis.ts';
 
-test('request and response of an API have its key, and the same versions', () => {
+test('the request and response of each API share its key and version range', () => {
   for (const [key, { name, request, response, flexibleFrom }] of apiDefinitions) {
     assert.equal(ApiKey[name], key);
     assert.equal(request.name, `${name}Request`);
@@ -19,7 +19,7 @@ test('request and response of an API have its key, and the same versions', () =>
   assert.deepEqual([...apiDefinitions.keys()], Object.values(ApiKey));
 });
 
-test('Produce is advertised from version 0 and served from version 3', () => {
+test('Produce is advertised from version 0 but served from version 3', () => {
   const produce = apiDefinitions.get(ApiKey.Produce);
   assert.equal(produce?.advertisedMinVersion, 0);
   assert.equal(produce?.minVersion, 3);
@@ -29,20 +29,20 @@ test('Produce is advertised from version 0 and served from version 3', () => {
   }
 });
 
-test('InitProducerId 6, which is unstable, is known and not offered', () => {
+test('the unstable InitProducerId version 6 is defined but not advertised', () => {
   const definition = apiDefinitions.get(ApiKey.InitProducerId);
   assert.equal(definition?.maxVersion, 5);
   assert.equal(definition?.request.versions[1], 6);
 });
 
-test('F7: keys and versions that nobody knows are not supported', () => {
+test('F7: unknown API keys and versions are not supported', () => {
   assert.equal(isSupportedVersion(ApiKey.Fetch, 18), true);
   assert.equal(isSupportedVersion(ApiKey.Fetch, 19), false);
   assert.equal(isSupportedVersion(ApiKey.Fetch, -1), false);
   assert.equal(isSupportedVersion(999, 0), false);
 });
 
-test('SaslHandshake and OffsetDelete never became flexible', () => {
+test('only SaslHandshake and OffsetDelete have no flexible version', () => {
   const inflexible = [...apiDefinitions.values()].filter(({ flexibleFrom }) => flexibleFrom === null);
   assert.deepEqual(
     inflexible.map(({ name }) => name),

@@ -21,7 +21,7 @@ import { samplesOf } from './support/arbitrary.ts';
 
 const runsPerVersion = 15;
 
-test('every message and version is decoded to what was encoded, compiled and interpreted alike', () => {
+test('every message version round-trips identically through the compiled and interpreted codecs', () => {
   for (const { schema, version, name } of eachVersion()) {
     const property = fc.property(samplesOf(schema, version), ({ draft, body }) => {
       const encoded = encodeBody(schema, version, draft);
@@ -36,7 +36,7 @@ test('every message and version is decoded to what was encoded, compiled and int
   }
 });
 
-test('decoded bodies of all versions of a message have their keys in one order', () => {
+test('decoded bodies have the same key order in all versions of a message', () => {
   const orders = [4, 7, 12, 13, 18].map((version) => {
     const body = decodeWhole(fetchRequest, version, encodeBody(fetchRequest, version, emptyFetch));
     return Object.keys(body).join();
@@ -46,7 +46,7 @@ test('decoded bodies of all versions of a message have their keys in one order',
 
 const emptyFetch = { maxWaitMs: 500, minBytes: 1, topics: [] };
 
-test('codecs do the same where code generation from strings is forbidden', () => {
+test('codecs still work when code generation from strings is disabled', () => {
   const script = `
     import { decodeWhole, encodeBody, fetchRequest } from ${JSON.stringify(new URL('../src/index.js', import.meta.url).href)};
     let forbidden = false;
@@ -60,7 +60,7 @@ test('codecs do the same where code generation from strings is forbidden', () =>
   assert.deepEqual(JSON.parse(output), { forbidden: true, rackId: 'r1', sessionEpoch: -1 });
 });
 
-test('a field with a default may be left out of a draft, and is decoded as its default', () => {
+test('a field omitted from a draft is decoded as its default', () => {
   const body = decodeWhole(fetchRequest, 12, encodeBody(fetchRequest, 12, emptyFetch));
   assert.equal(body.maxBytes, 0x7fff_ffff);
   assert.equal(body.clusterId, null);
@@ -68,7 +68,7 @@ test('a field with a default may be left out of a draft, and is decoded as its d
   assert.deepEqual(body.replicaState, { replicaId: -1, replicaEpoch: -1 });
 });
 
-test("Java's Long.MAX_VALUE and Long.MIN_VALUE survive, and larger numbers become the nearest of them", () => {
+test('Long.MAX_VALUE and Long.MIN_VALUE round-trip, and larger magnitudes are clamped', () => {
   const schema = message({ name: 'Ends', key: null, versions: [0, 0], flexibleFrom: null }, { values: array(int64) });
   const encoded = encodeBody(schema, 0, { values: [int64Max, -int64Max, 1e300, -1e300, -1, 2 ** 53] });
   const hex = Buffer.from(encoded).toString('hex');
@@ -78,7 +78,7 @@ test("Java's Long.MAX_VALUE and Long.MIN_VALUE survive, and larger numbers becom
   assert.deepEqual(decodeWhole(schema, 0, encoded).values, [int64Max, -int64Max, int64Max, -int64Max, -1, 2 ** 53]);
 });
 
-test('byte fields are views of the frame, and large ones leave as the very bytes that were given', () => {
+test('byte fields are decoded as views, and large ones are encoded without copying', () => {
   const large = new Uint8Array(referenceBytes).fill(7);
   const small = new Uint8Array(100).fill(8);
   const draft = {
@@ -105,14 +105,14 @@ test('byte fields are views of the frame, and large ones leave as the very bytes
   assert.equal(records?.buffer, whole.buffer);
 });
 
-test('encoded bytes stay as they are while the next message is encoded', () => {
+test('encoding another message does not modify previously returned bytes', () => {
   const first = encodeBody(fetchRequest, 12, { ...emptyFetch, rackId: 'first' });
   const copy = first.slice();
   encodeBody(fetchRequest, 12, { ...emptyFetch, rackId: 'another' });
   assert.deepEqual(first, copy);
 });
 
-test('F5: an absent body, a body cut at any byte and a null where none may be are protocol errors', () => {
+test('F5: an empty or truncated body and an illegal null are protocol errors', () => {
   for (const version of [4, 11, 12, 18]) {
     const topics = [{ topic: 'a', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 }] }];
     const encoded = encodeBody(fetchRequest, version, { ...emptyFetch, topics });
@@ -124,7 +124,7 @@ test('F5: an absent body, a body cut at any byte and a null where none may be ar
   assert.equal(decodeBody(metadataRequest, 1, Uint8Array.of(0xff, 0xff, 0xff, 0xff)).topics, null);
 });
 
-test('F5: an array that announces more elements than bytes remain is refused before anything is allocated', () => {
+test('F5: an array length that exceeds the remaining bytes is rejected before allocation', () => {
   const announce = [
     { version: 2, bytes: [0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0] },
     { version: 2, bytes: [0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0] },
@@ -140,14 +140,14 @@ test('F5: an array that announces more elements than bytes remain is refused bef
   assert.ok(process.memoryUsage().heapUsed - before < 64 * 1_048_576);
 });
 
-test('a version that the message does not have is a protocol error', () => {
+test('an unsupported message version is a protocol error', () => {
   for (const version of [-1, 3, 19, 1.5, Number.NaN, 1e9]) {
     assert.throws(() => decodeBody(fetchRequest, version, new Uint8Array(100)), ProtocolError);
     assert.throws(() => encodeBody(fetchRequest, version, emptyFetch), ProtocolError);
   }
 });
 
-test('null where the version has no null, and a string that is too long, cannot be encoded', () => {
+test('an illegal null, an oversized string and an invalid uuid cannot be encoded', () => {
   assert.throws(() => encodeBody(metadataRequest, 0, { topics: null }), ProtocolError);
   assert.throws(() => encodeBody(fetchRequest, 12, { ...emptyFetch, rackId: 'x'.repeat(40_000) }), ProtocolError);
   assert.throws(() => encodeBody(fetchRequest, 11, { ...emptyFetch, rackId: 'é'.repeat(20_000) }), ProtocolError);
@@ -155,7 +155,7 @@ test('null where the version has no null, and a string that is too long, cannot 
   assert.throws(() => encodeBody(fetchRequest, 13, { ...emptyFetch, topics }), ProtocolError);
 });
 
-test('decodeBody leaves what follows alone, decodeWhole refuses it', () => {
+test('decodeBody ignores trailing bytes, and decodeWhole rejects them', () => {
   const encoded = encodeBody(fetchRequest, 12, emptyFetch);
   const longer = new Uint8Array([...encoded, 1, 2, 3]);
   const reader = new Reader(longer);
@@ -174,7 +174,7 @@ const withTags = message(
   },
 );
 
-test('tagged fields are written by ascending tag, and only where they differ from their default', () => {
+test('tagged fields are written in ascending order, and only if they differ from their default', () => {
   const none = encodeBody(withTags, 1, { plain: 1, first: 7, second: [], third: { name: '', data: new Uint8Array(0) } });
   assert.deepEqual([...none], [0, 0, 0, 1, 0]);
   const some = encodeBody(withTags, 1, { plain: 1, first: 8, second: null });
@@ -183,14 +183,14 @@ test('tagged fields are written by ascending tag, and only where they differ fro
   assert.equal(decodeWhole(withTags, 1, some).first, 8);
 });
 
-test('a tagged field of more than 127 bytes gets a longer size, and by then nothing is kept by reference', () => {
+test('a tagged field over 127 bytes gets a multi-byte size, and its content is always copied', () => {
   const third = { name: 'n', data: new Uint8Array(referenceBytes * 2).fill(3) };
   const encoded = encodeChunks(withTags, 1, { plain: 1, third });
   assert.equal(encoded.length, 1);
   assert.deepEqual(decodeWhole(withTags, 1, encoded[0] as Uint8Array).third, third);
 });
 
-test('a tag that the version does not know is passed over', () => {
+test('unknown tagged fields are skipped', () => {
   const frame = Uint8Array.of(0, 0, 0, 1, 3, 0, 1, 0, 4, 2, 0xff, 0xff, 77, 0);
   assert.deepEqual(decodeWhole(withTags, 1, frame), {
     first: 7,
@@ -202,7 +202,7 @@ test('a tag that the version does not know is passed over', () => {
   assert.equal(decodeWhole(withTags, 0, newer).first, 7);
 });
 
-test('F5: tags that repeat, descend, lie about their size or their number are protocol errors', () => {
+test('F5: duplicate or descending tags and wrong tag sizes or counts are protocol errors', () => {
   const frames: Record<string, number[]> = {
     twice: [2, 5, 4, 0, 0, 0, 8, 5, 4, 0, 0, 0, 9],
     'unknown twice': [2, 3, 0, 3, 0],
@@ -219,7 +219,7 @@ test('F5: tags that repeat, descend, lie about their size or their number are pr
   }
 });
 
-test('a PartitionChangeRecord says only what changes', () => {
+test('a PartitionChangeRecord encodes only the changed fields', () => {
   const draft = { partitionId: 3, topicId: zeroUuid, leader: 1 };
   const encoded = encodeBody(partitionChangeRecord, 2, draft);
   assert.equal(Buffer.from(encoded).toString('hex'), `00000003${'00'.repeat(16)}01010400000001`);
@@ -228,7 +228,7 @@ test('a PartitionChangeRecord says only what changes', () => {
   assert.equal(body.leaderRecoveryState, -1);
 });
 
-test('a message that is written in steps has the same bytes, whatever lists it has and however long they are', () => {
+test('incremental encoding produces the same bytes as one-shot encoding, even with long arrays', () => {
   for (const { schema, version, name } of eachVersion()) {
     const property = fc.property(samplesOf(schema, version), ({ draft }) => {
       const long = lengthened(draft);

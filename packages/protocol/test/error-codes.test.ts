@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode, errorName, isKnownError, isRetriable } from '../src/error-codes.ts';
 
-test('the codes are -1 to 136 without gaps, and names and codes lead to each other', () => {
+test('error codes cover -1 to 136 without gaps, and map to their names', () => {
   const codes = Object.values(ErrorCode).sort((a, b) => a - b);
   assert.deepEqual(
     codes,
@@ -16,7 +16,7 @@ test('the codes are -1 to 136 without gaps, and names and codes lead to each oth
   assert.equal(isKnownError(137), false);
 });
 
-test('codes that look alike differ in whether to try again, as in Kafka', () => {
+test('error codes are retriable as in Kafka', () => {
   assert.equal(isRetriable(ErrorCode.NOT_LEADER_OR_FOLLOWER), true);
   assert.equal(isRetriable(ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND), true);
   assert.equal(isRetriable(ErrorCode.CONCURRENT_TRANSACTIONS), true);

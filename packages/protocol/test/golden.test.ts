@@ -27,7 +27,7 @@ interface Golden {
 
 const golden = JSON.parse(readFileSync(new URL('../../test/testdata/golden-messages.json', import.meta.url), 'utf8')) as Golden[];
 
-test("every message is read from, and written as, the bytes of Kafka's own serializers", () => {
+test('every message decodes from and encodes to the bytes of the Kafka serializers', () => {
   const schemas = new Map(allSchemas.map((schema) => [schema.name, schema]));
   for (const { name, version, hex, body } of golden) {
     const schema = schemas.get(name);

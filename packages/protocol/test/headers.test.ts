@@ -33,7 +33,7 @@ function eachApiVersion(): { apiKey: number; apiVersion: number; flexible: boole
   );
 }
 
-test('request headers are flexible exactly from the first flexible version on, and read back', () => {
+test('request headers round-trip, and are flexible from the first flexible version', () => {
   for (const { apiKey, apiVersion, flexible } of eachApiVersion()) {
     assert.equal(requestHeaderVersion(apiKey, apiVersion), flexible ? 2 : 1);
     for (const clientId of ['client-1', '', null, 'ž'.repeat(300)]) {
@@ -47,7 +47,7 @@ test('request headers are flexible exactly from the first flexible version on, a
   }
 });
 
-test('response headers are flexible with the request, except that of ApiVersions, which never is', () => {
+test('response headers are flexible in flexible versions, except for ApiVersions', () => {
   for (const { apiKey, apiVersion, flexible } of eachApiVersion()) {
     const expected = flexible && apiKey !== ApiKey.ApiVersions ? 1 : 0;
     assert.equal(responseHeaderVersion(apiKey, apiVersion), expected);
@@ -65,20 +65,20 @@ test('the client id keeps its two-byte length in a flexible header', () => {
   assert.equal(Buffer.from(writer.toBytes()).toString('hex'), '00120003000000090002616200');
 });
 
-test('unknown tagged fields in a header are passed over', () => {
+test('unknown tagged fields in a header are skipped', () => {
   const reader = new Reader(Uint8Array.of(0, 18, 0, 3, 0, 0, 0, 9, 0xff, 0xff, 2, 0, 1, 77, 5, 0, 99));
   assert.equal(readRequestHeader(reader).clientId, null);
   assert.equal(reader.remaining, 1);
 });
 
-test('F7: the header of an unknown API, and of an unknown version of ApiVersions, can be read', () => {
+test('F7: headers with an unknown API key or an unknown ApiVersions version can be read', () => {
   const unknownApi = new Reader(Uint8Array.of(0x03, 0xe7, 0, 0, 0, 0, 0, 1, 0, 1, 97));
   assert.deepEqual(readRequestHeader(unknownApi), { apiKey: 999, apiVersion: 0, correlationId: 1, clientId: 'a' });
   const newer = new Reader(Uint8Array.of(0, 18, 0, 77, 0, 0, 0, 2, 0, 1, 97, 0, 1, 2, 3));
   assert.deepEqual(readRequestHeader(newer), { apiKey: 18, apiVersion: 77, correlationId: 2, clientId: 'a' });
 });
 
-test('F4: a frame that ends within its header is a protocol error, wherever it ends', () => {
+test('F4: a header truncated at any position is a protocol error', () => {
   const writer = new Writer();
   writeRequestHeader(writer, { apiKey: 1, apiVersion: 12, correlationId: 1, clientId: 'client' });
   const whole = writer.toBytes();
@@ -88,7 +88,7 @@ test('F4: a frame that ends within its header is a protocol error, wherever it e
   assert.throws(() => readRequestHeader(new Reader(Uint8Array.of(0, 1, 0, 4, 0, 0, 0, 1, 0xff, 0xfe))), ProtocolError);
 });
 
-test('a request frame begins with its size and is read back', () => {
+test('a request frame starts with its size and round-trips', () => {
   const body = { clientSoftwareName: 'jackdaw', clientSoftwareVersion: '1.0', clusterId: null, nodeId: -1 };
   const header = { apiKey: ApiKey.ApiVersions, apiVersion: 3, correlationId: 1, clientId: 'c' };
   const frame = new Uint8Array(Buffer.concat(encodeRequestFrame({ schema: apiVersionsRequest, header, body })));
@@ -98,7 +98,7 @@ test('a request frame begins with its size and is read back', () => {
   assert.deepEqual(decodeWhole(apiVersionsRequest, 3, reader), body);
 });
 
-test('a response frame counts the record bytes that it carries by reference', () => {
+test('the size of a response frame includes record bytes kept by reference', () => {
   const records = new Uint8Array(100_000).fill(1);
   const header = { apiKey: ApiKey.Fetch, apiVersion: 13, correlationId: 8 };
   const partitions = [{ partitionIndex: 0, errorCode: 0, highWatermark: 1, abortedTransactions: [], records }];
@@ -112,7 +112,7 @@ test('a response frame counts the record bytes that it carries by reference', ()
   assert.equal(decodeWhole(fetchResponse, 13, reader).responses[0]?.partitions[0]?.records?.length, 100_000);
 });
 
-test('F7: the answer to an ApiVersions request of an unknown version is one of version 0', () => {
+test('F7: the response to an unknown ApiVersions version is encoded as version 0', () => {
   const apiKeys = [{ apiKey: 18, minVersion: 0, maxVersion: 4 }];
   const header = { apiKey: ApiKey.ApiVersions, apiVersion: 0, correlationId: 2 };
   const frame = Buffer.concat(encodeResponseFrame({ schema: apiVersionsResponse, header, body: { errorCode: 35, apiKeys } }));

@@ -22,10 +22,10 @@ const keptFrom: ReadonlyMap<string, number> = new Map([
   ['OffsetFetch', 0],
 ]);
 
-test("every table equals Kafka's definition of the message, field by field", options, async (context) => {
+test('every schema matches the Kafka definition of its message, field by field', options, async (context) => {
   const definitions = loadDefinitions(directory ?? '');
   for (const schema of allSchemas) {
-    await context.test(`${schema.name} equals its definition`, () => {
+    await context.test(`${schema.name} matches its definition`, () => {
       const definition = definitions.get(schema.name);
       assert.ok(definition !== undefined, 'Kafka defines no such message');
       const [firstVersion] = definition.versions;
@@ -35,7 +35,7 @@ test("every table equals Kafka's definition of the message, field by field", opt
   }
 });
 
-test('no table is missing: requests, responses, group payloads, coordinator and metadata records', () => {
+test('no schema is missing: requests, responses, group payloads, coordinator and metadata records', () => {
   const others = allSchemas.filter(({ name }) => !name.endsWith('Request') && !name.endsWith('Response'));
   const ofKafka = [...apiDefinitions.keys()].filter((key) => key < firstOwnKey);
   assert.equal(ofKafka.length, 80);

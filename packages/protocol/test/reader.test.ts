@@ -10,7 +10,7 @@ function reader(...bytes: number[]): Reader {
   return new Reader(Uint8Array.from(bytes));
 }
 
-test('F5: a string, byte string or array longer than what remains is a protocol error', () => {
+test('F5: a string, byte string or array longer than the remaining bytes is a protocol error', () => {
   assert.throws(() => reader(0, 4, 97, 98, 99).string(), ProtocolError);
   assert.throws(() => reader(0, 4, 97, 98, 99).nullableString(), ProtocolError);
   assert.throws(() => reader(5, 97, 98, 99).compactString(), ProtocolError);
@@ -25,7 +25,7 @@ test('F5: a string, byte string or array longer than what remains is a protocol 
   assert.throws(() => reader(3, 1, 1, 1).compactNullableCount(2), ProtocolError);
 });
 
-test('F5: -1 is null where null may be, and a protocol error elsewhere; other negative lengths always are', () => {
+test('F5: a length of -1 is null only in nullable fields, and other negative lengths are protocol errors', () => {
   assert.equal(reader(0xff, 0xff).nullableString(), null);
   assert.equal(reader(0).compactNullableString(), null);
   assert.equal(reader(0xff, 0xff, 0xff, 0xff).nullableByteString(), null);
@@ -47,7 +47,7 @@ test('F5: -1 is null where null may be, and a protocol error elsewhere; other ne
   }
 });
 
-test('F5: a varint has at most 32 bits in at most five bytes', () => {
+test('F5: a varint is limited to 32 bits and five bytes', () => {
   assert.equal(reader(0x00).unsignedVarint(), 0);
   assert.equal(reader(0x7f).unsignedVarint(), 127);
   assert.equal(reader(0x80, 0x01).unsignedVarint(), 128);
@@ -59,7 +59,7 @@ test('F5: a varint has at most 32 bits in at most five bytes', () => {
   assert.throws(() => reader().unsignedVarint(), ProtocolError);
 });
 
-test('F5: arrays of one message may not announce more elements than the limit, however small they are', () => {
+test('F5: the total number of array elements in a message is limited', () => {
   const half = maxElementsPerMessage / 2 + 1;
   const frame = new Uint8Array(maxElementsPerMessage + 16);
   new DataView(frame.buffer).setInt32(0, half);
@@ -69,7 +69,7 @@ test('F5: arrays of one message may not announce more elements than the limit, h
   assert.throws(() => limited.count(1), ProtocolError);
 });
 
-test('F5: a string of more than 32,767 bytes is refused even where the length could say it', () => {
+test('F5: a compact string of more than 32,767 bytes is rejected', () => {
   const frame = new Uint8Array(40_000);
   frame.set([0x81, 0x80, 0x02]);
   assert.throws(() => new Reader(frame).compactString(), ProtocolError);
@@ -77,7 +77,7 @@ test('F5: a string of more than 32,767 bytes is refused even where the length co
   assert.equal(new Reader(frame).compactString().length, 32_767);
 });
 
-test('F5: a text whose malformed bytes make it too long to be written again is refused', () => {
+test('F5: a string whose replacement characters make it too long to re-encode is rejected', () => {
   const fits = new Reader(Buffer.concat([Buffer.from([0x2a, 0xaa]), Buffer.alloc(0x2aaa, 0xff)]));
   assert.equal(fits.string().length, 0x2aaa);
   const text = Buffer.alloc(11_000, 0xff);
@@ -87,7 +87,7 @@ test('F5: a text whose malformed bytes make it too long to be written again is r
   );
 });
 
-test('text is decoded as UTF-8, whatever its length, with its byte order mark', () => {
+test('strings of any length are decoded as UTF-8 and keep a byte order mark', () => {
   for (const text of ['', 'orders', 'žluťoučký kůň', '\ufeffmark', '𝄞', 'x'.repeat(39), 'y'.repeat(500), `${'z'.repeat(60)}é`]) {
     const encoded = Buffer.from(text);
     const frame = new Uint8Array([encoded.length >> 8, encoded.length & 0xff, ...encoded]);
@@ -96,7 +96,7 @@ test('text is decoded as UTF-8, whatever its length, with its byte order mark', 
   assert.equal(reader(0, 2, 0xc3, 0x28).string(), '\ufffd(', 'as in Kafka, malformed text is no error');
 });
 
-test('a reader of part of a buffer stays within it', () => {
+test('a reader over a subarray stays within its bounds', () => {
   const whole = Buffer.from([9, 9, 0, 1, 97, 9, 9]);
   const part = new Reader(whole.subarray(2, 5));
   assert.equal(part.string(), 'a');

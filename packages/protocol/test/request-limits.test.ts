@@ -19,7 +19,7 @@ test('array elements and string bytes count against the limit of a request', () 
   assert.throws(() => decodeBody(apis.deleteGroups.request, 2, new Reader(bytes, 0, 12)), MessageLimitError);
 });
 
-test('a long name counts for each element under it, and not for those beside it', () => {
+test('a long name is charged for each element nested under it, but not for its siblings', () => {
   const topics = [
     { name: 'x'.repeat(512), partitions: [0, 1, 2] },
     { name: 'x'.repeat(249), partitions: [0, 1, 2] },

@@ -29,7 +29,7 @@ test('the console URL follows the admin and console settings', () => {
 const headers = { accept: 'text/html' };
 
 for (const isEncrypted of [false, true]) {
-  test(`a secured cluster serves it over ${isEncrypted ? 'HTTPS, when that is set' : 'HTTP'}`, async (context) => {
+  test(`a secured cluster serves the console over ${isEncrypted ? 'HTTPS, when that is set' : 'HTTP'}`, async (context) => {
     const { address, ca } = await securedCluster(context, isEncrypted ? ['--set', 'admin.security.protocol=SSL'] : []);
     assert.match(address, isEncrypted ? /^https:/ : /^http:/);
     assert.match(isEncrypted ? await pageOver(address, ca) : await (await fetch(address, { headers })).text(), /<title>Jackdaw/);

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fuzzRequests } from './fuzz-requests.ts';
 
-test('F4, F5: 50,000 mutated frames are decoded or refused with a ProtocolError, and nothing else happens', (context) => {
+test('F4, F5: 50,000 mutated frames either decode or throw ProtocolError', (context) => {
   const seed = Number(process.env['FUZZ_SEED'] ?? 20_260_101);
   const result = fuzzRequests({ count: 50_000, seed });
   context.diagnostic(

@@ -18,7 +18,7 @@ const kafkajsBatch = require('kafkajs/src/protocol/recordBatch/v0/index.js') as 
 };
 const kafkajsRecord = require('kafkajs/src/protocol/recordBatch/record/v0/index.js') as (record: unknown) => Encoder;
 
-test('records are what they were, compressed or not', () => {
+test('records round-trip with and without compression', () => {
   fc.assert(
     fc.property(fc.array(anyRecord, { minLength: 1, maxLength: 20 }), fc.nat(2 ** 40), fc.boolean(), (sent, baseOffset, gzip) => {
       const codec = gzip ? records.codecGzip : records.codecNone;
@@ -72,7 +72,7 @@ test('kafkajs encodes the same batch to the same bytes', async () => {
   );
 });
 
-test('a batch with headers has the bytes that @platformatic/kafka writes', () => {
+test('a batch with headers matches the bytes from @platformatic/kafka', () => {
   // The expected bytes come from createRecordsBatch in version 1.35.0, called with these two records and leader epoch 0.
   const ours = records.encodeBatch({
     records: [
@@ -95,7 +95,7 @@ test('a batch with headers has the bytes that @platformatic/kafka writes', () =>
   assert.equal(Buffer.from(ours).toString('hex'), platformaticHex);
 });
 
-test('header fields are read where they lie', () => {
+test('all header fields are read correctly at a non-zero position', () => {
   const before = Buffer.alloc(5);
   const batch = records.encodeBatch({
     records: [{ key: null, value: null, timestamp: 5 }],
@@ -137,7 +137,7 @@ test('header fields are read where they lie', () => {
   assert.equal(records.decodeRecords(batch, gzipCodecs, limits)[0]?.timestamp, 2 ** 42);
 });
 
-test('offset and epoch are patched without touching the checksum, timestamps with it', () => {
+test('patching the offset or epoch keeps the CRC valid, and patching timestamps updates it', () => {
   const bytes = records.encodeBatch({ records: [{ key: null, value: Buffer.from('v'), timestamp: 9 }], isTransactional: true });
   records.patchBaseOffset(bytes, 0, 123_456_789_012);
   records.patchLeaderEpoch(bytes, 0, 42);
@@ -152,7 +152,7 @@ test('offset and epoch are patched without touching the checksum, timestamps wit
   assert.ok(records.isTransactionalBatch(bytes, 0));
 });
 
-test('batches follow each other, and a cut-off one at the end is not seen', () => {
+test('eachBatch yields consecutive batches and ignores a truncated last one', () => {
   const one = records.encodeBatch({ records: [{ key: null, value: Buffer.from('one') }] });
   const two = records.encodeBatch({ records: [{ key: null, value: Buffer.from('second') }], baseOffset: 1 });
   const both = Buffer.concat([one, two]);
@@ -169,7 +169,7 @@ test('batches follow each other, and a cut-off one at the end is not seen', () =
   assert.throws(() => [...records.eachBatch(oldMagic)], records.CorruptRecordError);
 });
 
-test('compaction can keep offsets with gaps, the last offset and a delete horizon', () => {
+test('a compacted batch can have offset gaps, its original last offset and a delete horizon', () => {
   const bytes = records.encodeBatch({
     records: [
       { key: Buffer.from('a'), value: null, timestamp: 1_000, offset: 12 },
@@ -195,7 +195,7 @@ test('compaction can keep offsets with gaps, the last offset and a delete horizo
   assert.equal(records.batchLastOffset(empty, 0), 19);
 });
 
-test('the end of a transaction is written and read as Kafka does', () => {
+test('transaction markers are encoded and decoded in the Kafka format', () => {
   const marker = { producerId: 9, producerEpoch: 4, isCommit: true, coordinatorEpoch: 3 };
   const bytes = records.encodeEndTxnMarker({ ...marker, timestamp: 1_700_000_000_000, leaderEpoch: 1 });
   assert.deepEqual(records.readEndTxnMarker(bytes), marker);
@@ -210,7 +210,7 @@ test('the end of a transaction is written and read as Kafka does', () => {
   assert.equal(records.readEndTxnMarker(other), null);
 });
 
-test('sequences start again after the largest one', () => {
+test('sequence numbers wrap around after the int32 maximum', () => {
   assert.equal(records.incrementSequence(5, 3), 8);
   assert.equal(records.incrementSequence(0x7fff_ffff, 1), 0);
   assert.equal(records.incrementSequence(0x7fff_fffe, 4), 2);

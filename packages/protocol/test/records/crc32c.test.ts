@@ -12,7 +12,7 @@ import { crc32c, crc32cInJavaScript, installNativeCrc32c, nativeCrc32cThresholdB
 const require = createRequire(import.meta.url);
 const kafkajsCrc32c = require('kafkajs/src/protocol/recordBatch/crc32C/index.js') as (bytes: Buffer) => number;
 
-test('the sums of RFC 3720 come out', () => {
+test('the checksums match the RFC 3720 test vectors', () => {
   assert.equal(crc32c(Buffer.from('123456789')), 0xe3069283);
   assert.equal(crc32c(Buffer.alloc(32)), 0x8a9136aa);
   assert.equal(crc32c(Buffer.alloc(32, 0xff)), 0x62a8ab43);
@@ -21,7 +21,7 @@ test('the sums of RFC 3720 come out', () => {
   assert.equal(crc32c(Buffer.alloc(0)), 0);
 });
 
-test('any bytes have the sum that kafkajs computes, in one piece or in two', () => {
+test('the checksum matches kafkajs, whether computed at once or incrementally', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400, size: 'max' }), fc.nat(), (bytes, seed) => {
       const expected = kafkajsCrc32c(Buffer.from(bytes)) >>> 0;
@@ -32,7 +32,7 @@ test('any bytes have the sum that kafkajs computes, in one piece or in two', () 
   );
 });
 
-test('a native implementation is asked above the threshold only, and sees just the range', (t) => {
+test('a native implementation is used only above the threshold and receives only the requested range', (t) => {
   const lengths: number[] = [];
   t.after(() => installNativeCrc32c(undefined));
   installNativeCrc32c((bytes, seed = 0) => {

@@ -22,13 +22,13 @@ function timestampsAfter(timestamps: readonly number[], deleteHorizonMs: number)
   };
 }
 
-test('timestamps stay as they are when tombstones are kept for good', () => {
+test('timestamps are preserved when tombstones are retained forever', () => {
   const now = 1_790_000_000_001;
   const sent = [now, now + 1, now + 2, now - 3];
   assert.deepEqual(timestampsAfter(sent, now + noLimit), { hasHorizon: true, timestamps: sent });
 });
 
-test('timestamps stay as they are, whatever they are and however long tombstones are kept', () => {
+test('arbitrary timestamps are preserved for any delete horizon', () => {
   const timestamp = fc.oneof(fc.integer({ min: -1, max: 4 * dayMs }), fc.maxSafeNat());
   const horizon = fc.oneof(fc.maxSafeNat(), fc.constantFrom(noLimit, noLimit + dayMs, 2 ** 63));
   fc.assert(

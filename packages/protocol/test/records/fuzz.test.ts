@@ -25,7 +25,7 @@ const options: records.ValidateOptions = {
   maxDecompressedBytes: limits.maxDecompressedBytes,
 };
 
-test('F6: 200,000 damaged batches are read, refused or found corrupt, and nothing else happens', () => {
+test('F6: 200,000 mutated batches either decode or fail with a documented error', () => {
   const prng = new Prng(20_261_122);
   const seeds = soundBatches();
   const seen = { valid: 0, refused: 0, decoded: 0, corrupt: 0 };

@@ -32,7 +32,7 @@ const options: ValidateOptions = {
   maxDecompressedBytes: 10_000_000,
 };
 
-test('a sound batch passes as the very same bytes', () => {
+test('a valid batch passes unchanged and without copying', () => {
   for (const codec of [0, 1] as const) {
     const bytes = batchOf({ codec });
     const before = Buffer.from(bytes).toString('hex');
@@ -47,21 +47,21 @@ test('a sound batch passes as the very same bytes', () => {
   }
 });
 
-test('F6: no batch, a cut-off batch and an empty request are INVALID_RECORD', () => {
+test('F6: empty input and a truncated batch are INVALID_RECORD', () => {
   const bytes = batchOf({});
   for (const length of [0, 11, 16, 60, bytes.length - 1]) {
     expectError(validateBatches(bytes.subarray(0, length), options), ErrorCode.INVALID_RECORD);
   }
 });
 
-test('F6: more than one batch is INVALID_RECORD; a cut-off second one is dropped', () => {
+test('F6: more than one batch is INVALID_RECORD, but a truncated second batch is dropped', () => {
   const bytes = batchOf({});
   expectError(validateBatches(Buffer.concat([bytes, bytes]), options), ErrorCode.INVALID_RECORD);
   const cutOff = Buffer.concat([bytes, bytes.subarray(0, bytes.length - 1)]);
   assert.equal(expectValid(validateBatches(cutOff, options)).batches.length, bytes.length);
 });
 
-test('F6: impossible lengths and magics are CORRUPT_MESSAGE, the old formats INVALID_RECORD', () => {
+test('F6: impossible lengths and magics are CORRUPT_MESSAGE, and old formats are INVALID_RECORD', () => {
   for (const magic of [3, 127, 128, 255]) {
     expectError(
       validateBatches(
@@ -88,7 +88,7 @@ test('F6: impossible lengths and magics are CORRUPT_MESSAGE, the old formats INV
   expectError(validateBatches(headless, options), ErrorCode.CORRUPT_MESSAGE);
 });
 
-test('F6: any flipped bit behind the leader epoch and magic is CORRUPT_MESSAGE', () => {
+test('F6: any bit flip from the CRC field onward is CORRUPT_MESSAGE', () => {
   const sound = batchOf({});
   for (let position = layout.crcPosition; position < sound.length; position++) {
     const bytes = Uint8Array.from(sound);
@@ -97,13 +97,13 @@ test('F6: any flipped bit behind the leader epoch and magic is CORRUPT_MESSAGE',
   }
 });
 
-test('a batch above max.message.bytes is MESSAGE_TOO_LARGE, one of just that size is not', () => {
+test('a batch above max.message.bytes is MESSAGE_TOO_LARGE, and one of exactly that size passes', () => {
   const bytes = batchOf({});
   expectError(validateBatches(bytes, { ...options, maxMessageBytes: bytes.length - 1 }), ErrorCode.MESSAGE_TOO_LARGE);
   expectValid(validateBatches(bytes, { ...options, maxMessageBytes: bytes.length }));
 });
 
-test('F6: headers whose offsets, counts, ids or flags lie are INVALID_RECORD', () => {
+test('F6: a header with invalid offsets, counts, producer fields or flags is INVALID_RECORD', () => {
   const lies: ((bytes: Uint8Array) => void)[] = [
     (bytes) => writeInt64(bytes, layout.baseOffsetPosition, 1),
     (bytes) => writeInt32(bytes, layout.lastOffsetDeltaPosition, -1),
@@ -135,7 +135,7 @@ test('F6: headers whose offsets, counts, ids or flags lie are INVALID_RECORD', (
   );
 });
 
-test('F6: records whose lengths, offsets or counts lie are INVALID_RECORD', () => {
+test('F6: records with inconsistent lengths, offsets or counts are INVALID_RECORD', () => {
   // One record: length 8, attributes, timestamp delta, offset delta, key −1, value "ab", no headers.
   const sound = '10' + '00' + '00' + '00' + '01' + '04' + '6162' + '00';
   expectValid(validateBatches(rawBatch(sound, 1), options));
@@ -164,7 +164,7 @@ test('F6: records whose lengths, offsets or counts lie are INVALID_RECORD', () =
   }
 });
 
-test('codecs that are unknown or too new for the request are UNSUPPORTED_COMPRESSION_TYPE, damaged data INVALID_RECORD', () => {
+test('an unknown or too new codec is UNSUPPORTED_COMPRESSION_TYPE, and bad compressed data is INVALID_RECORD', () => {
   for (const codec of [5, 6, 7]) {
     expectError(validateBatches(rawBatch('00', 1, codec), options), ErrorCode.UNSUPPORTED_COMPRESSION_TYPE);
   }
@@ -174,14 +174,14 @@ test('codecs that are unknown or too new for the request are UNSUPPORTED_COMPRES
   expectError(validateBatches(rawBatch('1f8b0800', 1, 1), options), ErrorCode.INVALID_RECORD);
 });
 
-test('F6: a batch that inflates beyond the limit is MESSAGE_TOO_LARGE', () => {
+test('F6: a batch that decompresses beyond the limit is MESSAGE_TOO_LARGE', () => {
   const bytes = batchOf({ codec: 1, records: [{ key: null, value: Buffer.alloc(5_000_000), timestamp: nowMs }] });
   assert.ok(bytes.length < 10_000);
   expectError(validateBatches(bytes, { ...options, maxDecompressedBytes: 4_999_999 }), ErrorCode.MESSAGE_TOO_LARGE);
   expectValid(validateBatches(bytes, options));
 });
 
-test('timestamps out of range are INVALID_TIMESTAMP, with each record at fault', () => {
+test('out-of-range timestamps are INVALID_TIMESTAMP, and each offending record is listed', () => {
   const sent = [nowMs, nowMs + 3_600_001, nowMs - 5_000, -1, nowMs - 60_001].map(at);
   const strict = { ...options, beforeMaxMs: 60_000 };
   const refused = expectError(validateBatches(batchOf({ records: sent }), strict), ErrorCode.INVALID_TIMESTAMP);
@@ -195,7 +195,7 @@ test('timestamps out of range are INVALID_TIMESTAMP, with each record at fault',
   expectValid(validateBatches(batchOf({ records: sent }), { ...strict, timestampType: 'LogAppendTime' }));
 });
 
-test('a record without a key on a compacted topic is INVALID_RECORD, and a bad timestamp beside it decides the code', () => {
+test('a keyless record on a compacted topic is INVALID_RECORD, but a bad timestamp takes precedence', () => {
   const keyed = { key: Buffer.from('k'), value: null, timestamp: nowMs };
   const compacted = { ...options, isCompacted: true };
   expectValid(validateBatches(batchOf({ records: [keyed, keyed] }), compacted));
@@ -211,14 +211,14 @@ test('a record without a key on a compacted topic is INVALID_RECORD, and a bad t
   expectError(validateBatches(late, compacted), ErrorCode.INVALID_TIMESTAMP);
 });
 
-test('a refusal lists a bounded number of records and counts all', () => {
+test('a rejection lists at most 1,000 record errors but counts all of them', () => {
   const sent = Array.from({ length: 1_500 }, () => at(nowMs + 9_999_999));
   const refused = expectError(validateBatches(batchOf({ records: sent }), options), ErrorCode.INVALID_TIMESTAMP);
   assert.equal(refused.recordErrors.length, 1_000);
   assert.match(refused.message, /^1500 record/);
 });
 
-test('a LogAppendTime topic gets the time of the append, in attributes, maxTimestamp and checksum', () => {
+test('on a LogAppendTime topic, the attributes, maxTimestamp and CRC are set for the append time', () => {
   for (const codec of [0, 1] as const) {
     const bytes = batchOf({ codec });
     const result = expectValid(validateBatches(bytes, { ...options, timestampType: 'LogAppendTime', nowMs: nowMs + 77 }));
@@ -231,7 +231,7 @@ test('a LogAppendTime topic gets the time of the append, in attributes, maxTimes
   }
 });
 
-test('a producer that sets LogAppendTime itself is treated as Kafka treats it', () => {
+test('a producer that sets the LogAppendTime flag is handled as in Kafka', () => {
   const flagged = (maxTimestamp: number): Uint8Array => batchOf({ timestampType: 'LogAppendTime', maxTimestamp });
   // On a CreateTime topic the flag is cleared, and every record is validated with the batch's maxTimestamp.
   const result = expectValid(validateBatches(flagged(nowMs + 5), options));
@@ -243,7 +243,7 @@ test('a producer that sets LogAppendTime itself is treated as Kafka treats it', 
   assert.equal(refused.recordErrors.length, 3);
 });
 
-test('a false maxTimestamp is set right', () => {
+test('an incorrect maxTimestamp is corrected', () => {
   for (const maxTimestamp of [-1, 0, nowMs + 1, 2 ** 60]) {
     const result = expectValid(validateBatches(batchOf({ maxTimestamp }), options));
     assert.equal(readBatchHeader(result.batches, 0).maxTimestamp, nowMs + 2);
@@ -251,7 +251,7 @@ test('a false maxTimestamp is set right', () => {
   }
 });
 
-test('compression.type other than producer compresses again and keeps the records', () => {
+test('a compression.type other than producer recompresses the batch and preserves its records', () => {
   for (const [codec, compressionType, expected] of [
     [0, 'gzip', 1],
     [1, 'uncompressed', 0],
@@ -272,14 +272,14 @@ test('compression.type other than producer compresses again and keeps the record
   }
 });
 
-test('a batch that grows above the limit when compressed again is MESSAGE_TOO_LARGE', () => {
+test('a batch that exceeds the size limit after recompression is MESSAGE_TOO_LARGE', () => {
   const bytes = batchOf({ codec: 1, records: [{ key: null, value: Buffer.alloc(50_000), timestamp: nowMs }] });
   const small = { ...options, maxMessageBytes: 10_000 };
   expectValid(validateBatches(bytes, small));
   expectError(validateBatches(bytes, { ...small, compressionType: 'uncompressed' }), ErrorCode.MESSAGE_TOO_LARGE);
 });
 
-test('coordinators may write control records, and those are not compressed', () => {
+test('coordinators may write control records, which stay uncompressed', () => {
   const control = batchOf({ isControl: true, isTransactional: true, producerId: 4, producerEpoch: 0, records: [at(nowMs)] });
   expectError(validateBatches(control, options), ErrorCode.INVALID_RECORD);
   const result = expectValid(validateBatches(control, { ...options, origin: 'coordinator', compressionType: 'gzip' }));

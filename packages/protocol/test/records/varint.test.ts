@@ -9,7 +9,7 @@ import fc from 'fast-check';
 import { CorruptRecordError } from '../../src/records/record-errors.ts';
 import { readVarint, readVarlong, sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from '../../src/records/varint.ts';
 
-test('known values take known bytes', () => {
+test('known values encode to the expected bytes', () => {
   const cases: [number, string][] = [
     [0, '00'],
     [-1, '01'],
@@ -29,7 +29,7 @@ test('known values take known bytes', () => {
   }
 });
 
-test('every 32-bit value is read back from the bytes it takes', () => {
+test('every 32-bit value round-trips with the predicted size', () => {
   fc.assert(
     fc.property(fc.integer(), (value) => {
       const bytes = Buffer.from(written(writeVarint, value), 'hex');
@@ -41,7 +41,7 @@ test('every 32-bit value is read back from the bytes it takes', () => {
   );
 });
 
-test('every safe integer is read back from the bytes it takes', () => {
+test('every safe integer round-trips with the predicted size', () => {
   fc.assert(
     fc.property(fc.oneof(fc.maxSafeInteger(), fc.integer(), fc.integer({ min: -300, max: 300 })), (value) => {
       const bytes = Buffer.from(written(writeVarlong, value), 'hex');
@@ -56,7 +56,7 @@ test('every safe integer is read back from the bytes it takes', () => {
   );
 });
 
-test('a varint that is cut off or too long is refused', () => {
+test('a truncated or overlong varint is rejected', () => {
   for (const hex of ['', '80', 'ffffffff', '808080808001', 'ffffffffff']) {
     assert.throws(() => readVarint(cursorOf(hex)), CorruptRecordError);
   }
@@ -67,7 +67,7 @@ test('a varint that is cut off or too long is refused', () => {
   assert.throws(() => readVarint({ bytes: Buffer.from('8001', 'hex'), position: 0, end: 1 }), CorruptRecordError);
 });
 
-test('the largest 64-bit values are read, rounded', () => {
+test('the extreme 64-bit values are read with rounding', () => {
   assert.equal(readVarlong(cursorOf('feffffffffffffffff01')), 2 ** 63);
   assert.equal(readVarlong(cursorOf('ffffffffffffffffff01')), -(2 ** 63));
 });
