@@ -1,4 +1,4 @@
-/** The gateway, the registry, the console and the health checks follow RFC 9110 and RFC 9112. */
+/** Tests that the gateway, the registry, the console and the health checks follow RFC 9110 and RFC 9112. */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';

@@ -1,4 +1,4 @@
-/** Consumers over HTTP: made at one broker, used there, and gone when nobody uses them. */
+/** Tests HTTP consumer instances, which live on the broker that created them. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
@@ -37,7 +37,7 @@ async function make(group: string, options: object = {}): Promise<string> {
   return pathname;
 }
 
-/** Until it has so many. */
+/** Polls the consumer until it has returned at least `count` records. */
 async function read(base: string, count: number, query = ''): Promise<Row[]> {
   const rows: Row[] = [];
   await cluster.waitFor(`${count} records`, async () => {

@@ -1,4 +1,4 @@
-/** Asks a broker's API port as curl does, and follows its event streams. */
+/** A minimal test client for a broker's API port, with support for event streams. */
 import { request, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import type { TestCluster } from '@jackdaw/testing';
 
@@ -9,7 +9,7 @@ export const plainJson = 'application/json';
 export interface Reply {
   readonly status: number;
   readonly text: string;
-  /** Of the text, when it is JSON. */
+  /** The parsed body, if it is JSON. */
   readonly json: unknown;
   readonly headers: IncomingMessage['headers'];
 }
@@ -48,7 +48,7 @@ export class HttpClient {
     return { status: response.statusCode ?? 0, text, json: parsed(text), headers: response.headers };
   }
 
-  /** Resolves with the headers of the answer. */
+  /** Sends a request, and resolves as soon as the response headers arrive. */
   open(method: string, path: string, { body, type, accept, headers }: Question = {}): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const sent = request({
@@ -66,13 +66,13 @@ export class HttpClient {
     });
   }
 
-  /** "404 40401" */
+  /** Sends a request that is expected to fail, and returns its status and error code, such as "404 40401". */
   async refusal(method: string, path: string, question: Question = {}): Promise<string> {
     const { status, json } = await this.ask(method, path, question);
     return `${status} ${(json as { error_code?: number } | undefined)?.error_code ?? ''}`;
   }
 
-  /** Events as they come; ends with the connection, whatever ends it. */
+  /** Yields server-sent events until the connection closes for any reason. */
   async *events(path: string, headers: OutgoingHttpHeaders = {}): AsyncGenerator<ServerEvent, void> {
     const response = await this.open('GET', path, { headers });
     if (response.statusCode !== 200) throw new Error(`${path}: ${response.statusCode}`);

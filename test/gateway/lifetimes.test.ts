@@ -38,7 +38,7 @@ function aclOf(user: string, resourceType: 'TOPIC' | 'GROUP'): Acl {
   return { principal, host: '*', permission: 'ALLOW', patternType: 'LITERAL', operation: 'ALL', resourceType, resourceName };
 }
 
-/** May use the topic `orders` and the group with the user's name. */
+/** Creates a user with access to the `orders` topic and to the group with the user's name. */
 async function newUser(name: string): Promise<HttpClient> {
   await createAcls(admin, [aclOf(name, 'TOPIC'), aclOf(name, 'GROUP')]);
   await setPassword(admin, name, { password: 'secret', mechanisms: ['SCRAM-SHA-256'], iterations: 4_096 });

@@ -1,4 +1,4 @@
-/** Records and topics over HTTP, as somebody with nothing but curl uses them. */
+/** Tests producing and reading records, and describing topics, over plain HTTP. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';

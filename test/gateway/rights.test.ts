@@ -1,4 +1,4 @@
-/** Callers over HTTP may do what they may as Kafka clients, on the first connection as on those after it. */
+/** Tests that HTTP callers have the same permissions and quotas as Kafka clients, on first and repeated requests. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { alterQuotas, createAcls, setPassword, type Acl } from '@jackdaw/client';

@@ -1,4 +1,4 @@
-/** Records with schemas over HTTP: written by a text or an id, read as JSON, in all three formats. */
+/** Tests schema-encoded records over HTTP in all three formats. They are produced with a schema text or id, and read as JSON. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';

@@ -1,4 +1,4 @@
-/** Requests and answers that go on: records sent one after another, and topics followed as server-sent events. */
+/** Tests streaming over HTTP: produce requests with a stream of records, and topics followed as server-sent events. */
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { after, before, test } from 'node:test';
@@ -107,7 +107,7 @@ test('an event stream goes on at another broker when its own is killed, with not
         if (got.length === 500) await cluster.broker(3).kill();
       }
     } catch {
-      // The killed broker takes no connection.
+      // The killed broker refuses connections, so try the next one.
     }
     brokerId = 1 + (brokerId % 3);
   }

@@ -1,6 +1,6 @@
 /**
- * Is the broker still right? A fresh connection, and answers that can be checked: versions, metadata, and a record that is
- * written and read back.
+ * Checks that a broker still works correctly, using a fresh connection: API versions, metadata, and a record that is produced
+ * and fetched back.
  */
 import assert from 'node:assert/strict';
 import {
@@ -23,7 +23,7 @@ import {
 import { nodeCodecs } from '@jackdaw/broker';
 import { RawConnection } from './raw-connection.ts';
 
-/** One batch of one record, as a producer sends it. */
+/** Encodes a batch with a single record. */
 export function batchOf(value: string, options: { key?: string; codec?: 0 | 1 | 2 | 3 | 4 } = {}): Uint8Array {
   const key = options.key === undefined ? null : Buffer.from(options.key);
   const records = [{ key, value: Buffer.from(value), timestamp: Date.now() }];
@@ -35,7 +35,7 @@ async function connectionTo(port: number | RawConnection): Promise<RawConnection
   return typeof port === 'number' ? RawConnection.open(port) : port;
 }
 
-/** A broker tells of a topic a moment before it leads its partitions, as Kafka's does. */
+/** Whether the broker leads all these partitions yet. As in Kafka, a topic appears in the metadata slightly before that. */
 async function areLed(connection: RawConnection, topic: string, partitions: readonly { partitionIndex: number }[]) {
   for (const { partitionIndex } of partitions) {
     const { errorCode } = await fetch(connection, { topic, partition: partitionIndex, offset: 0, maxWaitMs: 0 });
@@ -44,7 +44,7 @@ async function areLed(connection: RawConnection, topic: string, partitions: read
   return true;
 }
 
-/** Creates a topic with one replica and waits until it can be written. */
+/** Creates a topic with one replica and waits until it accepts writes. */
 export async function createTopic(
   port: number | RawConnection,
   name: string,
@@ -74,7 +74,7 @@ export async function createTopic(
   }
 }
 
-/** The given topics, or all, without creating any. */
+/** Requests the metadata of the given topics, or of all if `names` is null, without auto-creation. */
 export function metadata(connection: RawConnection, names: readonly string[] | null) {
   return connection.request({
     request: metadataRequest,
@@ -88,7 +88,7 @@ export function metadata(connection: RawConnection, names: readonly string[] | n
   });
 }
 
-/** Result of a produce of these batches to one partition. */
+/** Produces the batches to one partition, and returns that partition's response. */
 export async function produce(
   connection: RawConnection,
   { topic, partition = 0, records, acks = -1, version = 9 }: ProduceOptions,
@@ -112,7 +112,7 @@ export interface ProduceOptions {
   readonly version?: number;
 }
 
-/** The partition's part of a consumer's fetch. */
+/** Fetches from one partition as a consumer, and returns that partition's response. */
 export async function fetch(
   connection: RawConnection,
   { topic, partition = 0, offset, minBytes = 1, maxBytes = 1_048_576, maxWaitMs = 500 }: FetchOptions,
@@ -153,7 +153,7 @@ export interface FetchOptions {
   readonly maxWaitMs?: number;
 }
 
-/** Values of the records in a fetched partition. */
+/** Decodes the record values in fetched batches as strings. */
 export function valuesOf(records: Uint8Array | null): string[] {
   const values: string[] = [];
   const bytes = records ?? new Uint8Array(0);
@@ -165,7 +165,7 @@ export function valuesOf(records: Uint8Array | null): string[] {
   return values;
 }
 
-/** Throws unless a new connection gets right answers to ApiVersions, Metadata, Produce and Fetch. */
+/** Throws unless a new connection gets correct responses to ApiVersions, Metadata, Produce and Fetch. */
 export async function expectServing(port: number | RawConnection, topic: string): Promise<void> {
   const connection = await connectionTo(port);
   try {

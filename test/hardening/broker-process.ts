@@ -1,7 +1,7 @@
 /**
- * `jackdaw server start` as a child process whose exit code and output a test can look at.
+ * Runs `jackdaw server start` as a child process, so that tests can inspect its exit code and output.
  *
- * Every process is killed when the test program ends, however it ends.
+ * All processes are killed when the test program exits.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ import { RawConnection } from './raw-connection.ts';
 const program = fileURLToPath(new URL('../../../packages/cli/bin/jackdaw.js', import.meta.url));
 const startTimeoutMs = 60_000;
 const stopTimeoutMs = 30_000;
-/** Kept of the output; a broker that floods its log must not take this process with it. */
+/** Caps the retained output, so that a broker that floods its log cannot exhaust this process's memory. */
 const maxOutputBytes = 32 * 1024 * 1024;
 
 export interface ProcessOptions {
@@ -21,12 +21,12 @@ export interface ProcessOptions {
   readonly controllerPort: number;
   readonly dataDir: string;
   readonly nodeId?: number;
-  /** "key=value", over everything else. */
+  /** Settings as "key=value", which override the defaults. */
   readonly settings?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** File descriptor that the log goes to, in place of {@link BrokerProcess.output}. */
+  /** A file descriptor to write the log to, instead of {@link BrokerProcess.output}. */
   readonly logFile?: number;
-  /** Flags of Node itself. */
+  /** Flags for the Node runtime. */
   readonly nodeFlags?: readonly string[];
   /** Allocations beyond this size fail (`ulimit -d`). */
   readonly maxMemoryBytes?: number;
@@ -50,7 +50,7 @@ export class BrokerProcess {
   #output = '';
   #isEnded = false;
 
-  /** Starts the process; it may well fail, see {@link whenServing} and {@link whenEnded}. */
+  /** Starts the process without waiting for it. Use {@link whenServing} or {@link whenEnded} to learn the result. */
   constructor(options: ProcessOptions) {
     this.options = options;
     const { port, controllerPort, dataDir, nodeId = 1, settings = [] } = options;
@@ -108,7 +108,7 @@ export class BrokerProcess {
     return this.#output;
   }
 
-  /** Resident set in bytes, 0 when the process is gone. */
+  /** The resident set size in bytes, or 0 if the process has exited. */
   get residentBytes(): number {
     try {
       const line = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${this.pid}/status`, 'utf8'));
@@ -127,7 +127,7 @@ export class BrokerProcess {
     }
   }
 
-  /** As {@link whenServing}, for a broker whose log level hides that line: waits until a connection is kept. */
+  /** Like {@link whenServing}, for a broker whose log line is not visible. Waits until a request succeeds. */
   async whenAccepting(): Promise<void> {
     const deadline = performance.now() + startTimeoutMs;
     for (;;) {
@@ -138,7 +138,7 @@ export class BrokerProcess {
     }
   }
 
-  /** Waits until the process has ended by itself. */
+  /** Waits for the process to exit, and kills it on timeout. */
   async whenEnded(timeoutMs = startTimeoutMs): Promise<Ended> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
@@ -150,7 +150,7 @@ export class BrokerProcess {
     return Promise.race([this.#whenEnded, late]).finally(() => clearTimeout(timer));
   }
 
-  /** SIGTERM, and waits for the end. */
+  /** Sends SIGTERM and waits for the process to exit. */
   async stop(): Promise<Ended> {
     this.#child.kill('SIGTERM');
     return this.whenEnded(stopTimeoutMs);
@@ -171,7 +171,7 @@ function memoryCap(maxBytes: number | undefined): string[] {
   return maxBytes === undefined ? [] : ['sh', '-c', `ulimit -c 0 && ulimit -d ${maxBytes / 1024} && exec "$@"`, 'sh'];
 }
 
-/** Whether the port accepts connections and answers on them; a broker that is starting ends them. */
+/** Whether the broker responds to a request on this port. While starting, it closes new connections. */
 async function isKept(port: number): Promise<boolean> {
   let connection: RawConnection | null = null;
   try {
@@ -186,7 +186,7 @@ async function isKept(port: number): Promise<boolean> {
   }
 }
 
-/** This process's environment without what would configure a broker or mark a test runner. */
+/** Returns this process's environment without the variables that configure a broker, Node or the test runner. */
 function cleanEnvironment(): Record<string, string> {
   const entries = Object.entries(process.env).filter(([name]) => !/^(JACKDAW|KAFKA|NODE_TEST|NODE_OPTIONS)/.test(name));
   return Object.fromEntries(entries.map(([name, value]) => [name, value ?? '']));

@@ -1,6 +1,5 @@
 /**
- * Disks that fill up or become read-only under a running broker (correctness B10), on small tmpfs mounts; and reads and syncs
- * that fail (B9), by a library that is put in front of the system calls when the machine can build one.
+ * Tests a broker whose disk fills up or becomes read-only (B10), using small tmpfs mounts.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -12,7 +11,7 @@ import { BrokerProcess } from './broker-process.ts';
 import { mountTmpfs, whyNoMounts, type Mount } from './mounts.ts';
 import { RawConnection } from './raw-connection.ts';
 
-/** Recoverable for a producer: it tries again, here or with the next leader. */
+/** The errors after which a producer retries, on this broker or on the next leader. */
 const retriable: ReadonlySet<number> = new Set<number>([
   ErrorCode.KAFKA_STORAGE_ERROR,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
@@ -36,7 +35,7 @@ async function onDisk(mebibytes: number, body: (broker: BrokerProcess, mount: Mo
   }
 }
 
-/** Writes until the disk is full; the number of records that were acknowledged, and the refusal. */
+/** Produces until the disk is full. Returns the number of acknowledged records and the error code. */
 async function writeUntilRefused(connection: RawConnection): Promise<{ acknowledged: number; refusal: number }> {
   for (let acknowledged = 0; acknowledged < 10_000; acknowledged++) {
     const outcome = await produce(connection, { topic: 'steady', records: batchOf(`${acknowledged} ${'x'.repeat(50_000)}`) });
@@ -91,7 +90,7 @@ test(
   },
 );
 
-/** Fills the disk but for some MiB, and writes into the rest. */
+/** Produces ten records, fills the disk, and then produces until a write fails. */
 async function writeUntilRefusedWithin(
   connection: RawConnection,
   mount: Mount,
@@ -105,7 +104,7 @@ async function writeUntilRefusedWithin(
   return { acknowledged: rest.acknowledged + 10, refusal: rest.refusal };
 }
 
-/** Without a restart the broker takes records again, within the time of a few retries of a producer. */
+/** Waits until the broker accepts records again without a restart. */
 async function goesOn(broker: BrokerProcess): Promise<void> {
   const deadline = performance.now() + 30_000;
   for (;;) {
@@ -120,7 +119,7 @@ async function goesOn(broker: BrokerProcess): Promise<void> {
 }
 
 function range(count: number): number[] {
-  // The first ten and the rest were numbered from 0 each.
+  // The first ten records and the remaining ones are each numbered from 0.
   return Array.from({ length: count }, (_, i) => (i < 10 ? i : i - 10));
 }
 
@@ -151,7 +150,10 @@ test(
   },
 );
 
-/** A mount with files open for writing cannot be remounted; the kernel flips it by itself only when the disk fails. */
+/**
+ * Kills the broker and checks that it fails to restart on a read-only disk. A mount with files open for writing cannot be
+ * remounted.
+ */
 async function makeReadOnly(broker: BrokerProcess, mount: Mount): Promise<void> {
   await broker.kill();
   mount.remount('ro');

@@ -1,6 +1,6 @@
 /**
- * Bytes that are no requests: lengths, headers, unknown APIs and versions, other protocols. Each ends its connection or is
- * answered as Kafka answers it, and the next client is served.
+ * Tests malformed frames: bad lengths and headers, unknown APIs and versions, and other protocols. Each must close its
+ * connection or get the same response as from Kafka, and other clients must still be served.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -62,7 +62,7 @@ test('F4: a request that comes byte by byte is answered', async () => {
 });
 
 test('F4: 1,000 connections that announce 2 GiB, and 500 that announce 100 MiB, take at most 50 MiB', async () => {
-  // Connections, sockets and generated code of the first use are no part of what is announced.
+  // Warm up first, so that one-time allocations and generated code are not counted.
   const warmUp = await Promise.all(Array.from({ length: 500 }, () => broker.open()));
   for (const connection of warmUp) connection.close();
   const before = broker.process.residentBytes;
@@ -106,7 +106,7 @@ test('F5: a JoinGroup whose group id is 11,000 bytes of no text is refused, and 
     length.writeInt16BE(bytes.length);
     return Buffer.concat([length, bytes]);
   };
-  // As text, each of the bytes is a replacement character of three: what came in could not be written out again.
+  // Each invalid byte decodes to a three-byte replacement character, so the string would be too long to re-encode.
   const groupId = text(Buffer.alloc(11_000, 0xff));
   const protocol = [text(Buffer.from('range')), int32(0)];
   const header = headerBytes({ apiKey: ApiKey.JoinGroup, apiVersion: 0, correlationId: 1 });
@@ -230,7 +230,7 @@ test('client ids of 1 MB, with control characters or called __proto__ are served
     const answer = await connection.request({ request: metadataRequest, response: metadataResponse, version: 9, body, clientId });
     assert.equal(answer.brokers.length, 1);
   }
-  // A client id has two bytes of length: a megabyte cannot even be said, and shows as a malformed request.
+  // A client id has a two-byte length, so one of a megabyte cannot be encoded and makes the request malformed.
   const connection = await broker.open();
   const header = headerBytes({ apiKey: ApiKey.Metadata, apiVersion: 4, correlationId: 1 }).subarray(0, 8);
   connection.send(frameOf(header, Uint8Array.of(0x7f, 0xff), Buffer.alloc(1_000_000, 'x')));

@@ -1,5 +1,6 @@
 /**
- * A short run of the live fuzzer with every test run; `fuzz-live.ts` is the program for long ones (FUZZ_LIVE_COUNT in CI).
+ * A short run of the live fuzzer as part of the normal tests. For long runs, use `fuzz-live.ts` or set FUZZ_LIVE_COUNT as CI
+ * does.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,11 +1,12 @@
 /**
- * Mutated requests against a live broker in a process of its own (issue: ≥ 100,000; correctness F4, F5, F7, F8, F9).
+ * Sends mutated requests to a live broker process (F4, F5, F7, F8, F9). A full run has at least 100,000 requests.
  *
- * The oracle: the process lives and its memory stays bounded, its event loop answers a probe in bounded time, a well-formed
- * request always gets an answer that decodes, every so many requests a fresh connection gets right answers, and the log
- * tells of no internal error: bad values are refused with Kafka errors, not with exceptions. When all connections are
- * gone, the broker has no open requests and no more open files than before.
- * As a program: `node dist/test/hardening/fuzz-live.js [count] [seed] [file for the broker's log]`.
+ * The broker must stay alive with bounded memory and event-loop delay. Every well-formed request must get a decodable response,
+ * and a periodic probe on a fresh connection must get correct ones. The log must show no internal error, because invalid values
+ * must be rejected with Kafka errors rather than exceptions. Once all connections are closed, no request or file may be left
+ * open.
+ *
+ *   node dist/test/hardening/fuzz-live.js [count] [seed] [file for the broker's log]
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -38,11 +39,11 @@ import { RequestGenerator } from './request-generator.ts';
 export interface FuzzResult {
   readonly requests: number;
   readonly conversations: number;
-  /** Answers to well-formed requests that decoded. */
+  /** The number of well-formed requests that got a decodable response. */
   readonly answered: number;
-  /** Connections that the broker ended. */
+  /** The number of connections that the broker closed. */
   readonly closed: number;
-  /** Conversations that were left while the broker was still waiting for something. */
+  /** The number of connections that were abandoned while the broker was still waiting. */
   readonly parked: number;
   readonly probes: number;
   readonly startRssMiB: number;
@@ -50,9 +51,9 @@ export interface FuzzResult {
   readonly endRssMiB: number;
   readonly slowestProbeMs: number;
   readonly seconds: number;
-  /** Well-formed requests that were answered, by API. */
+  /** The number of responses to well-formed requests, by API. */
   readonly answeredByApi: Readonly<Record<string, number>>;
-  /** Log lines of level error and above, answers with UNKNOWN_SERVER_ERROR, undecodable answers; with how often. */
+  /** Counts of each problem found: error log lines, UNKNOWN_SERVER_ERROR responses and undecodable responses. */
   readonly findings: ReadonlyMap<string, number>;
 }
 
@@ -60,9 +61,9 @@ export interface FuzzOptions {
   readonly count: number;
   readonly seed: number;
   readonly concurrency?: number;
-  /** Progress lines; default none. */
+  /** Called with each progress line. */
   readonly onProgress?: (line: string) => void;
-  /** Where the broker's log goes at the end; also makes it say more. */
+  /** A file to which the broker's log is written at the end. Setting it also raises the log level to info. */
   readonly outputFile?: string;
 }
 
@@ -70,9 +71,9 @@ const steadyTopic = 'steady';
 const fuzzedTopics = ['fuzz-a', 'fuzz-b', 'fuzz-c'];
 const probeEveryRequests = 1_000;
 const cleanEveryProbes = 4;
-/** An UnregisterBroker among the requests takes the leaderships away until the broker has registered again. */
+/** The timeout of a probe. After a fuzzed UnregisterBroker, the broker leads no partitions until it has registered again. */
 const probePatienceMs = 10_000;
-/** A conversation is left when no answer comes for so long, and for some round trips of another connection on top. */
+/** A connection is abandoned after this much silence, plus a few round-trip times measured on another connection. */
 const quietMs = 80;
 const quietRoundTrips = 4;
 const bounds = { rssGrowthBytes: 600 * 1024 * 1024, slowestProbeMs: 5_000 };
@@ -107,13 +108,13 @@ class FuzzRun {
   readonly #options: FuzzOptions;
   readonly #prng: Prng;
   readonly #generator: RequestGenerator;
-  /** Versions of the APIs that the broker says it serves. */
+  /** The API versions that the broker advertises. */
   #served: { readonly apiKey: number; readonly first: number; readonly last: number }[] = [];
   readonly #counts = { requests: 0, conversations: 0, answered: 0, closed: 0, parked: 0, probes: 0 };
   readonly #answeredByApi = new Map<string, number>();
   readonly #findings = new Map<string, number>();
   #slowestProbeMs = 0;
-  /** The last one of the watching connection: how long the broker takes for a turn, on this machine at this moment. */
+  /** The latest round-trip time on the monitoring connection, which reflects the broker's current load. */
   #roundTripMs = 0;
   #maxRss = 0;
   #isOver = false;
@@ -175,7 +176,7 @@ class FuzzRun {
     }
   }
 
-  /** One connection: some well-formed requests, then mutated ones, all pipelined. */
+  /** Opens a connection and pipelines some well-formed requests, followed by mutated ones. */
   async #conversation(): Promise<void> {
     const prng = this.#prng;
     const connection = await RawConnection.open(this.#broker.port).catch((error: unknown) => {
@@ -187,7 +188,7 @@ class FuzzRun {
       const expected = new Map<number, { apiKey: number; version: number }>();
       for (let left = prng.below(5); left > 0; left--) {
         const request = this.#wellFormed();
-        // Produce with acks=0 has no answer; the decoder of the draft says which it is.
+        // A Produce request with acks=0 gets no response.
         if (!request.isSilent) expected.set(request.correlationId, request);
         connection.send(request.frame);
         this.#counts.requests++;
@@ -260,13 +261,13 @@ class FuzzRun {
     return { frame, correlationId, apiKey, version, isSilent };
   }
 
-  /** A frame with damage; mostly with a right length, so that it gets as far as a decoder. */
+  /** Returns a mutated frame. Its length prefix is usually correct, so that it reaches a decoder. */
   #mutated(): Uint8Array {
     const prng = this.#prng;
     const { frame } = this.#wellFormed();
     const other = this.#wellFormed().frame;
     if (prng.chance(0.08)) return mutateBytes(frame, prng, other);
-    // Half of the time the header stays whole, so that the damage is in the body.
+    // Half of the time, keep the header intact and mutate only the body.
     const headerEnd = prng.chance(0.5) ? Math.min(frame.length, 14 + Math.max(0, frame.readInt16BE(12))) : 4;
     const body = mutateBytes(frame.subarray(headerEnd), prng, other.subarray(Math.min(other.length, 14)));
     const length = Buffer.alloc(4);
@@ -274,7 +275,7 @@ class FuzzRun {
     return Buffer.concat([length, frame.subarray(4, headerEnd), body]);
   }
 
-  /** A fresh connection gets right answers. */
+  /** Checks that a fresh connection gets correct responses. */
   async #probe(): Promise<void> {
     try {
       await waitFor('right answers', () => expectServing(this.#broker.port, steadyTopic).then(() => true), probePatienceMs);
@@ -290,7 +291,7 @@ class FuzzRun {
     this.#options.onProgress?.(`${requests} requests, ${answered} answered, ${closed} closed, ${parked} parked, RSS ${rss} MiB`);
   }
 
-  /** Topics that the fuzzer made go, those that it deleted come back: the broker's size is not what is tested. */
+  /** Deletes the topics that the fuzzer created and recreates those that it deleted, so that the broker's state stays small. */
   async #restoreTopics(): Promise<void> {
     const { port } = this.#broker;
     const connection = await RawConnection.open(port);
@@ -331,7 +332,7 @@ class FuzzRun {
     });
   }
 
-  /** Samples memory and the event loop until the run is over. */
+  /** Samples the broker's memory and responsiveness until the run ends. */
   async #watch(): Promise<void> {
     const connection = await RawConnection.open(this.#broker.port);
     while (!this.#isOver) {
@@ -351,7 +352,7 @@ class FuzzRun {
     connection.close();
   }
 
-  /** Nothing is left behind by clients that are gone. */
+  /** Checks that no requests or connections remain after all clients have disconnected. */
   async #expectQuiet(): Promise<void> {
     const deadline = performance.now() + 30_000;
     let open = -1;
@@ -390,7 +391,7 @@ function sumOf(text: string, pattern: RegExp): number {
   return [...text.matchAll(pattern)].reduce((sum, [, value]) => sum + Number(value), 0);
 }
 
-/** `JoinGroup 2 for 31 s`: how many wait, and since when the first of them. */
+/** Formats the count and oldest age of the waiting requests per API, such as `JoinGroup 2 for 31 s`. */
 function waitingRequests(text: string): string {
   const ages = new Map(
     [...text.matchAll(/^jackdaw_waiting_requests_age_seconds\{request="(\w+)"\} (\S+)$/gm)].map(([, api, age]) => [
@@ -403,7 +404,7 @@ function waitingRequests(text: string): string {
     .join(', ');
 }
 
-/** What is wrong according to a line of the broker's output, or null. */
+/** Returns the problem that a line of the broker's output shows, or null if there is none. */
 function findingOf(line: string): string | null {
   if (line.trim() === '') return null;
   let entry: { level?: string; msg?: string; api?: string | number; err?: { message?: string; stack?: string } };
@@ -413,7 +414,8 @@ function findingOf(line: string): string | null {
     return /^broker \d+ serves|^warning/.test(line) ? null : `output: ${line.slice(0, 300)}`;
   }
   if (entry.level !== 'error' && entry.level !== 'fatal') return null;
-  // Follows from unregistering the broker and registering it again, as in Kafka, where the last known leader counts as unclean.
+  // Expected after the broker is unregistered and registers again. As in Kafka, electing the last known leader counts as
+  // unclean.
   if (entry.msg === 'unclean leader elected: committed records may be lost') return null;
   const frame = (entry.err?.stack ?? '').split('\n').slice(0, 3).join(' ').trim();
   return `${entry.msg} ${entry.api ?? ''}: ${entry.err?.message ?? ''} ${frame}`.slice(0, 500);

@@ -1,6 +1,6 @@
 /**
- * Requests that wait for something on behalf of a client: they end with its connection, however long it was ready to wait.
- * Else each client that is killed, or gives up and asks again, would leave one behind.
+ * Tests that delayed requests are cancelled when their connection closes, regardless of their timeout. Otherwise every client
+ * that crashes or retries would leak one.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -32,7 +32,7 @@ const [adminPort = 0] = await freePorts(1);
 const broker = liveBroker({
   settings: [`admin.port=${adminPort}`, 'group.initial.rebalance.delay.ms=0', 'offsets.topic.num.partitions=1'],
 });
-/** 24 days. */
+/** The largest possible timeout, about 24 days. */
 const longest = 0x7fff_ffff;
 
 async function isWaiting(api: string): Promise<boolean> {
@@ -44,7 +44,7 @@ async function until(what: string, isTrue: () => Promise<boolean>): Promise<void
   await waitFor(what, async () => (await isTrue()) || undefined, 20_000);
 }
 
-/** Sends it, sees that it waits, and goes. */
+/** Sends a request, waits until it is pending, closes the connection, and checks that the request is cancelled. */
 async function expectEndWith<D>(client: RawConnection, request: MessageSchema<unknown, D>, [version, body]: [number, D]) {
   const header = { apiKey: request.key ?? -1, apiVersion: version, correlationId: 1, clientId: 'gone' };
   const api = request.name.replace(/Request$/, '');
@@ -59,11 +59,11 @@ const member = (groupId: string, memberId = ''): JoinGroupRequestDraft => ({
   protocols: [{ name: 'range', metadata: new Uint8Array(0) }],
 });
 
-/** Its id. */
+/** Joins the group and returns the member id. */
 async function join(client: RawConnection, groupId: string, memberId = ''): Promise<string> {
   let joinedAs = '';
   await until(`${groupId} has a member`, async () => {
-    // Whoever asks first brings the topic of the groups into being.
+    // The first FindCoordinator request creates the offsets topic.
     const question = { request: findCoordinatorRequest, response: findCoordinatorResponse, version: 3 } as const;
     await client.request({ ...question, body: { key: groupId, keyType: 0 } });
     const body = member(groupId, memberId);
@@ -95,7 +95,7 @@ test('a SyncGroup that waits for the assignment of the leader', async () => {
   await expectEndWith(follower, syncGroupRequest, [2, { groupId: 'synced', generationId: 2, memberId, assignments: [] }]);
 });
 
-/** Until the group has begun in the partition, a fetch is refused at once. */
+/** Joins a share group and waits for its assignment. Until then, a ShareFetch fails immediately instead of waiting. */
 async function beginQueue(client: RawConnection): Promise<void> {
   let memberEpoch = 0;
   await until('the share group has partitions', async () => {

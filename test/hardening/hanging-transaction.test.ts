@@ -1,5 +1,5 @@
 /**
- * A batch of a transaction that its coordinator knows nothing of: it would hold up every reader for good.
+ * Tests a transactional batch that its coordinator does not know about. It would block `read_committed` consumers forever.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -15,7 +15,7 @@ import {
 import { encodeBatch, ErrorCode, errorName } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
 
-/** Up to where readers with `read_committed` get. */
+/** Returns the partition's last stable offset. */
 async function stableEnd(client: Cluster): Promise<number | undefined> {
   const query = { topic: 'orders', partition: 0, at: 'latest' } as const;
   return (await listOffsets(client, [query], { isolationLevel: 'read_committed' }))[0]?.offset;
@@ -47,7 +47,7 @@ test('C5, C7: a batch that no coordinator knows of is refused; unchecked, it han
   assert.deepEqual([hanging.producerId, hanging.transactionStart], [identity.producerId, 0]);
   await abortHangingTransaction(client, hanging);
   await abortHangingTransaction(client, hanging);
-  // The batch, the record behind it, and two markers, of which the second has ended nothing.
+  // The log has the batch, one later record and two abort markers, the second of which has no effect.
   assert.equal(await stableEnd(client), 4);
   assert.deepEqual(await findHangingTransactions(client, { topics: ['orders'], olderThanMs: 0 }), []);
 });

@@ -1,5 +1,6 @@
 /**
- * What strangers send to the API port, and clients that do not read or hang up: others are served, and nothing is left behind.
+ * Tests the API port with hostile requests, and with clients that disconnect or stop reading. Other clients must still be
+ * served, and nothing may leak.
  */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
@@ -28,7 +29,7 @@ async function expectNothingLeft(before: number): Promise<void> {
   }
 }
 
-/** Sends what comes, reads nothing. */
+/** Opens a connection that sends the text and never reads. */
 function raw(text: string): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect(apiPort, '127.0.0.1', () => socket.write(text, () => resolve(socket)));
@@ -105,7 +106,7 @@ test('event streams that nobody reads hold no more than what was fetched last', 
   }
   const grownMiB = Math.round((highest - before) / mebibyte);
   context.diagnostic(`150 streams took ${grownMiB} MiB`);
-  // 150 × 100 MiB were asked for.
+  // Without backpressure, the streams would buffer 150 × 100 MiB.
   assert.ok(grownMiB < 300, `the broker grew by ${grownMiB} MiB`);
   for (const socket of streams) socket.destroy();
   await broker.expectServing();

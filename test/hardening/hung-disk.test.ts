@@ -1,6 +1,6 @@
 /**
- * A log directory whose disk takes writes and never ends a sync holds up nothing that lies elsewhere; and a log that cannot be
- * written does not end its broker.
+ * Tests that a log directory whose fsync hangs does not block other directories, and that a broker survives failures to write
+ * its application log.
  */
 import assert from 'node:assert/strict';
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { batchOf, createTopic, expectServing, produce } from './broker-probe.ts'
 import { BrokerProcess } from './broker-process.ts';
 import { RawConnection } from './raw-connection.ts';
 
-/** Odd, so that the next one is made on the sound disk. */
+/** An odd count, so that the next partition is created on the healthy disk. */
 const partitions = 41;
 
 test('a disk that hangs holds up neither reads from other disks nor new topics', { skip: whyNoLibraries() }, async () => {
@@ -32,7 +32,7 @@ test('a disk that hangs holds up neither reads from other disks nor new topics',
     await createTopic(port, 'busy', { partitions });
     const connection = await RawConnection.open(port);
     misbehave(layout, [{ call: 'sync', delayMs: [60_000, 60_000], part: '/hung/busy' }]);
-    // Acknowledged before the sync, which each partition then asks for.
+    // With acks=1, the write is acknowledged before the fsync that each partition then starts.
     for (let partition = 0; partition < partitions; partition++) {
       const written = await produce(connection, { topic: 'busy', partition, records: batchOf(`${partition}`), acks: 1 });
       assert.equal(written.errorCode, ErrorCode.NONE);

@@ -1,4 +1,4 @@
-/** Many connections that are open and quiet: each costs little, and whoever has something to ask is served. */
+/** Tests that idle connections use little memory and do not keep active clients from being served. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiVersionsRequest, apiVersionsResponse } from '@jackdaw/protocol';
@@ -9,7 +9,7 @@ const mebibyte = 1_048_576;
 const question = { request: apiVersionsRequest, response: apiVersionsResponse, version: 0, body: {} };
 
 async function open(count: number): Promise<void> {
-  // No more at a time than the system lets wait (socket.listen.backlog.size).
+  // Open no more connections at once than the listen backlog holds (socket.listen.backlog.size).
   for (let left = count; left > 0; left -= 40) {
     await Promise.all(
       Array.from({ length: Math.min(40, left) }, async () => {
@@ -21,7 +21,7 @@ async function open(count: number): Promise<void> {
 }
 
 test('F11: 400 idle connections take less than 40 MiB, and others are served', async () => {
-  // Generated code and buffers of the first use are no part of what a connection takes.
+  // Warm up first, so that one-time allocations and generated code are not counted.
   await open(100);
   const before = broker.process.residentBytes;
   await open(400);

@@ -1,5 +1,5 @@
 /**
- * One broker process for the tests of a file, with a topic or two, stopped at the end; its log must tell of no inner error.
+ * Starts one broker process for all tests of a file, and stops it afterwards. Its log must not contain any internal error.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -14,13 +14,13 @@ import { RawConnection } from './raw-connection.ts';
 export interface LiveBroker {
   readonly port: number;
   readonly process: BrokerProcess;
-  /** A connection that is closed after the test file. */
+  /** Opens a connection that is closed after the file's tests. */
   open(): Promise<RawConnection>;
-  /** A new connection is served: ApiVersions, Metadata, Produce and Fetch of the topic `steady`. */
+  /** Checks that a new connection can use ApiVersions, Metadata, Produce and Fetch on the topic `steady`. */
   expectServing(): Promise<void>;
 }
 
-/** Call at the top of a test file; the broker is there in its tests. */
+/** Registers the hooks that start and stop the broker. Call it at the top level of a test file. */
 export function liveBroker(options: { settings?: readonly string[]; topics?: readonly string[] } = {}): LiveBroker {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-hardening-'));
   const connections: RawConnection[] = [];

@@ -1,6 +1,6 @@
 /**
- * A broker with two disks, as a process of its own: one disk fails while it serves (KIP-112), and SIGKILL comes in the midst
- * of moves between them (KIP-113). What was acknowledged is there afterwards, once.
+ * Tests a broker process with two log directories: a disk failure while serving (KIP-112), and SIGKILL during replica moves
+ * between the disks (KIP-113). Every acknowledged record must survive exactly once.
  */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -22,7 +22,7 @@ interface TwoDisks {
   readonly misbehave: (rules: readonly Rule[]) => void;
 }
 
-/** The metadata lies on the first disk, so that the broker can do without the second. */
+/** Runs a test with two disks. The metadata is on the first, so that the broker can survive losing the second. */
 async function withTwoDisks(body: (disks: TwoDisks) => Promise<void>): Promise<void> {
   const base = mkdtempSync(join(tmpdir(), 'jackdaw-two-disks-'));
   const [port = 0, controllerPort = 0] = await freePorts(2);
@@ -109,12 +109,12 @@ async function move(port: number, path: string): Promise<void> {
   assert.equal(answer.results[0]?.partitions[0]?.errorCode, ErrorCode.NONE);
 }
 
-/** Of the partition, without what is about to be deleted. */
+/** Returns the log directories that hold the partition, ignoring copies that are marked for deletion. */
 function placesOf({ one, two }: TwoDisks): string[] {
   return [one, two].filter((directory) => readdirSync(directory).includes('orders-0'));
 }
 
-/** Until the broker is killed; the values that were acknowledged are added. */
+/** Produces until the broker is killed, and appends the acknowledged values to `acknowledged`. */
 async function writeOn(broker: BrokerProcess, acknowledged: string[], round: number): Promise<void> {
   const connection = await RawConnection.open(broker.port);
   try {
@@ -124,7 +124,7 @@ async function writeOn(broker: BrokerProcess, acknowledged: string[], round: num
       if (errorCode === ErrorCode.NONE) acknowledged.push(value);
     }
   } catch {
-    // The connection ends with the broker.
+    // The connection closes when the broker is killed.
   } finally {
     connection.close();
   }
@@ -132,7 +132,7 @@ async function writeOn(broker: BrokerProcess, acknowledged: string[], round: num
 
 test('F13: SIGKILL at any time of a move leaves one log with all that was acknowledged', { skip: whyNoLibraries() }, () =>
   withTwoDisks(async (disks) => {
-    // Each step of a move waits for the disk, so that kills come between them.
+    // Slow down fsync, so that kills fall between the steps of a move.
     disks.misbehave([{ call: 'sync', delayMs: [5, 40] }]);
     const acknowledged: string[] = [];
     let broker = await disks.start();

@@ -1,5 +1,5 @@
 /**
- * Small disks for tests: tmpfs mounts that can be filled and made read-only. Needs root; without it the tests say so.
+ * Small tmpfs mounts that tests can fill or make read-only. Mounting needs root; without it, the tests are skipped.
  */
 import { execFileSync } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, rmdirSync, rmSync, writeSync } from 'node:fs';
@@ -8,9 +8,9 @@ import { join } from 'node:path';
 
 export interface Mount {
   readonly path: string;
-  /** Takes what is free, but for some bytes. */
+  /** Uses up the disk's free space. */
   fill(): void;
-  /** Gives back what `fill` took. */
+  /** Frees the space that `fill` used. */
   free(): void;
   remount(mode: 'ro' | 'rw'): void;
   unmount(): void;
@@ -18,7 +18,7 @@ export interface Mount {
 
 let answer: string | false | undefined;
 
-/** Why tests that mount must be skipped, or false. */
+/** Returns the reason to skip tests that need a mount, or false if mounting works. */
 export function whyNoMounts(): string | false {
   answer ??= tryMount();
   return answer;
@@ -54,7 +54,7 @@ export function mountTmpfs(mebibytes: number): Mount {
     remount: (mode) => void execFileSync('mount', ['-o', `remount,${mode}`, path], { stdio: 'pipe' }),
     unmount: () => {
       mounted.delete(mount);
-      // Lazily, for a broker that hangs must not keep the test from its end.
+      // Unmount lazily, so that a hung broker cannot block the test's cleanup.
       execFileSync('umount', ['-l', path], { stdio: 'pipe' });
       rmdirSync(path);
     },

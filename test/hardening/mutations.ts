@@ -1,17 +1,17 @@
 /**
- * Turns valid bytes into nearly valid ones: what a broken client, a hostile one or a flipped bit would send.
+ * Mutates valid bytes into nearly valid ones, as a buggy client, an attacker or a flipped bit would.
  *
- * `packages/protocol/test/fuzz` has the same for the parser alone; the two are kept apart because packages do not share
- * test code.
+ * `packages/protocol/test/fuzz` has similar mutators for the parser alone. They are separate because packages do not share test
+ * code.
  */
 import type { Prng } from '@jackdaw/base';
 
 type Mutation = (bytes: Uint8Array, prng: Prng, other: Uint8Array) => Uint8Array;
 
-/** Results are cut to this, so that a run is about handlers and not about copying. */
+/** Results are truncated to this size, so that a run spends its time in handlers rather than on copying. */
 const maxResultBytes = 16_384;
 
-/** One to four mutations, one after the other; `other` is a second valid message, to splice with. */
+/** Applies one to four random mutations. `other` is a second valid message to splice from. */
 export function mutateBytes(bytes: Uint8Array, prng: Prng, other: Uint8Array): Uint8Array {
   let result = bytes;
   for (let left = pick([1, 1, 1, 2, 3, 4], prng); left > 0; left--) result = pick(mutations, prng)(result, prng, other);
@@ -31,27 +31,27 @@ const varints = [
   [0x80, 0x80, 0x02],
   [0x81, 0x00],
 ];
-/** Of the type that a string or nothing has on the wire. */
+/** Hostile strings to write into messages. */
 const names = ['__proto__', 'constructor', '\u0000\u001b[2J\n', 'a'.repeat(300), '../../etc/passwd', '%2e%2e'];
 
 const mutations: readonly Mutation[] = [
-  // Bit flip.
+  // Flip a bit.
   (bytes, prng) => {
     const result = bytes.slice();
     const position = prng.below(Math.max(1, result.length));
     if (position < result.length) result[position] = (result[position] as number) ^ (1 << prng.below(8));
     return result;
   },
-  // One byte, often an edge.
+  // Overwrite one byte, usually with a boundary value.
   (bytes, prng) => overwrite(bytes, prng, Uint8Array.of(pick([0, 1, 2, 0x7f, 0x80, 0xff, prng.below(256)], prng))),
-  // A length or count of two or four bytes.
+  // Overwrite a two or four-byte length or count.
   (bytes, prng) => {
     const encoded = Buffer.alloc(4);
     encoded.writeInt32BE(pick(lengths, prng));
     return overwrite(bytes, prng, prng.chance(0.5) ? encoded : encoded.subarray(2));
   },
   (bytes, prng) => overwrite(bytes, prng, Uint8Array.from(pick(varints, prng))),
-  // A tagged section, sometimes with repeated or descending numbers.
+  // Insert tagged fields, sometimes with repeated or descending tags.
   (bytes, prng) => {
     const section = [prng.below(4)];
     for (let left = prng.below(4); left > 0; left--) section.push(prng.below(4), prng.below(6), ...randomOf(prng, prng.below(6)));
@@ -67,7 +67,7 @@ const mutations: readonly Mutation[] = [
     const start = prng.below(bytes.length + 1);
     return insert(bytes, prng, bytes.slice(start, start + prng.between(1, 64)));
   },
-  // The front of one message, the back of another.
+  // Splice the start of one message onto the end of another.
   (bytes, prng, other) => {
     return Buffer.concat([bytes.subarray(0, prng.below(bytes.length + 1)), other.subarray(prng.below(other.length + 1))]);
   },

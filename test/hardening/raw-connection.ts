@@ -1,7 +1,7 @@
 /**
- * A Kafka connection without manners: any bytes go out, whole response frames and the end of the connection come in.
+ * A low-level Kafka connection for tests. It sends arbitrary bytes, and receives whole response frames or the connection's end.
  *
- * Nothing here retries or interprets: a test says what it sends and what must come back. Every wait has a limit and a name.
+ * It never retries or interprets responses, so a test controls exactly what is sent. Every wait has a timeout.
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -15,7 +15,7 @@ import {
   type RequestHeader,
 } from '@jackdaw/protocol';
 
-/** Longest wait for an answer or an end; generous, for the machine may be busy. */
+/** The default timeout for a response or a close. It is generous because the machine may be busy. */
 export const patienceMs = 20_000;
 
 export interface RawRequest<B, D, R> {
@@ -45,7 +45,7 @@ export class RawConnection {
       this.#totalBytes += chunk.length;
       this.#wake?.();
     });
-    // A reset is an end like any other here; 'close' follows it.
+    // Treat a reset like any other close. A 'close' event follows it.
     socket.on('error', () => undefined);
     socket.on('close', () => {
       this.#isEnded = true;
@@ -53,7 +53,7 @@ export class RawConnection {
     });
   }
 
-  /** `from` is the client's own address; the system chooses it by default. */
+  /** Opens a connection. `from` is the local address, which the OS chooses by default. */
   static async open(port: number, host = '127.0.0.1', from?: string): Promise<RawConnection> {
     const socket = connect({ port, host, ...(from !== undefined && { localAddress: from }) });
     await once(socket, 'connect');
@@ -64,7 +64,7 @@ export class RawConnection {
     return this.#isEnded;
   }
 
-  /** All bytes that ever came. */
+  /** The total number of bytes received. */
   get totalBytes(): number {
     return this.#totalBytes;
   }
@@ -73,12 +73,12 @@ export class RawConnection {
     for (const chunk of chunks) this.#socket.write(chunk);
   }
 
-  /** Says that nothing more will be sent, and still reads. */
+  /** Half-closes the connection: it sends no more, but keeps reading. */
   finish(): void {
     this.#socket.end();
   }
 
-  /** Stops reading: the peer's bytes pile up on its side. */
+  /** Stops reading, so that the broker's send buffer fills up. */
   stall(): void {
     this.#socket.pause();
   }
@@ -87,7 +87,7 @@ export class RawConnection {
     this.#socket.resume();
   }
 
-  /** The next whole response frame without its length, or null when the connection ended first. */
+  /** Returns the next response frame without its length prefix, or null if the connection closes first. */
   async nextFrame(timeoutMs = patienceMs): Promise<Buffer | null> {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
@@ -98,7 +98,7 @@ export class RawConnection {
     }
   }
 
-  /** Waits for the end of the connection; answers that come before are dropped. */
+  /** Waits until the connection closes, discarding any responses. */
   async whenEnded(timeoutMs = patienceMs): Promise<void> {
     const deadline = performance.now() + timeoutMs;
     while (!this.#isEnded) {
@@ -108,7 +108,7 @@ export class RawConnection {
     }
   }
 
-  /** Sends one well-formed request and returns its decoded answer. */
+  /** Sends a well-formed request and returns its decoded response. */
   async request<B, D, R>(options: RawRequest<B, D, R>): Promise<R> {
     const header = this.#header(options);
     this.send(...encodeRequestFrame({ schema: options.request, header, body: options.body }));
@@ -117,7 +117,7 @@ export class RawConnection {
     return this.decode(frame, { ...options, correlationId: header.correlationId });
   }
 
-  /** Decodes an answer, which must be to the request with this correlation id. */
+  /** Decodes a response. Throws unless it has the given correlation id. */
   decode<R>(
     frame: Buffer,
     { response, version, correlationId }: { response: MessageSchema<R>; version: number; correlationId: number },
@@ -169,7 +169,7 @@ export class RawConnection {
   }
 }
 
-/** A request frame with its length, for whatever header and body bytes. */
+/** Concatenates arbitrary header and body bytes into a length-prefixed frame. */
 export function frameOf(...parts: readonly Uint8Array[]): Buffer {
   const size = parts.reduce((sum, part) => sum + part.length, 0);
   const length = Buffer.alloc(4);
@@ -177,7 +177,7 @@ export function frameOf(...parts: readonly Uint8Array[]): Buffer {
   return Buffer.concat([length, ...parts]);
 }
 
-/** Header version 1 (2 for `isFlexible`): key, version, correlation id, client id. */
+/** Encodes a request header with a null client id, in version 1, or version 2 if `isFlexible`. */
 export function headerBytes(header: { apiKey: number; apiVersion: number; correlationId: number }, isFlexible = false): Buffer {
   const bytes = Buffer.alloc(isFlexible ? 11 : 10);
   bytes.writeInt16BE(header.apiKey, 0);
@@ -187,7 +187,7 @@ export function headerBytes(header: { apiKey: number; apiVersion: number; correl
   return bytes;
 }
 
-/** All served versions of an API that we know, or a throw. */
+/** Returns the supported version range of an API. Throws for an unknown API key. */
 export function versionsOf(apiKey: number): readonly [first: number, last: number] {
   const definition = apiDefinitions.get(apiKey);
   if (definition === undefined) throw new RangeError(`no API ${apiKey}`);

@@ -1,6 +1,6 @@
 /**
- * Record batches that lie: checksum, counts, offsets, sizes, compressed bytes. Each has its Kafka error, costs neither the
- * memory that it claims nor the event loop, and leaves nothing behind in the log.
+ * Tests record batches with invalid checksums, counts, offsets, sizes or compressed data. Each must get the right Kafka error,
+ * without allocating the declared size, blocking the event loop or being appended.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -32,7 +32,7 @@ interface Damage {
   readonly version?: number;
 }
 
-/** A sound batch of three records, changed, with the checksum made right again unless `keepCrc`. */
+/** Returns a factory for a valid three-record batch with `change` applied. The CRC is recomputed unless `keepCrc` is set. */
 function changed(change: (view: DataView, bytes: Uint8Array) => void, options: { keepCrc?: boolean } = {}): () => Uint8Array {
   return () => {
     const records = [1, 2, 3].map((i) => ({ key: null, value: Buffer.from(`value ${i}`), timestamp: Date.now() }));
@@ -43,7 +43,7 @@ function changed(change: (view: DataView, bytes: Uint8Array) => void, options: {
   };
 }
 
-/** A batch whose compressed part is whatever is given. */
+/** Builds a batch whose compressed data is the given payload. */
 function withCompressed(codec: CodecId, payload: Uint8Array, recordsCount = 1): Uint8Array {
   const bytes = Buffer.concat([batchOf('x').subarray(0, positions.records), payload]);
   bytes.writeInt32BE(bytes.length - 12, positions.length);
@@ -196,8 +196,8 @@ for (const [name, codec] of [
       highest = Math.max(highest, broker.process.residentBytes);
     }
     const [grownMiB, seconds] = [(highest - before) / mebibyte, (performance.now() - start) / 1000];
-    // One that is being inflated and one that the collector has not met yet, however many come; the output of each grows by
-    // doubling, so that all its buffers together are twice the limit.
+    // Allow for two bombs in memory: one being decompressed and one not yet collected. Each output buffer grows by doubling, so
+    // a bomb's buffers add up to twice the limit.
     assert.ok(grownMiB < 2 * 2 * 100, `the broker grew by ${Math.round(grownMiB)} MiB`);
     assert.ok(seconds < 20, `ten refusals took ${seconds} s`);
     await broker.expectServing();
@@ -215,31 +215,31 @@ test('an idempotent batch that comes again has the offset of the first time, and
   assert.deepEqual([first.logAppendTimeMs, second.logAppendTimeMs], [-1, 3_000]);
 });
 
-/** Some hundred KB or less that inflate to far more than max.decompressed.message.bytes of the broker (100 MiB). */
+/** Returns at most a few hundred KB that decompress to far more than the broker's max.decompressed.message.bytes (100 MiB). */
 function bombOf(codec: 1 | 2 | 3 | 4): Uint8Array {
   if (codec === 1) return gzipSync(Buffer.alloc(200 * mebibyte), { level: 9 });
-  // The other codecs repeat well enough: one frame of 1 MiB of zeros, many times over, or one announced as huge.
+  // For the other codecs, repeat a compressed MiB of zeros many times, or declare a huge size.
   const one = nodeCodecs.compress(codec, new Uint8Array(mebibyte));
   if (codec === 4) return Buffer.concat(Array.from({ length: 300 }, () => one));
   return codec === 3 ? lz4Bomb() : snappyBomb();
 }
 
-/** One LZ4 frame whose blocks of 4 MiB hold one run of zeros each. */
+/** Builds one LZ4 frame with many blocks of zeros. */
 function lz4Bomb(): Uint8Array {
   const frame = Buffer.from(nodeCodecs.compress(3, new Uint8Array(mebibyte)));
-  // Magic, FLG, BD, (size), HC: then blocks, then the end mark of four zero bytes.
+  // A frame is the header (magic, FLG, BD, HC), the blocks, and an end mark of four zero bytes.
   const headerBytes = 7;
   const end = frame.length - 4;
   const blocks = frame.subarray(headerBytes, end);
   return Buffer.concat([frame.subarray(0, headerBytes), ...Array.from({ length: 200 }, () => blocks), Buffer.alloc(4)]);
 }
 
-/** Xerial framing: a header of 16 bytes, then length and block, again and again. */
+/** Builds a snappy bomb in xerial framing, which is a 16-byte header followed by length-prefixed blocks. */
 function snappyBomb(): Uint8Array {
   const stream = Buffer.from(nodeCodecs.compress(2, new Uint8Array(mebibyte)));
   const isXerial = stream.subarray(1, 7).toString() === 'SNAPPY';
   if (!isXerial) {
-    // A raw block starts with its size: claim 2 GiB.
+    // A raw block starts with its uncompressed size. Declare 2 GiB.
     return Buffer.concat([Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x07), stream.subarray(3)]);
   }
   const blocks = stream.subarray(16);

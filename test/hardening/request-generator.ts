@@ -1,8 +1,8 @@
 /**
- * Valid requests of every API and version from the protocol's own tables, with values that get past the first check: names
- * that exist, ids that the broker has given out, record batches with right checksums, and the edges of every type.
+ * Generates valid requests for every API and version from the protocol's schemas. The values get past the first checks:
+ * existing names, ids that the broker has issued, batches with correct checksums, and boundary values of every type.
  *
- * A field is filled by its name first (`topicId`, `groupId`, `records`, …) and by its type otherwise.
+ * A field's value is chosen by its name (`topicId`, `groupId`, `records`, …), or else by its type.
  */
 import type { Prng } from '@jackdaw/base';
 import {
@@ -19,7 +19,7 @@ import {
 import { nodeCodecs } from '@jackdaw/broker';
 import { mutateBytes, pick } from './mutations.ts';
 
-/** What the fuzzer knows about the broker; grows with its answers. */
+/** The topics and ids that the fuzzer has learned from the broker's responses. */
 export interface Knowledge {
   readonly topics: Map<string, string>;
   readonly memberIds: Set<string>;
@@ -28,7 +28,7 @@ export interface Knowledge {
   readonly generationIds: Set<number>;
 }
 
-/** Values of one kind that are remembered; older ones are forgotten. */
+/** The number of ids of each kind to remember. Older ones are evicted. */
 const maxRemembered = 64;
 const groupIds = ['fuzz-group-1', 'fuzz-group-2', 'fuzz-group-3', '', '__proto__'];
 const strangeNames = [
@@ -83,14 +83,14 @@ export class RequestGenerator {
     this.knowledge = knowledge;
   }
 
-  /** A draft of the body of a request of this API and version. */
+  /** Generates a random request body for this API and version. */
   draft(apiKey: number, version: number): unknown {
     const schema = apiDefinitions.get(apiKey)?.request;
     if (schema === undefined) throw new RangeError(`no API ${apiKey}`);
     return this.#struct(schema.shape.fields, version);
   }
 
-  /** Takes ids out of an answer, so that later requests can use them. */
+  /** Collects the ids in a response, so that later requests can use them. */
   learn(answer: unknown): void {
     if (Array.isArray(answer)) {
       for (const element of answer.slice(0, maxRemembered)) this.learn(element);
@@ -188,7 +188,7 @@ export class RequestGenerator {
     return pick(int32Edges, prng);
   }
 
-  /** A batch that producers could send, one with damage inside, two after each other, or no batch at all. */
+  /** Generates a records field: a valid batch, a mutated one, two batches, or random bytes. */
   #records(): Uint8Array {
     const prng = this.#prng;
     if (prng.chance(0.05)) return randomBytes(prng, prng.below(100));

@@ -1,6 +1,6 @@
 /**
- * Well-formed requests with values that cannot be: names, counts, configurations, ids, topics that clients may not touch.
- * Each has Kafka 4.3's error; the codes were looked up in its source where the protocol guide is silent.
+ * Tests well-formed requests with invalid values: names, counts, configs, ids and internal topics. Each must get the same error
+ * as in Kafka 4.3. Where the protocol guide is silent, the codes come from Kafka's source.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -46,7 +46,7 @@ const brokerResource = 4;
 
 type NewTopic = CreateTopicsRequestDraft['topics'][number];
 
-/** The error with which one topic is created. */
+/** Tries to create a topic, and returns the name of the error code. */
 async function creationError(topic: Partial<NewTopic>, options: { validateOnly?: boolean } = {}): Promise<string> {
   const connection = await broker.open();
   const whole = { name: 'new', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [], ...topic };
@@ -296,7 +296,7 @@ test(
     });
     assert.equal(outcome.errorCode, ErrorCode.NONE);
     assert.ok((outcome.records?.length ?? 0) > 0, 'a batch');
-    // The last batch is all there is from here on, and more than this answer may hold.
+    // Only the last batch remains, and it alone exceeds maxBytes.
     const { baseOffset } = await produce(connection, { topic: 'steady', records: batchOf('four') });
     const last = { topic: 'steady', offset: Number(baseOffset), maxBytes: 10 };
     const whole = await fetch(connection, { ...last, minBytes: 1_000_000, maxWaitMs: 300_000 });
@@ -336,7 +336,7 @@ test('a small request cannot ask for an answer thousands of times its size', asy
   await broker.expectServing();
 });
 
-/** Waits until the groups' topic exists and this broker coordinates. */
+/** Waits until the offsets topic exists and this broker is the group coordinator. */
 async function coordinatorReady(connection: RawConnection): Promise<void> {
   const deadline = performance.now() + 20_000;
   for (;;) {
@@ -380,7 +380,7 @@ test('groups: empty names, edge timeouts and strange generations have their erro
     { name: 'victim', partitions: [{ partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1, committedMetadata: '' }] },
   ];
   for (const [change, expected] of [
-    // An empty name is valid for offsets alone, for old clients.
+    // An empty group id is valid for offset commits, for compatibility with old clients.
     [{ groupId: '', memberId: '' }, 'NONE'],
     [{ groupId: '__proto__', memberId: 'stranger', generationIdOrMemberEpoch: 1 }, 'UNKNOWN_MEMBER_ID'],
     [{ groupId: 'fresh', memberId: 'stranger', generationIdOrMemberEpoch: 5 }, 'ILLEGAL_GENERATION'],

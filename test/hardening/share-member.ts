@@ -1,5 +1,5 @@
 /**
- * A share group member that sends each request when a test says so, and the ways in which its session can end.
+ * A share group member whose requests are sent explicitly by the test, and the scenarios in which its session can end.
  *
  * It uses only the Kafka protocol, so the same scenarios run against Apache Kafka.
  */
@@ -104,7 +104,7 @@ export class ShareMember {
   }
 }
 
-/** What happens after a member has acquired the record for the first time. */
+/** A scenario that starts after a member has acquired the record for the first time. */
 export interface SessionEnd {
   readonly name: string;
   readonly groupConfigs?: Record<string, string>;

@@ -1,5 +1,5 @@
 /**
- * Every way in which a share session can end, and what it does to the delivery count of the records that the member holds.
+ * Tests every way in which a share session can end, and its effect on the delivery count of the member's acquired records.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,6 +1,6 @@
 /**
- * Consumers that ask and do not read (correctness F3), and connections that say nothing: what they cost the broker is bounded,
- * and the others are served.
+ * Tests consumers that fetch but never read (F3), and silent connections. Their cost to the broker must be bounded, and other
+ * clients must still be served.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -39,7 +39,7 @@ test('F3: 100 stalled consumers, each with many large fetches, keep memory flat,
   }
   const grownMiB = Math.round((highest - before) / mebibyte);
   context.diagnostic(`from ${Math.round(before / mebibyte)} to ${Math.round(highest / mebibyte)} MiB`);
-  // 100 × 50 × 21 MiB were asked for; 256 MiB and a batch for each consumer may be kept.
+  // The consumers requested 100 × 50 × 21 MiB. The broker may hold 256 MiB, plus one batch per consumer.
   assert.ok(grownMiB < 600, `the broker grew by ${grownMiB} MiB`);
   for (const connection of stalled) connection.close();
   await broker.expectServing();
@@ -71,7 +71,7 @@ test('F4: a connection that says nothing, or a part of a request, is ended after
 test('waiting fetches of clients that are gone are not kept', async () => {
   let before = 0;
   for (let round = 0; round < 30; round++) {
-    // By then the collector has had as much to do as it will have.
+    // Take the baseline once the heap has reached its steady state.
     if (round === 10) before = broker.process.residentBytes;
     const connections = await Promise.all(Array.from({ length: 100 }, () => broker.open()));
     for (const connection of connections)
@@ -85,7 +85,7 @@ test('waiting fetches of clients that are gone are not kept', async () => {
   assert.ok(grownMiB < 150, `100,000 more abandoned fetches took ${grownMiB} MiB`);
 });
 
-/** Once the sockets of the tests before are gone. */
+/** Returns the number of open descriptors once the sockets of earlier tests have closed. */
 async function settledSockets(): Promise<number> {
   for (;;) {
     const first = await openSockets();

@@ -1,6 +1,6 @@
 /**
- * A broker that cannot start says so in one line that names the value and what to do, ends with a code that is not 0, and
- * leaves what was there as it was.
+ * Tests startup failures. The broker must print one line with the offending value and a fix, exit with a non-zero code, and
+ * leave existing data unchanged.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -23,7 +23,7 @@ async function place(change: Partial<ProcessOptions> = {}): Promise<ProcessOptio
   return { port, controllerPort, dataDir: join(directory, String(++directories)), ...change };
 }
 
-/** The end of a broker that must not start. */
+/** Starts a broker that must fail, and checks that it prints a clean error without a stack trace. */
 async function failedStart(options: ProcessOptions): Promise<Ended> {
   const ended = await new BrokerProcess(options).whenEnded(20_000);
   assert.notEqual(ended.code, 0);
@@ -126,7 +126,7 @@ for (const [name, which] of Object.entries(ports)) {
     } finally {
       server.close();
     }
-    // Nothing of the failed start is in the way of the next one.
+    // The failed start must leave nothing behind that blocks the next one.
     const broker = await BrokerProcess.start(options);
     assert.equal((await broker.stop()).code, 0);
   });

@@ -1,5 +1,5 @@
-// Writes the examples of docs/testing.md into a directory, each into a folder named after its section: examples.mjs DIRECTORY.
-// An example is a block of code that begins with its file name in a comment.
+// Extracts the examples from docs/testing.md into one folder per section: examples.mjs DIRECTORY. An example is a code block
+// that starts with its file name in a comment.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 

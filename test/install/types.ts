@@ -1,4 +1,4 @@
-// Compiled against the installed package in every way in which TypeScript can look for its types (testing.sh), and not run.
+// Type-checked against the installed package with each of TypeScript's module resolution modes (testing.sh). It is never run.
 import { freePorts, startCluster, TestCluster, testDefaults, type ClusterOptions, type ReadRecord } from '@jackdaw/testing';
 
 const options: ClusterOptions = { brokers: 3, topics: { orders: { partitions: 3 } }, config: { 'num.partitions': 3 } };
@@ -16,5 +16,5 @@ export async function use(): Promise<unknown[]> {
   return [records, values, nodeId, leader, user, ports, testDefaults['admin.port']];
 }
 
-/** Does not compile when the options are of no type that TypeScript has found: then every name is one of them. */
+/** Fails to compile if TypeScript did not find the package's types, because `keyof any` then includes every name. */
 export const hasTypes: 'broker' extends keyof ClusterOptions ? false : true = true;

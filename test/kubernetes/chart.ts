@@ -1,5 +1,5 @@
 /**
- * What the Helm chart makes of values: the objects that Kubernetes would get, as far as a broker's process depends on them.
+ * Renders the Helm chart and extracts the parts of its Kubernetes objects that affect a broker's process.
  */
 import { spawnSync } from 'node:child_process';
 import { parseAllDocuments } from 'yaml';
@@ -41,23 +41,23 @@ interface KubernetesObject {
 export interface Release {
   readonly replicas: number;
   readonly template: PodTemplate;
-  /** Name of the brokers' own service, which is part of their addresses. */
+  /** The name of the brokers' headless service, which is part of their host names. */
   readonly serviceName: string;
   readonly name: string;
-  /** Files of the configuration, as they are mounted at /etc/jackdaw. */
+  /** The config files that are mounted at /etc/jackdaw, keyed by name. */
   readonly files: Readonly<Record<string, string>>;
-  /** By the hook that runs it, such as `pre-upgrade`. */
+  /** The jobs, keyed by the Helm hook that runs them, such as `pre-upgrade`. */
   readonly jobs: ReadonlyMap<string, Container>;
 }
 
 export const namespace = 'default';
 
-/** Why charts cannot be rendered here; undefined: they can. */
+/** Returns the reason why charts cannot be rendered on this machine, or undefined if they can. */
 export function whyNoHelm(): string | undefined {
   return spawnSync('helm', ['version']).error === undefined ? undefined : 'the command helm is not here';
 }
 
-/** `values` as on a command line: `replicaCount=5`. */
+/** Renders the chart. `values` are `--set` arguments, such as `replicaCount=5`. */
 export function render(chart: string, values: readonly string[]): Release {
   const sets = values.flatMap((value) => ['--set', value]);
   const run = spawnSync('helm', ['template', 'demo', chart, '--namespace', namespace, ...sets], { encoding: 'utf8' });

@@ -1,5 +1,5 @@
 /**
- * A producer and a consumer group that go on while brokers come and go: prints what they saw once standard input ends.
+ * Runs a producer and a consumer group while brokers are restarted, and prints a report when standard input closes.
  *
  *   node client.js BOOTSTRAP-SERVER TOPIC
  */
@@ -8,16 +8,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface ClientReport {
   readonly sent: number;
-  /** Values that came, each once if all is well. */
+  /** The number of records consumed, including duplicates. */
   readonly received: number;
   readonly different: number;
   readonly errors: readonly string[];
-  /** Longest time without an acknowledgement. */
+  /** The longest wait for an acknowledgement. */
   readonly longestWaitMs: number;
 }
 
 const pauseMs = 2;
-/** For the last records to arrive. */
+/** How long to wait for the last records to be consumed. */
 const drainMs = 30_000;
 
 async function main(bootstrapServer: string, topic: string): Promise<void> {

@@ -1,8 +1,8 @@
 /**
- * The part of Kubernetes under the pods: addresses, names, mounted files, processes.
+ * Simulates the infrastructure under Kubernetes pods: addresses, DNS names, mounted files and processes.
  *
- * Each pod has a network namespace, so that all brokers use the same ports, and files below a directory of its own: where the
- * chart says /etc/jackdaw or /var/lib/jackdaw, that directory comes before it.
+ * Each pod has a network namespace, so that all brokers can use the same ports. It also has a private directory, which is
+ * prepended to paths such as /etc/jackdaw and /var/lib/jackdaw.
  */
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,9 +10,9 @@ import { Namespaces } from '../faults/network/namespaces.ts';
 import type { LaunchCommand } from '../faults/node-process.ts';
 import { namespace, type Container, type Release } from './chart.ts';
 
-/** Directories of a pod that the chart names. */
+/** The mount points that the chart uses. */
 const mounted = ['/etc/jackdaw', '/var/lib/jackdaw', '/run/secrets/jackdaw'];
-/** What the image sets (deploy/Dockerfile). */
+/** The environment variables that the image sets (deploy/Dockerfile). */
 const imageEnvironment = { NODE_ENV: 'production', MALLOC_ARENA_MAX: '1' };
 
 export class Machines {
@@ -20,10 +20,10 @@ export class Machines {
   readonly #directory: string;
   readonly #bin: string;
   readonly #hosts: string;
-  /** Number of the place for jobs, the last one. */
+  /** The number of the last network namespace, which is reserved for jobs and clients. */
   readonly #jobs: number;
 
-  /** `size` pods at most, and one more place for jobs and clients. */
+  /** Creates namespaces for up to `size` pods, plus one for jobs and clients. */
   constructor(directory: string, { size, command }: { readonly size: number; readonly command: string }) {
     this.#jobs = size + 1;
     this.#network = new Namespaces(this.#jobs);
@@ -39,7 +39,7 @@ export class Machines {
     return this.#network.addressOf(ordinal + 1);
   }
 
-  /** The names that the services give: each pod its own, and that of all to those that are ready. */
+  /** Publishes the services' DNS names: one per pod, and a shared name for all ready pods. */
   publish({ name, serviceName }: Release, pods: Iterable<{ readonly ordinal: number; readonly isReady: boolean }>): void {
     const lines = ['127.0.0.1 localhost'];
     for (const { ordinal, isReady } of pods) {
@@ -47,11 +47,14 @@ export class Machines {
       const shared = isReady ? ` ${name}.${namespace}.svc.cluster.local` : '';
       lines.push(`${this.addressOf(ordinal)} ${own}${shared}`);
     }
-    // Written in place: the pods have this file mounted.
+    // Overwrite the file in place, because the pods have it mounted.
     writeFileSync(this.#hosts, `${lines.join('\n')}\n`);
   }
 
-  /** A container's command in the place of a pod; without an ordinal in the place for jobs. */
+  /**
+   * Returns a container's command, set up to run in the pod with this ordinal, or in the jobs' namespace if there is no
+   * ordinal.
+   */
   launch(container: Pick<Container, 'command' | 'args' | 'env'>, { release, ordinal }: Placement): LaunchCommand {
     const podName = ordinal === undefined ? `${release.name}-job` : `${release.name}-${ordinal}`;
     const root = join(this.#directory, podName);

@@ -1,8 +1,9 @@
 /**
- * A rolling restart and a resize from 3 to 5 to 3 brokers, as the Helm chart has Kubernetes do them, under a client.
+ * Tests a rolling restart and a resize from 3 to 5 to 3 brokers under client load, as the Helm chart would have Kubernetes do
+ * them.
  *
- * There is no Kubernetes here: real brokers get what the chart gives a pod (command, variables, files, probes, names), and are
- * started and stopped in the order of a StatefulSet. Needs Linux, root, the command helm, and about a minute:
+ * Kubernetes is simulated: real brokers get the chart's command, environment, files, probes and names, and are started and
+ * stopped in StatefulSet order. Needs Linux, root, helm and about a minute.
  *
  *   node dist/test/kubernetes/main.js
  */
@@ -36,7 +37,7 @@ class Rehearsal {
   readonly #crashes: string[] = [];
   #release: Release | null = null;
 
-  /** `helm install` or `helm upgrade`, with its hooks. */
+  /** Simulates `helm install` or `helm upgrade`, including the hooks. */
   async upgrade(what: string, ...values: readonly string[]): Promise<void> {
     const startMs = performance.now();
     const next = render(join(root, 'deploy/helm/jackdaw'), [...common, ...values]);
@@ -49,7 +50,7 @@ class Rehearsal {
     console.log(`${what}: ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
   }
 
-  /** An upgrade that the chart must stop before anything happens, once the new brokers have got their share. */
+  /** Checks that the pre-upgrade hook rejects an upgrade. Retries until the new brokers have been assigned replicas. */
   async expectRefusal(expected: RegExp, ...values: readonly string[]): Promise<void> {
     const next = render(join(root, 'deploy/helm/jackdaw'), [...common, ...values]);
     const refusal = async (): Promise<string | undefined> => {
@@ -60,7 +61,7 @@ class Rehearsal {
     console.log(`refused: ${output.trim().split('\n')[0]}`);
   }
 
-  /** Runs until it is told to report. */
+  /** Starts the client. The returned function stops it and returns its report. */
   startClient(): () => Promise<ClientReport> {
     const release = this.#expectRelease();
     const command = [
@@ -85,7 +86,7 @@ class Rehearsal {
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  /** With the configuration that the cluster has at that time. */
+  /** Runs a hook's job from `release`, with the config files of `configured`, which is the release currently installed. */
   #job(release: Release, hook: string, configured: Release): { status: number | null; output: string } {
     const job = release.jobs.get(hook);
     if (job === undefined) throw new Error(`the chart has no job for ${hook}`);
@@ -108,7 +109,7 @@ function check({ sent, received, different, errors, longestWaitMs }: ClientRepor
   console.log(`the client: ${sent} records sent, ${different} read, ${errors.length} errors, longest wait ${longestWaitMs} ms`);
   if (errors.length > 0) throw new Error(`the client has met errors: ${errors.slice(0, 5).join('\n')}`);
   if (different !== sent || sent === 0) throw new Error(`${sent} records were sent, and ${different} of them read`);
-  // A group may read again what was not committed when a member's partitions moved.
+  // Duplicates are allowed: a group may reread uncommitted records after a rebalance.
   if (received < different) throw new Error('fewer records than values');
 }
 

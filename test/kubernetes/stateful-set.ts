@@ -1,6 +1,6 @@
 /**
- * What Kubernetes does with a StatefulSet, in its order: pods start in parallel, an update replaces them from the last to the
- * first and waits until each is ready, and a pod that is to go gets SIGTERM and its grace period.
+ * Simulates a Kubernetes StatefulSet. Pods start in parallel, and an update replaces them in reverse order, waiting for each to
+ * be ready. A pod is stopped with SIGTERM and a grace period.
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -30,7 +30,7 @@ export class StatefulSet {
     this.#onCrash = options.onCrash;
   }
 
-  /** Brings the pods to what the release says, as `helm upgrade --wait` would see it. */
+  /** Reconciles the pods with the release and waits until they are ready, like `helm upgrade --wait`. */
   async apply(release: Release): Promise<void> {
     const ordinals = Array.from({ length: release.replicas }, (_, ordinal) => ordinal);
     const surplus = [...this.#pods.keys()].filter((ordinal) => ordinal >= release.replicas);
@@ -54,7 +54,7 @@ export class StatefulSet {
     const name = `${release.name}-${ordinal}`;
     const process = new NodeProcess({ name, outputFile: join(this.#directory, `${name}.log`), onCrash: this.#onCrash });
     this.#pods.set(ordinal, { ordinal, process, hash: hashOf(release), isReady: false });
-    // A broker's name is known before it is ready, and so is that of the next one which starts.
+    // Publish the pod's name before it is ready, so that starting brokers can resolve each other.
     this.#machines.publish(release, this.#pods.values());
     process.start(this.#machines.launch(brokerOf(release), { release, ordinal }));
   }
@@ -111,7 +111,7 @@ function brokerOf({ template }: Release): Container {
   return container;
 }
 
-/** Kubernetes replaces pods whose template has changed. */
+/** Identifies the pod template. Kubernetes replaces the pods whose template has changed. */
 function hashOf({ template }: Release): string {
   return JSON.stringify(template);
 }

@@ -1,5 +1,5 @@
 /**
- * Topics that are copied from another cluster: the same records at the same offsets, whatever fails, until they are promoted.
+ * Tests mirroring topics from another cluster. Records must keep their offsets despite failures, until the topic is promoted.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -58,7 +58,7 @@ test('a topic is copied with offsets, transactions and groups, and clients go on
 
 test('a group that first commits while a broker is down here does not hold up the end of the copy', async (context) => {
   const { source, target, from, to } = await twoClusters(context, { 'offsets.topic.replication.factor': 3 });
-  // Each broker here leads one of them: the one that stops hands it over first.
+  // Each target broker leads one partition, so the one that stops must first hand over leadership.
   await createTopics(from, [{ name: 'orders', partitions: 3 }]);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await until('the copy', isCopied(from, to, 'orders'));
@@ -95,7 +95,7 @@ test('a promotion waits for the marker of a transaction that is about to end', a
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await until('the copy', isCopied(from, to, 'orders'));
   const opened = openAgain(to, 'orders', 'finishing');
-  // Three fetches long, in which nothing must happen.
+  // Wait for three fetches, during which the promotion must not complete.
   await sleep(1_500);
   await transactional.commit();
   await opened;
@@ -149,7 +149,7 @@ test('topics open with all records although brokers die while they are promoted'
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   for (const topic of topics) await until(`the copy of ${topic}`, isCopied(from, to, topic));
   const opening = Promise.all(topics.map((topic) => openAgain(to, topic, 'finishing')));
-  // The broker with the lowest id opens the topics; each leads one of them, or might.
+  // The broker with the lowest id performs the promotion, and any broker may lead one of the topics.
   for (const id of [1, 2]) {
     await target.broker(id).kill();
     await target.broker(id).start();

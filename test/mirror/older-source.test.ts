@@ -1,4 +1,4 @@
-/** A source that is as old as it may be: it has no ids of topics, and compares no epochs. */
+/** Tests mirroring from the oldest supported source, which has neither topic ids nor leader epoch checks. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
@@ -49,7 +49,7 @@ test('a topic without an id that was created again while nobody looked is not ta
   const set = (value: string) =>
     alterConfigs(to, { type: 'mirror', name: 'old' }, [{ key: 'mirror.state', value, operation: 'set' }]);
   await set('paused');
-  // What was asked before that is answered.
+  // Wait for the fetches in flight to complete.
   await sleep(600);
   await deleteTopics(from, ['orders']);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);

@@ -1,13 +1,12 @@
 /**
- * A broker as an older Kafka offers it: a proxy that names only the versions of requests that the older one had. Clients choose
- * theirs by that.
+ * A proxy that makes a broker look like an older Kafka, by advertising only the API versions that the older release had.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { ApiKey, apis, decodeBody, encodeResponseFrame, ErrorCode, Reader, readResponseHeader } from '@jackdaw/protocol';
 
-/** Of what a mirror asks, the newest version that Kafka 1.1 answers. */
+/** The newest version that Kafka 1.1 supports of each API that a mirror uses. */
 const newestVersions = new Map<number, number>([
   [ApiKey.Fetch, 7],
   [ApiKey.ListOffsets, 2],
@@ -25,7 +24,7 @@ interface Asked {
   readonly correlationId: number;
 }
 
-/** Returns the address of a Kafka 1.1 that has the data of the broker at `address`. */
+/** Starts a proxy for the broker at `address` that behaves like Kafka 1.1, and returns the proxy's address. */
 export async function asKafka11(context: TestContext, address: string): Promise<string> {
   const sockets = new Set<Socket>();
   const server = createServer((client) => {
@@ -43,7 +42,7 @@ export async function asKafka11(context: TestContext, address: string): Promise<
       questions.set(asked.correlationId, asked);
       if (asked.apiVersion <= newest) broker.write(frame);
       else if (asked.apiKey === ApiKey.ApiVersions) client.write(refusal(asked.correlationId, newest));
-      // As Kafka ends a connection on which it does not understand a request.
+      // Kafka closes the connection on a request that it does not support.
       else client.destroy();
     });
     onFrames(broker, (frame) => {
@@ -62,7 +61,7 @@ export async function asKafka11(context: TestContext, address: string): Promise<
   return `127.0.0.1:${typeof own === 'object' ? own?.port : own}`;
 }
 
-/** Hands on whole frames, with their length. */
+/** Calls `take` with each complete frame, including its length prefix. */
 function onFrames(socket: Socket, take: (frame: Buffer) => void): void {
   let received = Buffer.alloc(0);
   socket.on('data', (chunk: Buffer) => {
@@ -82,7 +81,7 @@ function refusal(correlationId: number, newest: number): Buffer {
   return Buffer.concat(encodeResponseFrame({ schema: apis.apiVersions.response, header, body }));
 }
 
-/** Clients are to come back to the proxy, and to learn of no newer version. */
+/** Rewrites a response so that clients keep connecting to the proxy and see no newer API versions. */
 function asOlder(frame: Buffer, header: Asked, port: number): Buffer {
   const reader = new Reader(frame.subarray(4));
   readResponseHeader(reader, header.apiKey, header.apiVersion);

@@ -1,4 +1,4 @@
-/** What becomes of a copy when its source changes: new partitions, another topic of the same name, records that are gone. */
+/** Tests how a mirror handles changes at the source: added partitions, recreated topics and deleted records. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -45,7 +45,7 @@ test('a topic that was created again at the source is not mixed with the copy of
   await source.produce('orders', ['new one', 'new two', 'new three']);
   await until('the reason', async () => /created another one with this name|no longer exists/.test(await problemOf(to)));
   assert.deepEqual(await recordsOf(to, 'orders'), before);
-  // As the manual says: what is deleted here is copied again.
+  // As documented, deleting the target topic makes the mirror copy it again.
   await deleteTopics(to, ['orders']);
   await until('the new one', isCopied(from, to, 'orders'));
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
@@ -93,7 +93,7 @@ test('records that the source loses by an unclean election stay here, and the co
   await source.produce('orders', ['other two', 'other three', 'other four']);
   await until('the reason', async () => /the source has lost records from offset 1 on/.test(await problemOf(to)));
   assert.deepEqual(await recordsOf(to, 'orders'), before);
-  // As the manual says: what is deleted here is copied again.
+  // As documented, deleting the target topic makes the mirror copy it again.
   await deleteTopics(to, ['orders']);
   await until('what the source has', isCopied(from, to, 'orders'));
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
@@ -115,7 +115,7 @@ test('a mirror that still copies a topic cannot be removed, and no topic can nam
 test('a topic that cannot be created here holds up no other, and groups get their last offsets', async (context) => {
   const { source, from, to } = await twoClusters(context);
   await createTopics(to, [{ name: 'a_b', partitions: 1 }]);
-  // Kafka's metrics cannot tell these names apart, so that only one of them may be there.
+  // These names collide in Kafka's metrics, so only one of them may exist in a cluster.
   await createTopics(from, [
     { name: 'a.b', partitions: 1 },
     { name: 'orders', partitions: 1 },

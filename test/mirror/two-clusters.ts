@@ -1,4 +1,4 @@
-/** A source and the cluster that copies it, and what tests ask of them. */
+/** Helpers for tests with a source cluster and a target cluster that mirrors it. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TestContext } from 'node:test';

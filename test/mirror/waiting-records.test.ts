@@ -1,4 +1,7 @@
-/** Topics whose records wait, in a mirror: nothing is delivered from a copy, and a promotion goes on where the source was. */
+/**
+ * Tests mirroring of topics with pending records. The mirror delivers nothing, and after promotion it resumes where the source
+ * stopped.
+ */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import {
@@ -37,7 +40,7 @@ test('schedules and retries of a mirrored topic start at its promotion, with wha
   ]);
   await source.produce('retry', ['retried']);
   assert.deepEqual(await source.values('orders', { count: 1 }), ['delivered there']);
-  // A schedule and a retry become due, and the source cannot deliver them: it has no target any more.
+  // Make a scheduled record and a retry due. The source cannot deliver them, because their target topic is deleted.
   await deleteTopics(from, ['orders']);
   const topics = ['later', 'retry'];
   for (const topic of topics) {
@@ -48,7 +51,7 @@ test('schedules and retries of a mirrored topic start at its promotion, with wha
   await target.createTopic('orders');
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: topics.join() });
   for (const topic of topics) await until(`the copy of ${topic}`, isCopied(from, to, topic));
-  // What is due later comes through a topic of this cluster: the copies have had their time.
+  // Deliver a later record through a local topic, which shows that the mirrored topics had time to deliver theirs.
   await target.createTopic('own', { configs: { 'jackdaw.schedule.enable': 'true' } });
   await target.produce('own', [{ value: 'own', headers: after('300ms') }]);
   assert.deepEqual(await target.values('orders', { count: 1 }), ['own']);
@@ -100,7 +103,7 @@ test('without CLUSTER_ACTION nobody gets records that wait, and a mirror refuses
   assert.deepEqual(await fetchFrom(0, true), [ErrorCode.NONE, true]);
   assert.deepEqual(await fetchFrom(0, false), [ErrorCode.NONE, false]);
 
-  // The right ends while a fetch waits for the next record.
+  // Revoke the permission while a fetch is waiting for the next record.
   const waiting = fetchFrom(1, true, 20_000);
   const onCluster = { resourceType: 'CLUSTER', resourceName: 'kafka-cluster', patternType: 'LITERAL' } as const;
   const everybody = { ...onCluster, principal: 'User:*', host: '*' };

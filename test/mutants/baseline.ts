@@ -1,6 +1,7 @@
 /**
- * What the seeds do without a mutant: the control of every kill. It can be kept in a file, for it costs as much as a mutant
- * that lives. A file that was made with other code is no control any more, and still tells well where seeds lead.
+ * The simulator's results for each seed without any mutant, which are the control for every kill. They can be cached in a file,
+ * because they cost as much as a surviving mutant. A file from different code is no longer a valid control, but still helps to
+ * order the seeds.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -16,9 +17,9 @@ interface Saved {
 
 export interface Baseline {
   readonly runs: readonly SeedRun[];
-  /** Whether this code did that. */
+  /** Whether the runs were made with the current code. */
   readonly isCurrent: boolean;
-  /** What other seeds have come to with some mutant: not what they do, and yet a hint. */
+  /** Runs of other seeds with some mutant applied. They are not controls, but hint at the code that each seed reaches. */
   readonly guides: readonly SeedRun[];
 }
 
@@ -34,7 +35,7 @@ export function writeBaseline(file: string | undefined, tree: ScratchTree, { run
   writeFileSync(file, JSON.stringify(saved));
 }
 
-/** Stands for all the code that a run runs. */
+/** Returns a hash of all compiled package code. */
 function codeOf(tree: ScratchTree): string {
   const hash = createHash('sha256');
   for (const name of readdirSync(tree.path('packages')).toSorted()) {

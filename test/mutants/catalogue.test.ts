@@ -1,5 +1,5 @@
 /**
- * The catalogue stays in step with the sources: a mutant that no longer applies would prove nothing, silently.
+ * Checks that the mutant catalogue matches the sources, because a mutant that no longer applies would silently prove nothing.
  */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';

@@ -1,11 +1,11 @@
 /**
- * The catalogue: every `*.mutant` file beside this program, in the order of their names.
+ * Reads the mutant catalogue: all `*.mutant` files in catalogue/, sorted by name.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { MutantError, parseMutant, type Mutant } from './mutant.ts';
 
-/** The repository, as seen from `dist/test/mutants/`. */
+/** The repository root. This file runs from `dist/test/mutants/`. */
 export const repository = fileURLToPath(new URL('../../../', import.meta.url));
 
 const directory = `${repository}test/mutants/catalogue/`;
@@ -19,7 +19,7 @@ export function readCatalogue(): Mutant[] {
     .map((name) => parseMutant(name, readFileSync(directory + name + suffix, 'utf8')));
 }
 
-/** Those whose names are given, or have one of the given words in them; all when none is given. */
+/** Selects mutants by exact name, or else by substring. Returns all of them if no selector is given. */
 export function choose(catalogue: readonly Mutant[], words: readonly string[]): Mutant[] {
   const chosen = catalogue.filter(({ name }) => {
     return words.length === 0 || words.some((word) => name === word || (!isName(catalogue, word) && name.includes(word)));

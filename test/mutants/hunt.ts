@@ -1,5 +1,5 @@
 /**
- * What hunts a mutant, and what it brings back.
+ * The interface of a "hunter", which tries to detect a mutant, and the verdicts that it returns.
  */
 import type { Mutant } from './mutant.ts';
 import type { ScratchTree } from './scratch-tree.ts';
@@ -7,33 +7,36 @@ import type { ScratchTree } from './scratch-tree.ts';
 export type Verdict =
   | {
       readonly kind: 'killed';
-      /** The check that failed, or the test. */
+      /** The name of the simulator check or the test that failed. */
       readonly by: string;
-      /** Null where there are none. */
+      /** The failing seed, or null if a test killed the mutant. */
       readonly seed: number | null;
-      /** What was said about it, cut short. */
+      /** The failure message, truncated. */
       readonly detail: string;
-      /** Seeds that it took, this one among them. */
+      /** The number of seeds tried, including the failing one. */
       readonly tried?: number;
     }
-  /** With the simulator: how many seeds ran, and in how many of them, as far as that is known, anything was different. */
+  /**
+   * The mutant survived. With the simulator, `tried` counts the seeds run, `compared` those with a control, and `diverged`
+   * those that differed from it.
+   */
   | { readonly kind: 'alive'; readonly tried?: number; readonly compared?: number; readonly diverged?: number }
-  /** Nothing was proved: the mutant does not apply or compile. */
+  /** The mutant does not apply or does not compile, so it proves nothing. */
   | { readonly kind: 'broken'; readonly detail: string };
 
 export interface Hunter {
-  /** The unmutated tree must pass; throws when it does not. */
+  /** Throws unless the unmutated tree passes. */
   expectPass(pristine: ScratchTree, mutants: readonly Mutant[]): Promise<void>;
-  /** `pristine` is the same tree without the mutant, to make sure that it is the mutant that was found. */
+  /** Tries to detect the mutant. `pristine` is the unmutated tree, used to confirm that the mutant caused the failure. */
   hunt(mutated: ScratchTree, mutant: Mutant, pristine: ScratchTree): Promise<Verdict>;
 }
 
-/** The control has failed: whatever is reported of mutants would mean nothing. */
+/** Thrown if the unmutated tree fails, which makes any result for a mutant meaningless. */
 export class PristineFailure extends Error {
   override readonly name = 'PristineFailure';
 }
 
-/** Some part of a long text, for a table. */
+/** Collapses a text to one line and truncates it, for use in a table. */
 export function shortened(text: string, maxChars = 300): string {
   const line = text.trim().replaceAll(/\s+/g, ' ');
   return line.length > maxChars ? `${line.slice(0, maxChars)}…` : line;

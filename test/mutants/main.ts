@@ -1,9 +1,9 @@
 /**
- * `npm run mutants`: the proof that the tests see. Applies each mutant of the catalogue in a scratch copy of the tree and
- * reports whether it is found out, by what, and how soon.
+ * `npm run mutants`: mutation testing. Applies each mutant of the catalogue to a scratch copy of the repository, and reports
+ * whether it is detected, by which check and how quickly.
  *
- * The copy without a mutant must pass first. Exit code 0: every mutant was killed; 1: one lives, or does not apply or
- * compile any more; 2: the tree fails without any mutant, or the command line is wrong.
+ * The unmutated copy must pass first. Exits with 0 if every mutant was killed, with 1 if one survives or no longer applies or
+ * compiles, and with 2 if the unmutated tree fails or the arguments are invalid.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { choose, readCatalogue, repository } from './catalogue.ts';
@@ -16,7 +16,7 @@ import { BuildError, ScratchTree } from './scratch-tree.ts';
 import { SimulationHunter } from './simulation-hunter.ts';
 import { TestHunter } from './test-hunter.ts';
 
-/** To be removed at the end, whatever the end is. */
+/** The scratch trees to remove on exit. */
 const trees = new Set<ScratchTree>();
 
 async function main(options: Options): Promise<number> {
@@ -84,7 +84,7 @@ interface Hunt {
   readonly mutants: readonly Mutant[];
   readonly hunter: Hunter;
   readonly options: Pick<Options, 'jobs' | 'minutes'>;
-  /** Called with all outcomes so far. */
+  /** Called after each mutant with all outcomes so far. */
   readonly onOutcome: (outcomes: readonly Outcome[]) => void;
 }
 

@@ -1,22 +1,22 @@
 /**
- * One mutant: a bug that some real system had, as exact text to find in the sources and text to put in its place.
+ * Parses and applies a mutant: a bug that a real system had, expressed as exact text to find in the sources and its
+ * replacement.
  *
- * A mutant is a file of the catalogue. Header lines say what the bug is, where it was seen and which statement of the
- * correctness design it breaks; the others may be left out. Then come the files and their hunks. Hunks name no line
- * numbers, so they live through changes around them; each must be found exactly once, or the mutant has to be looked at
- * again.
+ * Each mutant is a file in the catalogue. The required headers describe the bug, where it was seen and which invariants it
+ * breaks; the others are optional. They are followed by files and their hunks. Hunks have no line numbers, so they survive
+ * nearby changes. Each must match exactly once, or the mutant needs to be updated.
  *
  *     bug: …
  *     seen: …
  *     breaks: A11, A15
- *     needs: fault kill; setting log.roll.ms; part: a rare place that must be reached
- *     outside: why the simulator cannot see it
- *     test: packages/x/test/y.test.ts (which kills it, where the simulator cannot)
+ *     needs: fault kill; setting log.roll.ms; part: a rare code path that must be reached
+ *     outside: why the simulator cannot detect it
+ *     test: packages/x/test/y.test.ts (which kills it if the simulator cannot)
  *     file: packages/x/src/y.ts
  *     --- find
- *     the lines that are there
+ *     the original lines
  *     --- put
- *     the lines that shall be there
+ *     the replacement lines
  *     --- end
  */
 
@@ -26,7 +26,7 @@ export interface Hunk {
 }
 
 export interface MutatedFile {
-  /** From the root of the repository. */
+  /** The file's path, relative to the repository root. */
   readonly path: string;
   readonly hunks: readonly Hunk[];
 }
@@ -35,18 +35,18 @@ export interface Mutant {
   readonly name: string;
   readonly bug: string;
   readonly seen: string;
-  /** Numbers of statements: A1 … F15. */
+  /** The invariants that the bug violates, such as A1 or F15. */
   readonly breaks: readonly string[];
-  /** What must be in a run, or nothing comes of the bug (plan-fit.ts): seeds that have it are tried first. */
+  /** The conditions that a run needs to trigger the bug (plan-fit.ts). Seeds that meet them are tried first. */
   readonly needs: readonly string[];
-  /** Why no run of the simulator can show it: the code is not in it. Empty: it can. */
+  /** Why the simulator cannot detect the bug, usually because it does not run that code. Empty if it can. */
   readonly outside: string;
-  /** The test that kills what is outside, from the root of the repository. */
+  /** The test file that kills a mutant that the simulator cannot detect, relative to the repository root. */
   readonly test: string;
   readonly files: readonly MutatedFile[];
 }
 
-/** The mutant's file cannot be understood, or the sources are no longer what it was made for. */
+/** Thrown if a mutant file is malformed or no longer matches the sources. */
 export class MutantError extends Error {
   override readonly name = 'MutantError';
 }
@@ -55,7 +55,7 @@ const headerNames = ['bug', 'seen', 'breaks'] as const;
 const optionalHeaders = ['needs', 'outside', 'test'];
 const statementPattern = /^[A-F][1-9]\d?$/;
 
-/** Throws {@link MutantError}. */
+/** Parses a mutant file. Throws {@link MutantError} if it is malformed. */
 export function parseMutant(name: string, text: string): Mutant {
   const lines = text.split('\n');
   const headers = new Map<string, string>();
@@ -111,7 +111,7 @@ function checked(mutant: Mutant): Mutant {
   return mutant;
 }
 
-/** The source with all hunks in it. Throws {@link MutantError} unless each is found exactly once. */
+/** Returns the source with all hunks applied. Throws {@link MutantError} unless each matches exactly once. */
 export function applyHunks(name: string, { path, hunks }: MutatedFile, source: string): string {
   let text = source;
   for (const { find, put } of hunks) {
@@ -124,7 +124,7 @@ export function applyHunks(name: string, { path, hunks }: MutatedFile, source: s
   return text;
 }
 
-/** Names of the packages that the mutant changes. */
+/** Returns the names of the packages that the mutant changes. */
 export function packagesOf(mutant: Mutant): string[] {
   return [...new Set(mutant.files.map(({ path }) => path.split('/')[1] ?? ''))];
 }

@@ -1,23 +1,23 @@
 /**
- * The command line of `npm run mutants`.
+ * Parses the command line of `npm run mutants`.
  */
 import { parseArgs } from 'node:util';
 
 export interface Options {
-  /** Names of mutants, or parts of names. */
+  /** The names or name substrings of the mutants to run. */
   readonly only: readonly string[];
   readonly hunter: 'simulator' | 'tests' | 'build';
   readonly seeds: number;
-  /** Of the seeds, so many are tried with each mutant. */
+  /** The maximum number of seeds to try per mutant. */
   readonly tries: number;
   readonly firstSeed: number;
   readonly baselineSeeds: number;
-  /** Mutants at the same time. */
+  /** The number of mutants to test in parallel. */
   readonly jobs: number;
   readonly json: string | undefined;
-  /** Where the seeds' behaviour without a mutant is kept from one run to the next. */
+  /** The file that caches the seeds' results without a mutant. */
   readonly baselineFile: string | undefined;
-  /** No mutant is begun after so many minutes. */
+  /** No further mutant is started after this many minutes. */
   readonly minutes: number;
   readonly isListing: boolean;
 }

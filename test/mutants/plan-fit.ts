@@ -1,8 +1,8 @@
 /**
- * How well a seed's plan suits a mutant: plans are drawn before anything runs, so asking them costs nothing.
+ * Scores how well a seed's plan meets a mutant's needs. Plans are generated without running the simulation, so this is cheap.
  *
- * A need is `fault KIND`, `setting NAME` or `setting NAME=VALUE`, `plan PATH` or `plan PATH=VALUE` (`plan workload.hasTenant`,
- * `plan voters.length=3`). Anything else is the name of a rare place, which only a run can tell.
+ * A need is `fault KIND`, `setting NAME`, `setting NAME=VALUE`, `plan PATH` or `plan PATH=VALUE`, for example `plan
+ * workload.hasTenant` or `plan voters.length=3`. Anything else names a rare code path, which only a run can show to be reached.
  */
 
 export interface Plan {
@@ -19,7 +19,7 @@ export function isAboutPlan(need: string): boolean {
   return planNeed.test(need);
 }
 
-/** How many of the needs the plan meets; each further fault of a needed kind counts a little more. */
+/** Returns roughly the number of needs that the plan meets. Repeated faults of a needed kind add a small bonus. */
 export function fitOf(plan: Plan, needs: readonly string[]): number {
   return needs.filter(isAboutPlan).reduce((sum, need) => sum + Math.min(1.4, measure(plan, need)), 0);
 }
@@ -44,7 +44,7 @@ function valueAt(from: unknown, path: readonly string[]): unknown {
   return value;
 }
 
-/** About what a run of it costs: records, and time on as many nodes. */
+/** Estimates the cost of running a plan from its record count, duration and node count. */
 export function costOf({ chaosMs, nodes, workload }: Plan): number {
   return workload.maxRecords + (chaosMs * nodes.length) / 20;
 }

@@ -1,5 +1,5 @@
 /**
- * Runs a program to its end, or to a limit of time, and ends it when this program is ended.
+ * Runs child processes with a timeout, and kills them when this program is stopped.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 
@@ -10,10 +10,10 @@ export interface RunOptions {
 }
 
 export interface RunResult {
-  /** Null when the program was ended: by us at the limit, or by a signal. */
+  /** The exit code, or null if the process timed out or was killed by a signal. */
   readonly exitCode: number | null;
   readonly isTimedOut: boolean;
-  /** What it wrote, both streams, the last part of it when it was much. */
+  /** The combined stdout and stderr. Only the end is kept if it is long. */
   readonly output: string;
   readonly durationMs: number;
 }
@@ -26,7 +26,7 @@ export function run(program: string, { args, directory, limitMs }: RunOptions): 
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
       cwd: directory,
-      // A group of its own, so that what it starts ends with it.
+      // Use a separate process group, so that its subprocesses are killed with it.
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
@@ -51,13 +51,13 @@ export function run(program: string, { args, directory, limitMs }: RunOptions): 
   });
 }
 
-/** Takes care of a child that somebody else has started: it ends with this program. */
+/** Registers a child process that was started elsewhere, so that it is killed with this program. */
 export function own(child: ChildProcess): void {
   running.add(child);
   child.on('close', () => running.delete(child));
 }
 
-/** Ends what is still running; for a program that is told to stop. */
+/** Kills all running child processes. Called when this program is stopped. */
 export function endAll(): void {
   for (const child of running) {
     child.kill('SIGKILL');
@@ -70,7 +70,7 @@ function endGroup({ pid }: ChildProcess): void {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch (error) {
-    // It has ended by itself.
+    // ESRCH means that the process has already exited.
     if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error;
   }
 }

@@ -1,10 +1,10 @@
 /**
- * The outcome of a run, as lines while it goes on, as a table at its end, and as JSON.
+ * Formats mutation results as progress lines, as a final table and as JSON.
  */
 import type { Verdict } from './hunt.ts';
 import type { Mutant } from './mutant.ts';
 
-/** What is known of a mutant from another run. */
+/** The results from an earlier run, keyed by mutant name. */
 export type Known = ReadonlyMap<string, Pick<Outcome, 'verdict' | 'seconds'>>;
 
 export interface Outcome {
@@ -26,7 +26,7 @@ function foundBy(verdict: Verdict): string {
   return verdict.seed === null ? verdict.by : `${verdict.by}, seed ${verdict.seed}, after ${verdict.tried ?? 1}`;
 }
 
-/** A row of a Markdown table for each mutant. */
+/** Formats the outcomes as a Markdown table with one row per mutant. */
 export function tableOf(outcomes: readonly Outcome[]): string {
   const rows = outcomes.map(({ mutant, verdict, seconds }) => {
     const seed = verdict.kind === 'killed' && verdict.seed !== null ? String(verdict.seed) : '';
@@ -41,7 +41,7 @@ export function summaryOf(outcomes: readonly Outcome[]): string {
   return `${outcomes.length} mutants: ${count('killed')} killed, ${count('alive')} alive, ${count('broken')} broken`;
 }
 
-/** The kills in what {@link jsonOf} has written. */
+/** Parses the output of {@link jsonOf} and returns the killed mutants. */
 export function killsIn(json: string): Known {
   const { mutants } = JSON.parse(json) as { mutants: ({ name: string } & Pick<Outcome, 'verdict' | 'seconds'>)[] };
   return new Map(mutants.filter(({ verdict }) => verdict.kind === 'killed').map((mutant) => [mutant.name, mutant]));

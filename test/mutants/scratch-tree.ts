@@ -1,9 +1,9 @@
 /**
- * A copy of the built repository in a temporary directory, in which a mutant can be applied and built.
+ * A temporary copy of the built repository, in which a mutant can be applied and compiled.
  *
- * Third-party packages are linked, our own are copied: `node_modules/@jackdaw/*` of the copy leads to the copy's packages,
- * so that nothing of a run comes from the tree that it was copied from. Undoing a mutant puts the package back from the
- * tree that was copied, whole, so that nothing of one mutant reaches the next.
+ * Third-party packages are symlinked and Jackdaw's are copied. The copy's `node_modules/@jackdaw/*` points to its own packages,
+ * so a run uses no code from the original tree. Undoing a mutant restores its whole package from the original, so that it
+ * cannot affect the next mutant.
  */
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,11 +11,11 @@ import { join } from 'node:path';
 import { applyHunks, packagesOf, type Mutant } from './mutant.ts';
 import { run } from './process.ts';
 
-/** Files beside the packages that building or running them needs. */
+/** The root-level files that are needed to build and run the packages. */
 const rootFiles = /^(package\.json|tsconfig.*\.json|protos)$/;
 const buildLimitMs = 300_000;
 
-/** A mutant that does not compile is no proof of anything: it has to be fixed. */
+/** Thrown if the tree does not compile. Such a mutant proves nothing and must be fixed. */
 export class BuildError extends Error {
   override readonly name = 'BuildError';
 }
@@ -48,7 +48,7 @@ export class ScratchTree {
     return join(this.directory, name);
   }
 
-  /** Builds these projects and what they refer to, as far as they have changed. Rejects with {@link BuildError}. */
+  /** Incrementally builds these projects and their references. Rejects with {@link BuildError}. */
   async build(projects: readonly string[]): Promise<void> {
     const compiler = this.path('node_modules/typescript/bin/tsc');
     const args = [compiler, '-b', ...projects];
@@ -56,7 +56,10 @@ export class ScratchTree {
     if (exitCode !== 0) throw new BuildError(output.trim());
   }
 
-  /** Rejects with MutantError when the mutant does not apply, with {@link BuildError} when it does not compile. */
+  /**
+   * Applies and builds a mutant. Rejects with MutantError if it does not apply, and with {@link BuildError} if it does not
+   * compile.
+   */
   async mutate(mutant: Mutant): Promise<void> {
     for (const file of mutant.files) {
       const path = this.path(file.path);
@@ -76,7 +79,7 @@ export class ScratchTree {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  /** With its times: the compiler tells by them what has changed. */
+  /** Copies with timestamps, because the compiler uses them to detect changes. */
   #copy(name: string): void {
     cpSync(join(this.#origin, name), this.path(name), { recursive: true, preserveTimestamps: true });
   }

@@ -1,16 +1,16 @@
 /**
- * In which order a mutant's seeds run: those first that are likely to show it.
+ * Orders a mutant's seeds so that those most likely to detect it run first.
  *
- * A mutant may name what its bug needs: faults, settings and rare places. Seeds that have most of them are first, cheap ones
- * before expensive ones. Without needs come those first that together reach every rare place, each adding as much as it can, as
- * far as it is known where seeds lead; then the others as they are numbered.
+ * A mutant may list the faults, settings and rare code paths that its bug needs. Seeds that meet the most needs come first,
+ * cheapest first. If there are no needs, a greedy set of seeds that covers all known rare paths comes first, followed by the
+ * rest in numerical order.
  */
 import { costOf, fitOf, isAboutPlan, type Plan } from './plan-fit.ts';
 import type { SeedRun } from './seed-runner.ts';
 
 export interface Candidates {
   readonly plans: ReadonlyMap<number, Plan>;
-  /** What some of the seeds do without a mutant. */
+  /** Earlier runs of some seeds, which show the rare paths that they reach. */
   readonly guides: readonly SeedRun[];
   readonly needs: readonly string[];
 }
@@ -35,7 +35,7 @@ export function orderOf({ plans, guides, needs }: Candidates): number[] {
   return [...plans.keys()].toSorted((a, b) => fit(b) - fit(a) || cost(a) - cost(b));
 }
 
-/** Greedy: the next seed is the one that comes to most places that no seed before it came to, and rare ones count more. */
+/** Greedy set cover: each next seed reaches the most paths not covered yet, with rarer paths weighted higher. */
 function coveringSeeds(places: ReadonlyMap<number, ReadonlySet<string>>): number[] {
   const frequency = new Map<string, number>();
   for (const names of places.values()) for (const name of names) frequency.set(name, (frequency.get(name) ?? 0) + 1);

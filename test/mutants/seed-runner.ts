@@ -1,9 +1,8 @@
 /**
- * Runs chosen seeds of a tree's simulator, in the order in which they are given, until one fails.
+ * Runs the given seeds in a tree's simulator, in order, until one fails.
  *
- * It drives the program that the simulator's own batches drive (`packages/sim/src/batch/worker-main.ts`), so a seed costs
- * no start of a process, and what a run has come to is known for each seed by itself. A mutant may make the simulator
- * compute for ever, or die: both are failures of the seed.
+ * It uses the simulator's batch worker (`packages/sim/src/batch/worker-main.ts`), which avoids a process start per seed and
+ * reports each seed separately. If a mutant makes the simulator hang or crash, the current seed counts as failed.
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -13,25 +12,28 @@ import type { ScratchTree } from './scratch-tree.ts';
 export interface SeedRun {
   readonly seed: number;
   readonly failure: { readonly check: string; readonly detail: string } | null;
-  /** Of the trace: equal for two runs of a seed in which everybody sent the same at the same time. */
+  /** A hash of the trace. Two runs have the same hash if every node sent the same messages at the same times. */
   readonly hash: string;
   readonly cpuMs: number;
-  /** The rare places that the run came to, and how often. */
+  /** The rare code paths that the run reached, with their hit counts. */
   readonly sometimes: readonly (readonly [string, number])[];
 }
 
 export interface SeedsToRun {
   readonly seeds: readonly number[];
-  /** Called for each seed; the rest is not run when it says false. */
+  /** Called after each seed. Returning false skips the remaining seeds. */
   readonly onRun: (run: SeedRun) => boolean;
-  /** CPU time after which a seed hangs. */
+  /** The CPU time after which a seed is considered hung. */
   readonly seedLimitMs: number;
 }
 
 const program = 'packages/sim/dist/src/batch/worker-main.js';
 const heapMegabytes = 1_024;
 const pollMs = 1_000;
-/** Where the system does not tell CPU times, and for what sleeps for ever: real time counts, so many times as long. */
+/**
+ * A seed is also considered hung after this multiple of its CPU limit in real time, in case it blocks or CPU time is
+ * unavailable.
+ */
 const maxSlowness = 20;
 
 export async function runSeeds(tree: ScratchTree, work: SeedsToRun): Promise<void> {
@@ -42,7 +44,10 @@ export async function runSeeds(tree: ScratchTree, work: SeedsToRun): Promise<voi
   }
 }
 
-/** How many seeds have an outcome now; null when no more are wanted. A child that dies takes its seed with it. */
+/**
+ * Runs seeds in one child process. Returns how many have an outcome, or null if `onRun` asked to stop. A crash fails the
+ * current seed.
+ */
 function runInChild(tree: ScratchTree, { seeds, onRun, seedLimitMs }: SeedsToRun): Promise<number | null> {
   const child = fork(tree.path(program), [], {
     cwd: tree.directory,
@@ -87,7 +92,9 @@ function runInChild(tree: ScratchTree, { seeds, onRun, seedLimitMs }: SeedsToRun
   });
 }
 
-/** CPU time by /proc: fields 14 and 15, in hundredths of a second. Not a number where the system does not tell. */
+/**
+ * Reads the child's CPU time from fields 14 and 15 of /proc/PID/stat, which are in hundredths of a second. NaN if unavailable.
+ */
 function measure({ pid }: ChildProcess): { readonly cpuMs: number; readonly realMs: number } {
   const realMs = performance.now();
   try {

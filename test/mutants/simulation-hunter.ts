@@ -1,9 +1,9 @@
 /**
- * Hunts a mutant with the simulator of the whole cluster: seed after seed until one fails.
+ * Tries to detect a mutant by running the cluster simulator on one seed after another until one fails.
  *
- * Each kill is confirmed: the same seed must pass without the mutant. One that does not is a finding of another kind, and
- * the hunt goes on behind it. Of a mutant that lives it says in how many seeds anything at all was different: none, and the
- * simulator does not go there; many, and it goes there and does not look.
+ * Each kill is confirmed by checking that the same seed passes without the mutant. A seed that fails there too is reported
+ * separately, and the search continues. For a surviving mutant, it reports how many seeds behaved differently at all. None
+ * means that the simulator does not reach the code; many means that it does, but no check detects the bug.
  */
 import { readBaseline, writeBaseline } from './baseline.ts';
 import { PristineFailure, shortened, type Hunter, type Verdict } from './hunt.ts';
@@ -15,25 +15,25 @@ import { runSeeds, type SeedRun } from './seed-runner.ts';
 
 export interface SimulationOptions {
   readonly seeds: number;
-  /** Of them so many are tried, in the order that suits the mutant. */
+  /** The maximum number of seeds to try, starting with those that suit the mutant best. */
   readonly maxTries: number;
   readonly firstSeed: number;
-  /** Seeds that the unmutated tree must pass before anything else. */
+  /** The number of seeds that the unmutated tree must pass first. */
   readonly baselineSeeds: number;
-  /** Keeps what the seeds do without a mutant. */
+  /** The file that caches the seeds' results without a mutant. */
   readonly baselineFile: string | undefined;
   readonly onUnsound: (mutant: Mutant, seed: number) => void;
 }
 
 const planner = 'packages/sim/dist/src/cluster/draw-plan.js';
-/** CPU time after which a seed hangs: a hundred times what the slowest ones take. */
+/** The CPU time after which a seed is considered hung. It is a hundred times that of the slowest seeds. */
 const seedLimitMs = 120_000;
 
 export class SimulationHunter implements Hunter {
   readonly #options: SimulationOptions;
-  /** What the unmutated tree does, by seed, as far as that was asked. */
+  /** The results of the unmutated tree for the seeds run so far. */
   readonly #controls = new Map<number, SeedRun>();
-  /** What tells where the seeds lead. */
+  /** Known runs, which show the rare paths that each seed reaches. */
   readonly #guides = new Map<number, SeedRun>();
   readonly #plans = new Map<number, Plan>();
 

@@ -1,8 +1,8 @@
 /**
- * Hunts a mutant with the unit tests of the packages that it changes, one file after the other, shortest first; or with the
- * one test that the mutant names.
+ * Tries to detect a mutant with the unit tests of the packages that it changes, fastest file first, or with the one test that
+ * the mutant names.
  *
- * A file that fails must pass without the mutant, or nothing is proved by it.
+ * A failing test file counts only if it passes without the mutant.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,17 +14,17 @@ import type { ScratchTree } from './scratch-tree.ts';
 const limitMs = 300_000;
 
 interface TestFile {
-  /** From the root of the tree. */
+  /** The test file's path, relative to the tree's root. */
   readonly path: string;
   readonly durationMs: number;
 }
 
 export class TestHunter implements Hunter {
-  /** By package; those that pass without a mutant. */
+  /** The test files that pass without a mutant, keyed by package. */
   readonly #files = new Map<string, readonly TestFile[]>();
   readonly #onSkipped: (path: string) => void;
 
-  /** `onSkipped`: a file that fails without any mutant takes no part. */
+  /** `onSkipped` is called for each test file that is excluded because it fails without a mutant. */
   constructor(onSkipped: (path: string) => void) {
     this.#onSkipped = onSkipped;
   }
@@ -78,7 +78,7 @@ async function runTests(tree: ScratchTree, path: string): Promise<{ failed: stri
   const args = ['--test-reporter=tap', tree.path(path)];
   const { exitCode, output, durationMs, isTimedOut } = await run(process.execPath, { args, directory: tree.directory, limitMs });
   if (exitCode === 0) return { failed: null, detail: '', durationMs };
-  // The innermost failure comes first.
+  // The output lists the innermost failure first.
   const [, name = isTimedOut ? 'hangs' : 'crashes'] = /^\s*not ok \d+ - (.*)$/m.exec(output) ?? [];
   const [, detail = ''] = /^\s*error: (.*(?:\n\s{4,}.*)?)/m.exec(output) ?? [];
   return { failed: name, detail: shortened(detail), durationMs };

@@ -1,11 +1,12 @@
 /**
- * Share groups (KIP-932): the records of `__share_group_state`, which a broker reads when it becomes the share coordinator; and
- * what members say in ShareFetch and ShareAcknowledge, on a partition whose progress is kept by such a coordinator.
+ * Fuzzes share groups (KIP-932): the `__share_group_state` records that a share coordinator loads, and ShareFetch and
+ * ShareAcknowledge requests on a partition whose state such a coordinator persists.
  *
- * A record has one owner at most, and nobody gets it again once it was said without an error to be done, whoever leads.
+ * A record has at most one owner. Once its acknowledgement has succeeded it is never redelivered, even after a leader change.
  *
- * An input of requests is messages behind their lengths. None: what was said is written. One byte: time passes, or from 240 on
- * there is a new leader, or from 250 on what was said is not written. Else: key and version of an API as int16, then the body.
+ * A request input is a sequence of length-prefixed messages. An empty message persists the pending acknowledgements. A one-byte
+ * message advances time; from 240 it changes the leader, and from 250 it fails the pending writes. Any other has an int16 API
+ * key, an int16 version and a body.
  */
 import type { Prng } from '@jackdaw/base';
 import { defaultShareStateConfig, type CoordinatorRecord, type ShareStateKey, ShareStateShard } from '@jackdaw/coordinator';
@@ -45,7 +46,7 @@ function newShard(updatesPerSnapshot = defaultShareStateConfig.updatesPerSnapsho
 
 // Records -----------------------------------------------------------------------------------------------------------
 
-/** Keys and values by turns; an empty value is a tombstone. */
+/** Loads an input of alternating keys and values. An empty value is a tombstone. */
 function load(input: Uint8Array): Outcome {
   const shard = newShard();
   const parts = lengthPrefixed.split(input).slice(0, maxParts);
@@ -74,7 +75,7 @@ function textOf(records: readonly CoordinatorRecord[]): string {
   );
 }
 
-/** Whatever the state says, a leader can go on from it; null when there is none. */
+/** Creates a share partition from the shard's state, which must work for any loaded state. Returns null if there is none. */
 function read(shard: ShareStateShard, leaderEpoch: number): SharePartition | null {
   let found: SharePartition | null = null;
   shard.read({
@@ -113,7 +114,7 @@ function recordSeeds(): Uint8Array[] {
   );
 }
 
-/** A part is a key or a value of one of two types: the one that reaches its end is what it is. */
+/** Locates the fields of a key or value, using the schema that consumes the part exactly. */
 function fieldsOfRecord(part: Uint8Array): Field[] {
   if (part.length < 2) return [];
   const head: Field = { start: 0, end: 2, form: 'fixed', contentBytes: -1, bias: 0 };
@@ -131,7 +132,7 @@ function fieldsOfRecord(part: Uint8Array): Field[] {
 
 const logRecords = 48;
 const batchRecords = 8;
-/** A marker of a transaction: nobody is to get it. */
+/** The offset of a transaction marker, which must never be delivered. */
 const hiddenOffset = 16;
 const newLeader = 240;
 const failing = 250;
@@ -199,7 +200,7 @@ class Delivery {
     this.#shard.write({ key, asked, now, reply: ({ errorCode }) => expect(errorCode === 0, `a write fails with ${errorCode}`) });
   }
 
-  /** The member was told so. */
+  /** Records acknowledgements whose success has been reported to the member. */
   #onDone(ranges: readonly Acknowledgement[]): void {
     for (const { firstOffset, lastOffset, type } of ranges) {
       for (let offset = Math.max(0, firstOffset); offset <= Math.min(lastOffset, logRecords); offset++) {
@@ -253,7 +254,7 @@ class Delivery {
     this.#owners.set(offset, { memberId, untilMs: this.#nowMs + settings.recordLockDurationMs });
   }
 
-  /** Each record that nobody has done can be had, or was handed out too often. */
+  /** Runs the final check: after a leader change, the partition's state must cover its whole window without gaps. */
   end(): void {
     this.settle(true);
     this.onNewLeader();
@@ -294,7 +295,7 @@ function live(input: Uint8Array): Outcome {
   return outcome;
 }
 
-/** False when the dispatcher would not hand it on. */
+/** Decodes and handles a request. Returns false if the broker's dispatcher would reject it. */
 function ask(delivery: Delivery, part: Uint8Array): boolean {
   if (part.length < 4) return false;
   const given = Buffer.from(part.buffer, part.byteOffset, part.length);
@@ -350,7 +351,7 @@ function fieldsOfRequest(part: Uint8Array): Field[] {
 
 const mutateParts = partsMutator({ ...lengthPrefixed, fieldsOf: fieldsOfRequest });
 
-/** Now and then time, a write, a failure or another leader in between. */
+/** Mutates the messages, and sometimes inserts a time step, a write, a write failure or a leader change. */
 const mutateRequests: NonNullable<Target['mutate']> = (input, prng, other) => {
   if (prng.chance(0.7)) return mutateParts(input, prng, other);
   const parts = lengthPrefixed.split(input);

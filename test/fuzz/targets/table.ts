@@ -1,5 +1,5 @@
 /**
- * All targets of the fuzzer, in the order in which `--target all` runs them.
+ * All fuzz targets, in the order in which `--target all` runs them.
  */
 import type { Target } from '../engine/target.ts';
 import { codecTargets } from './codecs.ts';

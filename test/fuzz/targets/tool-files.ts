@@ -1,6 +1,6 @@
 /**
- * Files that the command line reads: properties of `--command-config` and profiles, and what is remembered of a development
- * cluster. Whatever stands in them, a command goes on or says in a sentence what is wrong; it never shows a stack.
+ * Fuzzes the files that the CLI reads: `--command-config` and profile properties, and a development cluster's state file. A
+ * command must either proceed or print a clear error, and never a stack trace.
  */
 import { expect, type Outcome, type Target } from '../engine/target.ts';
 import { internal } from '../internals.ts';
@@ -17,7 +17,7 @@ const { parseState } = await internal<typeof StateModule>('cli/dev/state');
 function readProperties(input: Uint8Array): Outcome {
   return refusing(() => {
     const properties = parseProperties(Buffer.from(input).toString('utf8'));
-    // Files that they name are files of this machine.
+    // Remove the properties that name files, so that the fuzzer does not read from the local disk.
     for (const name of ['ssl.truststore.location', 'ssl.keystore.location', 'ssl.certificate.location', 'ssl.key.location'])
       properties.delete(name);
     const { sasl } = securityOptions(properties);

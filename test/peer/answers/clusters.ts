@@ -1,5 +1,6 @@
 /**
- * The two clusters: three brokers of Apache Kafka as processes, three of Jackdaw in this one, with the same settings.
+ * Starts the two clusters to compare, with the same settings: three Apache Kafka broker processes, and three Jackdaw brokers in
+ * this process.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,24 +15,24 @@ import { clusterId, kafkaBrokerArguments, kafkaFormatArguments, kafkaProperties 
 import { Side } from './side.ts';
 
 export interface RunningSide {
-  /** In order, as for an update: its leaderships go to others first. */
+  /** Stops a broker with a controlled shutdown, which first moves its leaderships. */
   readonly stopBroker: (brokerId: number) => Promise<void>;
   readonly stop: () => Promise<void>;
 }
 
-/** Processes of Kafka; broker 1 comes first in the lists. */
+/** A running Kafka cluster. The lists are ordered by broker id, starting at 1. */
 export interface KafkaBrokers {
   readonly ports: readonly number[];
   readonly logDirs: readonly string[];
   readonly stopBroker: (brokerId: number) => Promise<void>;
   readonly killBroker: (brokerId: number) => Promise<void>;
-  /** Again, on its data. Resolves when it listens. */
+  /** Restarts a broker on its existing data. Resolves once it is listening. */
   readonly startBroker: (brokerId: number) => Promise<void>;
 }
 
 type Settings = Readonly<Record<string, string>>;
 
-/** Nobody measures these brokers: they start in half the time without the second compiler. */
+/** These brokers are not benchmarked, and disabling the C2 compiler halves their startup time. */
 const java = { stdio: 'ignore', env: { ...process.env, JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1' } } as const;
 const brokerIds = [1, 2, 3];
 const startTimeoutMs = 120_000;
@@ -41,14 +42,14 @@ const settings = {
   'transaction.state.log.num.partitions': '1',
   'share.coordinator.state.topic.num.partitions': '1',
   'auto.create.topics.enable': 'false',
-  // Members get their partitions with the heartbeat that asks for them.
+  // Assign partitions in the response to the heartbeat that requests them.
   'group.consumer.assignment.interval.ms': '0',
   'group.share.assignment.interval.ms': '0',
-  // Leaders stay where they are, however busy the machine is.
+  // Long timeouts keep leaders from moving on a busy machine.
   'broker.session.timeout.ms': '60000',
   'controller.quorum.election.timeout.ms': '5000',
   'controller.quorum.fetch.timeout.ms': '20000',
-  // The questions' records are from long ago, and so is their producer: Jackdaw forgets it when it looks for old records.
+  // The test records have old timestamps, so Jackdaw's retention check would expire their producer's state.
   'log.retention.check.interval.ms': '3600000',
 };
 
@@ -56,13 +57,13 @@ export async function startKafka(running: RunningSide[], more: Settings = {}): P
   return new Side('Kafka', { clusterId, ...(await startKafkaBrokers(running, more)) });
 }
 
-/** Puts the cluster into `running` before anything of it runs, so that whoever stops those stops this one too. */
+/** Starts three Kafka brokers. They are added to `running` before they start, so that cleanup always covers them. */
 export async function startKafkaBrokers(running: RunningSide[], more: Settings = {}): Promise<KafkaBrokers> {
   installJava();
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-answers-'));
   const ports = await freePorts(2 * brokerIds.length);
   const controllers = ports.slice(brokerIds.length);
-  // Kafka's authorizer lets nobody but super users in before it has read its entries, so that voters would never find each other.
+  // Until Kafka's authorizer has loaded its ACLs it admits only super users, so several voters could never form a quorum.
   const voterIds = more['authorizer.class.name'] === undefined ? brokerIds : [1];
   const voters = voterIds.map((id, i) => `${id}@127.0.0.1:${controllers[i]}`).join(',');
   const logDirs = brokerIds.map((id) => join(directory, `data-${id}`));

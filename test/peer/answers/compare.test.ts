@@ -1,4 +1,4 @@
-/** The comparison of answers: what counts as a difference, and what does not. */
+/** Tests which differences between responses the comparison reports, and which it ignores. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { differences, plain } from './compare.ts';

@@ -1,17 +1,17 @@
 /**
- * Two answers, field by field. What every cluster makes up for itself (ids, ports, directories, times, sizes) gets a name first,
- * lists whose order means nothing are sorted, and of error texts it only counts whether there is one.
+ * Compares two responses field by field. Cluster-specific values (ids, ports, directories, times and sizes) are first replaced
+ * by placeholders, unordered lists are sorted, and error messages are compared only by their presence.
  */
 import type { Side } from './side.ts';
 
 export interface FieldDifference {
-  /** Names of fields from the top; in a list of things with names, the name: `topics(led).errorCode`. */
+  /** The field's path from the root. Named list elements appear by name, as in `topics(led).errorCode`. */
   readonly path: string;
   readonly kafka: unknown;
   readonly jackdaw: unknown;
 }
 
-/** Numbers that are a matter of the moment or of the machine, by the name of their field. */
+/** The numeric fields whose values depend on timing or on the machine. */
 const measured: ReadonlySet<string> = new Set([
   'throttleTimeMs',
   'finalizedFeaturesEpoch',
@@ -24,7 +24,7 @@ const measured: ReadonlySet<string> = new Set([
   'lastTimestamp',
 ]);
 const texts: ReadonlySet<string> = new Set(['errorMessage', 'batchIndexErrorMessage']);
-/** Wall-clock times begin here; those that the questions choose are smaller. */
+/** Values from here on are treated as wall-clock times. The test requests use smaller timestamps. */
 const firstWallMs = 1_700_000_000_000;
 const uuidPattern = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 
@@ -44,7 +44,7 @@ export function plain(side: Side, value: unknown, field = ''): unknown {
   return measured.has(field) && value >= 0 ? 'a number' : value;
 }
 
-/** Kafka has made a topic for them, since somebody has asked. */
+/** Whether this is the transaction state topic, which Kafka creates on the first coordinator lookup. */
 function isOfTransactions(one: unknown): boolean {
   return isObject(one) && (one['name'] === '__transaction_state' || one['resourceName'] === '__transaction_state');
 }
@@ -58,7 +58,7 @@ function plainText(side: Side, text: string, field: string): string {
   return result;
 }
 
-/** Lists of structs have no order that a client may rely on; lists of numbers, such as replicas, have. */
+/** Sorts a list of structs, whose order clients cannot rely on. A list of numbers, such as replicas, keeps its order. */
 function sorted(list: readonly unknown[]): unknown[] {
   if (!list.every((one) => typeof one === 'object')) return [...list];
   return list
@@ -84,7 +84,7 @@ export function differences(kafka: unknown, jackdaw: unknown, path = ''): FieldD
 
 type Named = ReadonlyMap<string, unknown>;
 
-/** Null when something in the list has no name, or that of another. */
+/** Indexes a list by name. Returns null if any element has no name or a duplicate one. */
 function byName(list: readonly unknown[]): Named | null {
   const named = new Map(
     list.flatMap((one): [string, unknown][] => (isObject(one) && typeof one['name'] === 'string' ? [[one['name'], one]] : [])),
@@ -92,7 +92,7 @@ function byName(list: readonly unknown[]): Named | null {
   return named.size === list.length && named.size > 0 ? named : null;
 }
 
-/** Of lists of which one has more: what is missing, and what differs in the rest. */
+/** Compares named lists of different lengths, reporting missing elements and the differences in the others. */
 function namedDifferences(kafka: Named, jackdaw: Named, path: string): FieldDifference[] {
   return [...new Set([...kafka.keys(), ...jackdaw.keys()])].flatMap((name) => {
     const [theirs, ours] = [kafka.get(name) ?? 'nothing', jackdaw.get(name) ?? 'nothing'];

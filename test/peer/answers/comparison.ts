@@ -1,5 +1,5 @@
 /**
- * Puts questions to both clusters at the same time, in every version that both have, and keeps what differs.
+ * Sends the same requests to both clusters concurrently, in every version that both support, and collects the differences.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiDefinitions, apiVersionsRequest, type apiVersionsResponse, type Body } from '@jackdaw/protocol';
@@ -7,18 +7,18 @@ import { differences, plain, type FieldDifference } from './compare.ts';
 import type { Question } from './question.ts';
 import type { Side } from './side.ts';
 
-/** One difference, with all versions that have it. */
+/** A difference, with all API versions in which it occurs. */
 export interface Found extends FieldDifference {
   readonly api: string;
   readonly label: string;
   readonly versions: number[];
-  /** Who asked, where that matters. */
+  /** The client identity that sent the request, in runs with ACLs. */
   readonly identity?: string;
 }
 
-/** For what a cluster does in the background, or another broker has yet to learn. */
+/** How long to retry a request while background work completes or metadata propagates. */
 const patienceMs = 3_000;
-/** Keys from here on are Jackdaw's own. */
+/** API keys from this value upward are Jackdaw-specific. */
 const firstOwnKey = 20_000;
 
 type Range = readonly [first: number, last: number];
@@ -30,7 +30,7 @@ export class Comparison {
   readonly #asked = new Set<number>();
   readonly #isEveryVersion: boolean;
 
-  /** Without `isEveryVersion` each question is put once, in the newest version that both have. */
+  /** If `isEveryVersion` is false, each request is sent only in the newest common version. */
   constructor(kafka: Side, jackdaw: Side, isEveryVersion = true) {
     this.#isEveryVersion = isEveryVersion;
     this.#sides = [kafka, jackdaw];
@@ -46,7 +46,7 @@ export class Comparison {
       const key = question.request.key ?? -1;
       const [kafka, jackdaw] = [theirs.get(key), ours.get(key)];
       if (kafka === undefined || jackdaw === undefined) throw new Error(`${question.request.name} is not served by both`);
-      // Jackdaw keeps a few versions that Kafka has dropped, and Kafka lists some of Produce that it refuses.
+      // Jackdaw supports a few versions that Kafka has dropped, and Kafka advertises some Produce versions that it rejects.
       const first = Math.max(kafka[0], jackdaw[0], apiDefinitions.get(key)?.minVersion ?? 0, question.versions[0]);
       const last = Math.min(kafka[1], jackdaw[1], question.versions[1]);
       if (!this.#isEveryVersion) {
@@ -61,7 +61,7 @@ export class Comparison {
     }
   }
 
-  /** Names of Kafka's APIs that Jackdaw advertises and nobody has asked. */
+  /** Returns the Kafka APIs that Jackdaw advertises but that no request has covered. */
   async unasked(): Promise<string[]> {
     const [, ours] = await this.#ranges();
     const ofKafka = [...ours.keys()].filter((key) => key < firstOwnKey);

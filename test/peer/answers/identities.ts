@@ -1,7 +1,7 @@
 /**
- * Who asks when access control lists are switched on: clients that differ in the address they come from and in what they may do.
+ * The client identities for runs with ACLs. They differ in their source address and their permissions.
  *
- * Nobody logs in, so that all are called the same; entries for single hosts tell them apart. All addresses are of this machine.
+ * No client authenticates, so all have the same principal, and host-specific ACLs distinguish them. All addresses are loopback.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -22,11 +22,11 @@ import type { Side } from './side.ts';
 
 export const aclSettings = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-  // Until there are entries everybody may do what prepares the clusters, brokers among them.
+  // Until ACLs exist, allow everything, so that the brokers can start and the clusters can be prepared.
   'allow.everyone.if.no.acl.found': 'true',
 };
 
-/** `topic le… ALL`, and with `not` in front one that denies. */
+/** An ACL: resource type, name and operation. The kind `prefix` makes it a prefixed pattern, and `not` makes it a DENY rule. */
 type Rule = readonly [resource: AclResourceName, name: string, operation: AclOperationName, kind?: 'prefix' | 'not'];
 
 export interface Identity {
@@ -44,7 +44,9 @@ const everything: readonly Rule[] = [
   ['USER', '*', 'ALL'],
 ];
 
-/** The brokers and whoever prepares the clusters; its entries come first, since they close everything to all others. */
+/**
+ * The identity of the brokers and the setup code. Its ACLs are created first, because the first ACL locks out all other hosts.
+ */
 const brokers: Identity = { name: 'brokers', address: '127.0.0.1', rules: everything };
 
 export const identities: readonly Identity[] = [
@@ -117,7 +119,7 @@ export const identities: readonly Identity[] = [
 const patienceMs = 60_000;
 const version = 3;
 
-/** Creates the entries, and waits until each broker has them. */
+/** Creates all identities' ACLs and waits until every broker has them. */
 export async function giveRights(side: Side): Promise<void> {
   for (const { address, rules } of [brokers, ...identities]) {
     const creations = rules.map(([resource, resourceName, operation, kind]) => ({

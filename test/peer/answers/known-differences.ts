@@ -1,12 +1,13 @@
 /**
- * Where Jackdaw's answers are meant to differ from Kafka's, and why. Each entry must still be met, or it goes.
+ * The intentional differences between Jackdaw's and Kafka's responses, with reasons. An entry that no longer occurs must be
+ * removed.
  */
 
 export interface KnownDifference {
   readonly api: string;
-  /** The question; left out where all questions to the API are meant. */
+  /** The label of the test request. If omitted, the entry applies to all requests of the API. */
   readonly label?: string;
-  /** The field, with all that is below it. */
+  /** The path of the field that differs, including everything nested in it. */
   readonly path: string;
   readonly reason: string;
 }
@@ -95,7 +96,7 @@ export const knownDifferences: readonly KnownDifference[] = [
 const isEmpty = 'null is an empty list or text here';
 const rightsFirst = 'Jackdaw asks for the right before it looks at the request';
 
-/** Differences in what clients are told who may not do something. Who may do what is the same. */
+/** Differences in the responses to unauthorized clients. The authorization decisions themselves are identical. */
 export const knownRefusals: readonly KnownDifference[] = [
   { api: 'AlterConfigs', path: 'responses.errorMessage', reason: hasText },
   { api: 'ConsumerGroupHeartbeat', path: 'errorMessage', reason: hasText },

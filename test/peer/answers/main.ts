@@ -1,11 +1,11 @@
 /**
- * Asks a real Apache Kafka and Jackdaw the same, in every version of every API that Jackdaw serves, and compares the answers
- * field by field:
+ * Sends the same requests to a real Apache Kafka and to Jackdaw, in every version of every API that Jackdaw supports, and
+ * compares the responses field by field.
  *
- *     node dist/test/peer/answers/main.js [WORD…]      only the APIs that have one of the words in their name
- *     … --acls                                         with access control lists, by clients that may do this or that
+ *     node dist/test/peer/answers/main.js [WORD…]      only the APIs whose name contains one of the words
+ *     … --acls                                         with ACLs, from clients with different permissions
  *
- * Exit codes: 0 the answers agree but for the known differences, 1 they do not, 77 skipped, with a line that says why.
+ * Exits with 0 if the responses match apart from the known differences, with 1 if they do not, and with 77 if skipped.
  */
 import { ApiKey } from '@jackdaw/protocol';
 import { kafkaVersion } from '../java.ts';
@@ -27,7 +27,7 @@ import { isKnown, report } from './report.ts';
 import { prepare, whenGone } from './world.ts';
 
 const skippedCode = 77;
-/** The broker that is stopped in the end; it leads nothing that is asked for. */
+/** The broker that is stopped at the end. It leads no partition that the requests use. */
 const leaving = 3;
 
 const hasAcls = process.argv.includes('--acls');
@@ -36,7 +36,7 @@ const running: RunningSide[] = [];
 const stopAll = (): Promise<unknown> => Promise.all(running.splice(0).map(({ stop }) => stop()));
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void stopAll().finally(() => process.exit(1)));
 
-/** In the order in which they are asked: later ones find what earlier ones have left. */
+/** All test requests in order. Later ones depend on the state that earlier ones leave. */
 const allQuestions = [
   ...topicQuestions,
   ...groupQuestions,
@@ -48,7 +48,7 @@ const allQuestions = [
   ...groupConfigQuestions,
 ];
 
-/** What they change would spoil the rest: tests of transactions, of the quorum and of features ask for them. */
+/** APIs whose effects would disturb the other requests. The transaction, quorum and feature tests cover them instead. */
 const askedElsewhere: ReadonlySet<string> = new Set(['WriteTxnMarkers', 'UpdateFeatures', 'AddRaftVoter', 'RemoveRaftVoter']);
 
 try {
@@ -76,7 +76,7 @@ async function run(): Promise<number> {
   return hasDifferences || unasked.length > 0 ? 1 : 0;
 }
 
-/** Each identity asks everything, in the newest versions. What changes the entries themselves is left out. */
+/** Sends all requests as each identity, in the newest versions. DeleteAcls is skipped, because it would change the ACLs. */
 async function runWithAcls(): Promise<number> {
   const [kafka, jackdaw] = [await startKafka(running, aclSettings), await startJackdaw(running, aclSettings)];
   const sides = [kafka, jackdaw] as const;
@@ -93,7 +93,7 @@ async function runWithAcls(): Promise<number> {
     answers += comparison.answers;
     for (const side of [theirs, ours]) side.close();
   }
-  // Some of the usual questions get no further than a refusal here, so that their differences need not be met.
+  // Some requests are denied here before their known differences can occur, so those are allowed but not required.
   const others = found.filter((one) => !isKnown(one, knownDifferences));
   return report({ found: others, answers }, { kafkaVersion, isWhole: words.length === 0, expected: knownRefusals }) ? 1 : 0;
 }

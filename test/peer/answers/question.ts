@@ -1,32 +1,32 @@
 /**
- * What both clusters are asked: one request, in every version that both know.
+ * Defines a test request, which is sent to both clusters in every version that both support.
  */
 import type { MessageSchema } from '@jackdaw/protocol';
 import type { Side } from './side.ts';
 
 export interface Question {
   readonly request: MessageSchema;
-  /** What is special about it; unique for its API. */
+  /** Describes the case. Unique within the API. */
   readonly label: string;
   readonly body: (side: Side) => unknown;
   readonly to: (side: Side) => number;
-  /** Versions that make no sense here are left out. */
+  /** The range of versions in which the request is meaningful. */
   readonly versions: readonly [first: number, last: number];
-  /** The question is repeated until this holds of the answer, or a while has passed. */
+  /** The request is retried until its response satisfies this predicate or a timeout expires. */
   readonly until: (answer: unknown) => boolean;
-  /** Fields that are not compared, wherever they are in the answer. */
+  /** The names of fields to ignore at any depth of the response. */
   readonly without: readonly string[];
 }
 
 export interface QuestionOptions {
-  /** Broker 1, unless said otherwise. */
+  /** The broker to send the request to. Defaults to broker 1. */
   readonly to?: number | 'coordinator' | 'transactionCoordinator';
   readonly versions?: readonly [first: number, last: number];
   readonly until?: Question['until'];
   readonly without?: readonly string[];
 }
 
-/** A body may depend on the side, for ids that each cluster makes up for itself. */
+/** Creates a test request. The body can be a function of the cluster, for ids that differ between clusters. */
 export function question<B, D>(
   request: MessageSchema<B, D>,
   [label, body]: readonly [label: string, body: D | ((side: Side) => D)],

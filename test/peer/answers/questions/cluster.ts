@@ -1,4 +1,4 @@
-/** The cluster, its configurations, and features that nobody uses here. */
+/** Test requests for cluster metadata, configs, and features that these clusters do not use. */
 import {
   addOffsetsToTxnRequest,
   addPartitionsToTxnRequest,
@@ -147,7 +147,7 @@ const unusedFeatures = [
   question(saslAuthenticateRequest, ['anybody', { authBytes: noBytes }]),
 ];
 
-/** Kafka has a coordinator for transactions once somebody has looked for it; its answers are those to unknown ids. */
+/** Transaction requests for unknown ids. Kafka has a transaction coordinator only after the first lookup. */
 const transactionQuestions = [
   question(describeTransactionsRequest, ['an unknown id', { transactionalIds: ['x'] }], atTransactionCoordinator),
   question(addOffsetsToTxnRequest, ['an unknown id', { ...transaction, groupId: 'g' }], atTransactionCoordinator),

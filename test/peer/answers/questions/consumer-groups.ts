@@ -1,6 +1,6 @@
 /**
- * Groups of KIP-848, each asked about in the order in which its members live: they join, share partitions, change what they
- * subscribe to, are refused, and leave. The next question finds what the one before has left, in both clusters.
+ * Test requests for KIP-848 groups, following the members' lifecycle: joining, sharing partitions, changing subscriptions,
+ * being rejected and leaving. Each request depends on the state that the previous one left.
  */
 import {
   consumerGroupDescribeRequest,
@@ -26,9 +26,9 @@ import { question, type Question, type QuestionOptions } from '../question.ts';
 import type { Side } from '../side.ts';
 
 const atCoordinator: QuestionOptions = { to: 'coordinator' };
-/** Kafka looks for the topics of a pattern in the background, and gives the group another epoch when it has them. */
+/** Ignores epochs, because Kafka resolves a pattern's topics in the background and then bumps the group epoch. */
 const withoutEpochs: QuestionOptions = { ...atCoordinator, without: ['memberEpoch', 'groupEpoch', 'assignmentEpoch'] };
-/** Members subscribe by patterns from version 1 on. */
+/** Pattern subscriptions exist from version 1. */
 const withPattern: QuestionOptions = { ...withoutEpochs, versions: [1, 99] };
 const untilIn = (topics: number): QuestionOptions => ({
   ...withPattern,
@@ -39,10 +39,10 @@ const untilIn = (topics: number): QuestionOptions => ({
 });
 
 type Beat = Omit<Partial<ConsumerGroupHeartbeatRequestDraft>, 'topicPartitions'>;
-/** Partitions by topic. */
+/** Partition numbers, keyed by topic name. */
 type Owned = Readonly<Record<string, number[]>>;
 
-/** What a member of a group says: everything when it joins, and otherwise what is given. */
+/** Returns a builder for a group's heartbeats. A joining heartbeat has all required fields, and others only the given ones. */
 function beats(groupId: string, defaults: Beat = {}) {
   return (label: string, fields: Beat & { readonly owned?: Owned }, options = atCoordinator): Question => {
     const { owned, ...rest } = fields;
@@ -148,7 +148,7 @@ const patternQuestions = [
   ),
 ];
 
-/** What a consumer of the classic protocol says of itself, with the version in front. */
+/** Encodes a classic consumer's subscription, prefixed with its version. */
 function subscriptionWith(ownedPartitions: { topic: string; partitions: number[] }[]): Uint8Array {
   const body = encodeBody(consumerProtocolSubscription, 1, { topics: ['led'], userData: null, ownedPartitions });
   return Buffer.concat([Buffer.from([0, 1]), body]);
@@ -166,7 +166,7 @@ const classicJoin = (protocolType: string, protocols: readonly { name: string; m
 const nobody = { groupId: 'sharing', generationId: 3, memberId: 'nobody' };
 const consumerNamed = { ...nobody, protocolType: 'consumer', protocolName: 'range', assignments: [] };
 
-/** Requests of the classic protocol to a group of the new one. */
+/** Classic protocol requests sent to a KIP-848 group. */
 const classicQuestions = [
   question(
     joinGroupRequest,
@@ -248,7 +248,7 @@ const offsetQuestions = [
 const listed = (label: string, filter: { statesFilter?: string[]; typesFilter?: string[] }): Question =>
   question(listGroupsRequest, [label, filter], { ...atCoordinator, versions: [5, 99] });
 
-/** Somebody has only stored offsets, and then members join. */
+/** A group that has only committed offsets at first, and gains members later. */
 const grown = beats('grown');
 const grownQuestions = [
   question(

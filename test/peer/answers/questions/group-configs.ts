@@ -1,4 +1,4 @@
-/** Configurations of groups: every key with values inside and outside the brokers' limits, and what a change does. */
+/** Test requests for group configs: every key with values inside and outside the brokers' limits, and the effect of a change. */
 import {
   alterConfigsRequest,
   describeConfigsRequest,
@@ -29,7 +29,7 @@ const described = (resourceName: string, configurationKeys: string[] | null = nu
   includeSynonyms: true,
 });
 
-/** On both sides of each limit, and what is no number. */
+/** Values on both sides of each limit, and non-numeric values. */
 const tried: readonly Change[] = [
   ...['44999', '45000', '60000', '60001', 'x', '', '-1', '2147483648', ' 50000 ', '5e4'].map((value): Change => [
     'consumer.session.timeout.ms',
