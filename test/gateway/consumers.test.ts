@@ -49,7 +49,7 @@ async function read(base: string, count: number, query = ''): Promise<Row[]> {
   return rows;
 }
 
-test('a consumer subscribes, reads, commits, and the next one goes on there', async () => {
+test('a consumer subscribes, reads and commits, and the next one resumes from the commit', async () => {
   const first = await make('billing');
   assert.equal(await http.refusal('POST', '/consumers/billing', { body: '{"name":"a"}', type: restJson }), '409 40902');
   await post(`${first}/subscription`, { topics: ['orders'] });
@@ -77,7 +77,7 @@ test('a consumer subscribes, reads, commits, and the next one goes on there', as
   await http.ask('DELETE', second);
 });
 
-test('an answer has as many bytes as are wanted, and the next one has the rest', async () => {
+test('max_bytes limits a response, and the next response has the remaining records', async () => {
   await cluster.produce('odd', ['"aaaa"', '"bbbb"', '"cccc"']);
   const base = await make('small');
   await post(`${base}/assignments`, { partitions: [{ topic: 'odd', partition: 0 }] });
@@ -98,7 +98,7 @@ test('an answer has as many bytes as are wanted, and the next one has the rest',
   await http.ask('DELETE', base);
 });
 
-test('a pattern finds topics, and those that come later', async () => {
+test('a pattern subscription finds matching topics, and an invalid pattern is rejected', async () => {
   const base = await make('patterns');
   await post(`${base}/subscription`, { topic_pattern: 'o(dd|ther).*' });
   await read(base, 3);
@@ -107,7 +107,7 @@ test('a pattern finds topics, and those that come later', async () => {
   await http.ask('DELETE', base);
 });
 
-test('what a consumer cannot do is refused with a reason', async () => {
+test('invalid consumer operations are rejected with an error code', async () => {
   const base = await make('refused');
   const send = (path: string, body: object): Promise<string> =>
     http.refusal('POST', path, { body: JSON.stringify(body), type: restJson });

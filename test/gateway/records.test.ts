@@ -18,7 +18,7 @@ interface Produced {
   readonly offsets: readonly { readonly partition: number; readonly offset: number; readonly error_code: number | null }[];
 }
 
-test('what is written as JSON is in the records to the last digit, and null is a tombstone', async () => {
+test('JSON numbers are stored without losing digits, and null is a tombstone', async () => {
   const records = '[{"key": {"id": 1}, "value": {"id": 12345678901234567890, "price": 1.10}}, {"key": {"id":1}, "value": null}]';
   const reply = await http.ask('POST', '/topics/orders', { body: `{"records": ${records}}`, type: jsonRecords });
   assert.equal(reply.status, 200, reply.text);
@@ -44,7 +44,7 @@ test('what is written as JSON is in the records to the last digit, and null is a
   assert.ok(text.includes('"value":null'), text);
 });
 
-test('binary records are base64, and go to the partition in the path', async () => {
+test('binary records are base64-encoded and go to the partition in the path', async () => {
   const value = Buffer.from([0, 255, 1]).toString('base64');
   const body = JSON.stringify({ records: [{ value }] });
   const { json } = await http.ask('POST', '/topics/odd/partitions/0', { body, type: binaryRecords });
@@ -64,7 +64,7 @@ test('topics, partitions and brokers are described', async () => {
   assert.deepEqual((await http.ask('GET', '/topics/odd/partitions/0/offsets')).json, { beginning_offset: 0, end_offset: 1 });
 });
 
-test('what cannot be done is refused with the code of the REST proxy', async () => {
+test('invalid requests are rejected with the error codes of the REST Proxy', async () => {
   const send = (path: string, body: string, type = jsonRecords): Promise<string> => http.refusal('POST', path, { body, type });
   const good = '{"records":[{"value":1}]}';
   assert.equal(await send('/topics/none', good), '404 40401');

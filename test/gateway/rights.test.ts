@@ -36,7 +36,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-test('without a login nothing is told', async () => {
+test('unauthenticated requests are rejected with 401', async () => {
   for (const http of [HttpClient.of(cluster), HttpClient.of(cluster, 1, 'anna:wrong')]) {
     assert.equal(await http.refusal('GET', '/topics'), '401 401');
     assert.equal(await http.refusal('POST', '/topics/letters', record), '401 401');
@@ -44,13 +44,13 @@ test('without a login nothing is told', async () => {
   }
 });
 
-test('a caller sees, reads and writes what the access control lists allow', async () => {
+test('a caller can list, read and write the topics that its ACLs allow', async () => {
   assert.deepEqual((await anna.ask('GET', '/topics')).json, ['letters', 'orders']);
   assert.equal((await anna.ask('POST', '/topics/letters', record)).status, 200);
   assert.equal((await anna.ask('GET', '/topics/orders/partitions/0/records?offset=0')).status, 200);
 });
 
-test('everything else is refused with 403 and Kafka’s reason, the second time as the first', async () => {
+test('unauthorized requests are rejected with 403 and Kafka’s error, also when repeated', async () => {
   const { json } = await anna.ask('GET', '/v3/clusters');
   const { data } = json as { data: readonly { cluster_id: string }[] };
   const streamed = { body: '{"value":{"type":"JSON","data":1}}', type: plainJson };
@@ -70,7 +70,7 @@ test('everything else is refused with 403 and Kafka’s reason, the second time 
   assert.match(cluster.logs(), /anna/);
 });
 
-test('a stream that was cut off goes on only for who may read', async () => {
+test('resuming an event stream requires read permission', async () => {
   const [first] = await (async () => {
     for await (const event of anna.events('/topics/orders/events?from=earliest')) return [event];
     return [];
@@ -86,7 +86,7 @@ test('a stream that was cut off goes on only for who may read', async () => {
   assert.equal(await HttpClient.of(cluster, 2, 'anna:secret').refusal('GET', other), '403 40301');
 });
 
-test('a caller who writes more than the quota of the user is throttled', async () => {
+test('a caller that exceeds the produce quota of its user is throttled', async () => {
   const client = await cluster.client();
   const leader = cluster.broker(await client.leaderOf('letters', 0)).broker;
   const isThrottled = async (): Promise<boolean> => {
@@ -104,7 +104,7 @@ test('a caller who writes more than the quota of the user is throttled', async (
   assert.equal((await alterQuotas(client, { user: 'anna' }, { producer_byte_rate: null })).error, undefined);
 });
 
-test('consumers belong to their user, and to groups that the user may join', async () => {
+test('a consumer belongs to its user and requires the group ACL', async () => {
   const type = 'application/vnd.kafka.v2+json';
   const make = (group: string) => anna.ask('POST', `/consumers/${group}`, { body: '{"name":"a"}', type });
   assert.equal((await make('mine')).status, 200);

@@ -30,7 +30,7 @@ before(async () => {
 after(() => cluster.stop());
 
 for (const [format, { schema, value, wrong }] of Object.entries(values)) {
-  test(`${format}: a schema is registered with the first record, and later ones name its id`, async () => {
+  test(`${format}: the first request registers the schema, and later ones use its id`, async () => {
     const type = typeOf(format);
     const send = (path: string, body: string) => http.ask('POST', path, { body, type });
     const first = await send(`/topics/${format}`, `{"value_schema":${JSON.stringify(schema)},"records":[{"value":${value}}]}`);
@@ -54,7 +54,7 @@ for (const [format, { schema, value, wrong }] of Object.entries(values)) {
   });
 }
 
-test('what lacks a schema, or names a wrong one, is refused', async () => {
+test('a record with a missing, unknown or invalid schema is rejected', async () => {
   const refusal = (body: string): Promise<string> => http.refusal('POST', '/topics/avro', { body, type: typeOf('avro') });
   assert.equal(await refusal('{"records":[{"value":1}]}'), '422 42202');
   assert.equal(await refusal('{"value_schema_id":1,"records":[{"key":1,"value":1}]}'), '422 42201');
@@ -62,7 +62,7 @@ test('what lacks a schema, or names a wrong one, is refused', async () => {
   assert.match(await refusal('{"value_schema":"{}","records":[{"value":1}]}'), /^422 422/);
 });
 
-test('large data is converted beside the event loop, with the same result', async () => {
+test('large records are converted off the event loop, with the same result', async () => {
   const first = 9_007_199_254_740_993n;
   const list = Array.from({ length: 80_000 }, (_, i) => first + BigInt(i)).join(',');
   const schema = JSON.stringify('{"type":"array","items":"long"}');
@@ -76,7 +76,7 @@ test('large data is converted beside the event loop, with the same result', asyn
   assert.match(refused.text, /42203/);
 });
 
-test('a stream of records finds schemas by id, by text, and by the topic', async () => {
+test('a produce stream resolves schemas by id, by text and by subject', async () => {
   const clusters = (await http.ask('GET', '/v3/clusters')).json as { data: readonly { cluster_id: string }[] };
   const path = `/v3/clusters/${clusters.data[0]?.cluster_id}/topics/v3/records`;
   const send = async (value: object): Promise<Record<string, unknown>> => {

@@ -29,7 +29,7 @@ interface Answer {
   readonly value?: object;
 }
 
-test('each record of an open request is answered before the next one is sent', async () => {
+test('each record of a produce stream gets its response before the next is sent', async () => {
   const port = cluster.broker(2).broker?.registryPort ?? 0;
   const path = await recordsPath('letters');
   const sent = request({ host: '127.0.0.1', port, path, method: 'POST', headers: { 'content-type': plainJson } });
@@ -67,7 +67,7 @@ test('each record of an open request is answered before the next one is sent', a
   assert.equal(third?.value, null);
 });
 
-test('a thousand records in one request have their answers in order', async () => {
+test('a thousand records in one request get their responses in order', async () => {
   const body = Array.from({ length: 1_000 }, (_, i) => `{"partition_id":0,"value":{"type":"JSON","data":${i}}}`).join('');
   const { status, text } = await HttpClient.of(cluster).ask('POST', await recordsPath('odd'), { body, type: plainJson });
   const offsets = text
@@ -77,14 +77,14 @@ test('a thousand records in one request have their answers in order', async () =
   assert.deepEqual([status, offsets], [200, Array.from({ length: 1_000 }, (_, i) => i)]);
 });
 
-test('a stream of records that cannot begin is refused as a whole', async () => {
+test('a produce stream with a wrong cluster id or an empty body is rejected', async () => {
   const http = HttpClient.of(cluster);
   const send = async (path: string, body: string): Promise<string> => http.refusal('POST', path, { body, type: plainJson });
   assert.equal(await send('/v3/clusters/other/topics/letters/records', '{}'), '404 404');
   assert.equal(await send(await recordsPath('letters'), ''), '422 42206');
 });
 
-test('an event stream goes on at another broker when its own is killed, with nothing lost or twice', async () => {
+test('an event stream resumes on another broker after a kill, without loss or duplicates', async () => {
   const total = 3_000;
   const got: ServerEvent[] = [];
   const producing = (async () => {
@@ -125,7 +125,7 @@ test('an event stream goes on at another broker when its own is killed, with not
   await cluster.broker(3).start();
 });
 
-test('a stream without records says every ten seconds where it is, so that silence means a lost broker', async () => {
+test('an idle event stream sends its position every ten seconds as a heartbeat', async () => {
   const response = await HttpClient.of(cluster).open('GET', '/topics/letters/events');
   let text = '';
   for await (const chunk of response.setEncoding('utf8') as AsyncIterable<string>) {
@@ -136,7 +136,7 @@ test('a stream without records says every ten seconds where it is, so that silen
   assert.equal(first?.[1], second?.[1]);
 });
 
-test('events begin where the caller says, in the formats that it wants', async () => {
+test('an event stream starts at the requested position and uses the requested formats', async () => {
   await cluster.produce('odd', ['no json']);
   const take = async (path: string, count: number): Promise<ServerEvent['data'][]> => {
     const found: ServerEvent['data'][] = [];

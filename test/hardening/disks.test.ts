@@ -56,7 +56,7 @@ async function readAll(connection: RawConnection): Promise<string[]> {
 }
 
 test(
-  'B10: on a full disk producers are told to retry, consumers read on, and free space is enough to go on',
+  'B10: on a full disk producers get a retriable error, consumers keep reading, and freeing space resumes writes',
   { skip: whyNoMounts() },
   async () => {
     await onDisk(48, async (broker, mount) => {
@@ -124,7 +124,7 @@ function range(count: number): number[] {
 }
 
 test(
-  'a broker says that its disk has become read-only, and what was acknowledged is read after the repair',
+  'a broker reports a read-only disk, and acknowledged records are readable after the repair',
   {
     skip: whyNoMounts(),
   },

@@ -41,7 +41,7 @@ for (const [what, length] of [
   ['larger than socket.request.max.bytes', 104_857_601],
   ['2 GiB', 0x7fff_ffff],
 ] as const) {
-  test(`F4: a frame length that is ${what} ends the connection at once`, async () => {
+  test(`F4: a frame length that is ${what} closes the connection immediately`, async () => {
     const connection = await broker.open();
     connection.send(int32(length), Buffer.alloc(3));
     await connection.whenEnded(2_000);
@@ -49,7 +49,7 @@ for (const [what, length] of [
   });
 }
 
-test('F4: a request that comes byte by byte is answered', async () => {
+test('F4: a request that arrives byte by byte gets a response', async () => {
   const connection = await broker.open();
   for (const byte of apiVersionsFrame(5)) {
     connection.send(Uint8Array.of(byte));
@@ -61,7 +61,7 @@ test('F4: a request that comes byte by byte is answered', async () => {
   assert.equal(answer.errorCode, ErrorCode.NONE);
 });
 
-test('F4: 1,000 connections that announce 2 GiB, and 500 that announce 100 MiB, take at most 50 MiB', async () => {
+test('F4: 1,000 connections that announce 2 GiB, and 500 that announce 100 MiB, use at most 50 MiB', async () => {
   // Warm up first, so that one-time allocations and generated code are not counted.
   const warmUp = await Promise.all(Array.from({ length: 500 }, () => broker.open()));
   for (const connection of warmUp) connection.close();
@@ -82,7 +82,7 @@ test('F4: 1,000 connections that announce 2 GiB, and 500 that announce 100 MiB, 
   assert.ok(grownMiB <= 50, `the broker grew by ${grownMiB} MiB`);
 });
 
-test('F5: a header that is cut short, or has a client id longer than the frame, ends the connection', async () => {
+test('F5: a truncated header, or a client id longer than the frame, closes the connection', async () => {
   const header = headerBytes({ apiKey: ApiKey.ApiVersions, apiVersion: 0, correlationId: 1 });
   const lyingClientId = Buffer.concat([header.subarray(0, 8), Uint8Array.of(0x7f, 0xff)]);
   for (const bytes of [header.subarray(0, 8), header.subarray(0, 9), lyingClientId]) {
@@ -93,14 +93,14 @@ test('F5: a header that is cut short, or has a client id longer than the frame, 
   await broker.expectServing();
 });
 
-test('F5: an array that claims 2^31 − 1 elements in an empty frame ends the connection', async () => {
+test('F5: an array that declares 2^31 − 1 elements in an empty frame closes the connection', async () => {
   const connection = await broker.open();
   connection.send(frameOf(headerBytes({ apiKey: ApiKey.Metadata, apiVersion: 4, correlationId: 1 }), int32(0x7fff_ffff)));
   await connection.whenEnded(2_000);
   await broker.expectServing();
 });
 
-test('F5: a JoinGroup whose group id is 11,000 bytes of no text is refused, and no broker ends by it later (F10)', async () => {
+test('F5: a JoinGroup with an 11,000-byte invalid UTF-8 group id is rejected and cannot crash a broker (F10)', async () => {
   const text = (bytes: Uint8Array): Buffer => {
     const length = Buffer.alloc(2);
     length.writeInt16BE(bytes.length);
@@ -118,7 +118,7 @@ test('F5: a JoinGroup whose group id is 11,000 bytes of no text is refused, and 
   await broker.expectServing();
 });
 
-test('F7: an API key that nobody has ends the connection, and so does one that only brokers may use', async () => {
+test('F7: an unknown or broker-only API key closes the connection', async () => {
   const brokerOnly = [...apiDefinitions.values()].filter((one) => one.brokerOnly).map(({ key }) => key);
   assert.ok(brokerOnly.length >= 4);
   const neverOnThisPort = [4, 5, 6, 7, 27, 52, 53, 54, 58, 59, 62, 63, 67, 70, 82];
@@ -131,7 +131,7 @@ test('F7: an API key that nobody has ends the connection, and so does one that o
   await broker.expectServing();
 });
 
-test('F7: a version of a known API that is not served ends the connection', async () => {
+test('F7: an unsupported version of a known API closes the connection', async () => {
   for (const { key, maxVersion, minVersion, name } of apiDefinitions.values()) {
     if (key === ApiKey.ApiVersions) continue;
     for (const apiVersion of [maxVersion + 1, 32_767, -1, ...(minVersion > 0 ? [minVersion - 1] : [])]) {
@@ -144,7 +144,7 @@ test('F7: a version of a known API that is not served ends the connection', asyn
   await broker.expectServing();
 });
 
-test('F7: ApiVersions in an unknown version is answered in version 0 with what is served', async () => {
+test('F7: ApiVersions with an unknown version gets a version 0 response with the supported versions', async () => {
   const connection = await broker.open();
   connection.send(frameOf(headerBytes({ apiKey: ApiKey.ApiVersions, apiVersion: 99, correlationId: 77 }, true)));
   const frame = await connection.nextFrame();
@@ -156,14 +156,14 @@ test('F7: ApiVersions in an unknown version is answered in version 0 with what i
   assert.equal((await connection.request(request)).errorCode, ErrorCode.NONE);
 });
 
-test('ApiVersions with a software name that is not one is INVALID_REQUEST', async () => {
+test('ApiVersions with an invalid client software name fails with INVALID_REQUEST', async () => {
   const connection = await broker.open();
   const body = { clientSoftwareName: ' \u001b[2J', clientSoftwareVersion: '1' };
   const answer = await connection.request({ request: apiVersionsRequest, response: apiVersionsResponse, version: 3, body });
   assert.equal(answer.errorCode, ErrorCode.INVALID_REQUEST);
 });
 
-test('other protocols on the Kafka port end their connection', async () => {
+test('HTTP and TLS on a plaintext Kafka port close the connection', async () => {
   const hello = Buffer.from('160301020001000001fc0303', 'hex');
   for (const bytes of [
     Buffer.from('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n'),
@@ -178,7 +178,7 @@ test('other protocols on the Kafka port end their connection', async () => {
   await broker.expectServing();
 });
 
-test('F8: pipelined requests are answered in the order in which they came, also behind one that waits', async () => {
+test('F8: pipelined requests get their responses in order, even behind a delayed fetch', async () => {
   const connection = await broker.open();
   const waiting = {
     maxWaitMs: 300,
@@ -207,7 +207,7 @@ test('F8: pipelined requests are answered in the order in which they came, also 
   );
 });
 
-test('F8: what was asked before a malformed request is answered, then the connection ends', async () => {
+test('F8: requests before a malformed one get responses, and then the connection is closed', async () => {
   const connection = await broker.open();
   const garbage = frameOf(headerBytes({ apiKey: ApiKey.Metadata, apiVersion: 4, correlationId: 3 }), int32(-7));
   connection.send(Buffer.concat([apiVersionsFrame(1), apiVersionsFrame(2), garbage, apiVersionsFrame(4)]));
@@ -216,14 +216,14 @@ test('F8: what was asked before a malformed request is answered, then the connec
   assert.equal(await connection.nextFrame(), null);
 });
 
-test('10,000 requests in one burst on one connection are all answered in order', async () => {
+test('a burst of 10,000 requests on one connection gets all responses in order', async () => {
   const connection = await broker.open();
   const frames = Array.from({ length: 10_000 }, (_, i) => apiVersionsFrame(i));
   connection.send(Buffer.concat(frames));
   for (let i = 0; i < frames.length; i++) assert.equal((await connection.nextFrame())?.readInt32BE(0), i);
 });
 
-test('client ids of 1 MB, with control characters or called __proto__ are served or refused', async () => {
+test('client ids with control characters or named __proto__ are accepted, and one of 1 MB is rejected', async () => {
   for (const clientId of ['__proto__', 'constructor', 'line\nbreak\u001b[2J\u0000', 'é'.repeat(1_000), '']) {
     const connection = await broker.open();
     const body = { topics: [], allowAutoTopicCreation: false };

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fuzzLive } from './fuzz-live.ts';
 
-test('F4, F5, F7, F9: a live broker withstands mutated requests and serves right answers among them', async (context) => {
+test('F4, F5, F7, F9: a live broker survives mutated requests and keeps serving valid ones', async (context) => {
   const count = Number(process.env['FUZZ_LIVE_COUNT'] ?? 5_000);
   const seed = Number(process.env['FUZZ_SEED'] ?? 20_260_101);
   const result = await fuzzLive({ count, seed });

@@ -74,18 +74,18 @@ async function join(client: RawConnection, groupId: string, memberId = ''): Prom
   return joinedAs;
 }
 
-test('a fetch at the end of a partition', async () => {
+test('a Fetch waiting at the log end is cancelled on disconnect', async () => {
   const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }];
   const body = { maxWaitMs: longest, minBytes: longest, topics: [{ topic: 'steady', partitions }] };
   await expectEndWith(await broker.open(), fetchRequest, [12, body]);
 });
 
-test('a JoinGroup that waits for another member, which does not come', async () => {
+test('a JoinGroup waiting for another member is cancelled on disconnect', async () => {
   await join(await broker.open(), 'joined');
   await expectEndWith(await broker.open(), joinGroupRequest, [2, member('joined')]);
 });
 
-test('a SyncGroup that waits for the assignment of the leader', async () => {
+test('a SyncGroup waiting for the group leader is cancelled on disconnect', async () => {
   const [leader, follower] = [await broker.open(), await broker.open()];
   const leaderId = await join(leader, 'synced');
   const joining = join(follower, 'synced');
@@ -108,7 +108,7 @@ async function beginQueue(client: RawConnection): Promise<void> {
   });
 }
 
-test('a ShareFetch in a session that another connection has opened', async () => {
+test('a ShareFetch in a session opened by another connection is cancelled on disconnect', async () => {
   const [opener, other] = [await broker.open(), await broker.open()];
   await beginQueue(opener);
   const [topic] = (await metadata(opener, ['steady'])).topics;
@@ -124,7 +124,7 @@ test('a ShareFetch in a session that another connection has opened', async () =>
   await expectEndWith(other, shareFetchRequest, [1, fetchOf(1, longest)]);
 });
 
-test('a question about a partition that does not exist is answered at once', async () => {
+test('DescribeShareGroupOffsets for an unknown partition returns immediately', async () => {
   const client = await broker.open();
   const answer = await client.request({
     ...{ request: describeShareGroupOffsetsRequest, response: describeShareGroupOffsetsResponse, version: 1, timeoutMs: 10_000 },

@@ -21,7 +21,7 @@ async function stableEnd(client: Cluster): Promise<number | undefined> {
   return (await listOffsets(client, [query], { isolationLevel: 'read_committed' }))[0]?.offset;
 }
 
-test('C5, C7: a batch that no coordinator knows of is refused; unchecked, it hangs until an operator ends it', async (t) => {
+test('C5, C7: a batch unknown to the coordinator is rejected, and without verification it hangs until aborted', async (t) => {
   const cluster = await startCluster({ topics: ['orders'], config: { 'transaction.state.log.num.partitions': '1' } });
   t.after(() => cluster.stop());
   const client = await cluster.client();

@@ -41,7 +41,7 @@ function post(path: string, body: string, length = body.length): string {
   return `POST ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: ${jsonRecords}\r\ncontent-length: ${length}\r\n\r\n${body}`;
 }
 
-test('bodies that are made to take long are answered soon, while others are served', async () => {
+test('pathological JSON bodies are handled quickly and do not block other clients', async () => {
   const list = (item: string, count: number): string => `[${Array.from({ length: count }, () => item).join(',')}]`;
   const values = [
     list('[]', 300_000),
@@ -63,7 +63,7 @@ test('bodies that are made to take long are answered soon, while others are serv
   assert.equal(await http.refusal('POST', '/topics/small', { body: large, type: jsonRecords }), '413 413');
 });
 
-test('clients that hang up in the middle leave nothing behind', async () => {
+test('clients that disconnect mid-request leak no file descriptors', async () => {
   await http.ask('GET', '/topics');
   await broker.expectServing();
   const before = openFiles();
@@ -88,7 +88,7 @@ test('clients that hang up in the middle leave nothing behind', async () => {
   await expectNothingLeft(before + 5);
 });
 
-test('event streams that nobody reads hold no more than what was fetched last', async (context) => {
+test('event streams that are never read buffer only their latest fetch', async (context) => {
   const client = await Cluster.connect({ bootstrapServers: `127.0.0.1:${broker.port}` });
   const producer = new Producer(client);
   const value = `"${'x'.repeat(10_000)}"`;
@@ -112,7 +112,7 @@ test('event streams that nobody reads hold no more than what was fetched last', 
   await broker.expectServing();
 });
 
-test('records that inflate to eighty megabytes do not reach the event loop', async () => {
+test('records that decompress to 80 MiB do not block the event loop', async () => {
   const client = await Cluster.connect({ bootstrapServers: `127.0.0.1:${broker.port}`, codecs: nodeCodecs });
   const limits = { batchSizeBytes: 200 * mebibyte, maxRequestSizeBytes: 200 * mebibyte, bufferBytes: 400 * mebibyte };
   const producer = new Producer(client, { compression: 'gzip', lingerMs: 50, ...limits });

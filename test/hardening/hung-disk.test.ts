@@ -18,7 +18,7 @@ import { RawConnection } from './raw-connection.ts';
 /** An odd count, so that the next partition is created on the healthy disk. */
 const partitions = 41;
 
-test('a disk that hangs holds up neither reads from other disks nor new topics', { skip: whyNoLibraries() }, async () => {
+test('a hung disk blocks neither reads from other disks nor new topics', { skip: whyNoLibraries() }, async () => {
   const base = mkdtempSync(join(tmpdir(), 'jackdaw-hung-disk-'));
   const [port = 0, controllerPort = 0] = await freePorts(2);
   const dataDir = join(base, 'broker', 'data');
@@ -46,7 +46,7 @@ test('a disk that hangs holds up neither reads from other disks nor new topics',
   }
 });
 
-test('a broker whose log lines find no room goes on', { skip: process.platform !== 'linux' && 'no /dev/full' }, async () => {
+test('a broker survives a full log output device', { skip: process.platform !== 'linux' && 'no /dev/full' }, async () => {
   const base = mkdtempSync(join(tmpdir(), 'jackdaw-full-log-'));
   const [port = 0, controllerPort = 0] = await freePorts(2);
   const full = openSync('/dev/full', 'w');

@@ -20,7 +20,7 @@ async function open(count: number): Promise<void> {
   }
 }
 
-test('F11: 400 idle connections take less than 40 MiB, and others are served', async () => {
+test('F11: 400 idle connections use less than 40 MiB, and other clients are served', async () => {
   // Warm up first, so that one-time allocations and generated code are not counted.
   await open(100);
   const before = broker.process.residentBytes;
@@ -30,7 +30,7 @@ test('F11: 400 idle connections take less than 40 MiB, and others are served', a
   await broker.expectServing();
 });
 
-test('F11: beyond max.connections a new client is turned away, and those that are in go on', async () => {
+test('F11: connections beyond max.connections are rejected and logged', async () => {
   await assert.rejects(open(300));
   for (const endMs = performance.now() + 10_000; !broker.process.output.includes('max.connections=600 reached');) {
     assert.ok(performance.now() < endMs, 'the log says why');

@@ -70,7 +70,7 @@ async function readAll(port: number, partition: number): Promise<string[]> {
 
 const partitions = [0, 1, 2, 3];
 
-test('B9: one of two disks fails, and the broker serves on with the other', { skip: whyNoLibraries() }, () =>
+test('B9: a broker keeps serving from one disk after the other fails', { skip: whyNoLibraries() }, () =>
   withTwoDisks(async (disks) => {
     const broker = await disks.start();
     await createTopic(broker.port, 'orders', { partitions: partitions.length });
@@ -130,7 +130,7 @@ async function writeOn(broker: BrokerProcess, acknowledged: string[], round: num
   }
 }
 
-test('F13: SIGKILL at any time of a move leaves one log with all that was acknowledged', { skip: whyNoLibraries() }, () =>
+test('F13: SIGKILL during a move leaves one log with all acknowledged records', { skip: whyNoLibraries() }, () =>
   withTwoDisks(async (disks) => {
     // Slow down fsync, so that kills fall between the steps of a move.
     disks.misbehave([{ call: 'sync', delayMs: [5, 40] }]);

@@ -150,7 +150,7 @@ function claimed(count: number): () => Uint8Array {
 }
 
 for (const { what, expected, records, version = 9 } of damages) {
-  test(`F6: a batch with ${what} is refused with error ${expected}, and nothing is appended`, async () => {
+  test(`F6: a batch with ${what} is rejected with error ${expected}, and nothing is appended`, async () => {
     const connection = await broker.open();
     const outcome = await produce(connection, { topic: 'damaged', records: records(), version });
     assert.equal(outcome.errorCode, expected, outcome.errorMessage ?? '');
@@ -160,14 +160,14 @@ for (const { what, expected, records, version = 9 } of damages) {
   });
 }
 
-test('F6: the bad partitions of a request are refused and its good ones appended', async () => {
+test('F6: producing to an unknown partition fails, and other partitions still work', async () => {
   const connection = await broker.open();
   const bad = await produce(connection, { topic: 'damaged', partition: 99, records: batchOf('x') });
   assert.equal(bad.errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   await broker.expectServing();
 });
 
-test('a record without a key on a compacted topic is INVALID_RECORD, and the answer names it', async () => {
+test('a record without a key on a compacted topic is INVALID_RECORD, with its index in the response', async () => {
   await createTopic(broker.port, 'compacted', { configs: { 'cleanup.policy': 'compact' } });
   const connection = await broker.open();
   const outcome = await produce(connection, { topic: 'compacted', records: batchOf('x') });
@@ -184,7 +184,7 @@ for (const [name, codec] of [
   ['lz4', 3],
   ['zstd', 4],
 ] as const) {
-  test(`F6: a ${name} bomb is refused with MESSAGE_TOO_LARGE within bounds of memory and time`, async () => {
+  test(`F6: a ${name} bomb is rejected with MESSAGE_TOO_LARGE within memory and time limits`, async () => {
     const connection = await broker.open();
     const bomb = withCompressed(codec, bombOf(codec));
     const before = broker.process.residentBytes;
@@ -204,7 +204,7 @@ for (const [name, codec] of [
   });
 }
 
-test('an idempotent batch that comes again has the offset of the first time, and its largest timestamp', async () => {
+test('a duplicate idempotent batch returns the original offset and its max timestamp', async () => {
   const connection = await broker.open();
   const records = [1_000, 3_000, 2_000].map((timestamp) => ({ key: null, value: new Uint8Array(1), timestamp }));
   const batch = (): Uint8Array => encodeBatch({ records, producerId: 99, producerEpoch: 0, baseSequence: 0 });

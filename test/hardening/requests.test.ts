@@ -82,7 +82,7 @@ for (const name of invalidNames) {
 }
 
 for (const name of ['__proto__', 'constructor', 'toString', 'CON', '-', 'x'.repeat(249), '__metrics']) {
-  test(`a topic may be called ${name.slice(0, 20)}, is written, read and deleted like any other`, async () => {
+  test(`a topic named ${name.slice(0, 20)} is written, read and deleted like any other`, async () => {
     assert.equal(await creationError({ name }), 'NONE');
     const connection = await broker.open();
     const deadline = performance.now() + 10_000;
@@ -131,7 +131,7 @@ for (const [what, topic, expected] of [
     'INVALID_REPLICA_ASSIGNMENT',
   ],
 ] as const) {
-  test(`a topic with ${what} is ${expected}, also when only validated`, async () => {
+  test(`a topic with ${what} is ${expected}, even with validateOnly`, async () => {
     assert.equal(await creationError(topic), expected);
     assert.equal(await creationError(topic, { validateOnly: true }), expected);
     const connection = await broker.open();
@@ -151,7 +151,7 @@ test('a topic that is named twice in one request is INVALID_REQUEST', async () =
   );
 });
 
-test('partitions cannot be taken away, nor raised to 10 million', async () => {
+test('the partition count cannot be reduced, or raised to 10 million', async () => {
   const connection = await broker.open();
   const request = { request: createPartitionsRequest, response: createPartitionsResponse, version: 3 };
   for (const [name, count, expected] of [
@@ -168,7 +168,7 @@ test('partitions cannot be taken away, nor raised to 10 million', async () => {
   assert.equal((await metadata(connection, ['victim'])).topics[0]?.partitions.length, 1);
 });
 
-test('unknown and wrongly typed configurations are INVALID_CONFIG and change nothing', async () => {
+test('unknown configs and invalid values are INVALID_CONFIG and change nothing', async () => {
   const connection = await broker.open();
   const incremental = { request: incrementalAlterConfigsRequest, response: incrementalAlterConfigsResponse, version: 1 };
   const whole = { request: alterConfigsRequest, response: alterConfigsResponse, version: 2 };
@@ -193,7 +193,7 @@ test('unknown and wrongly typed configurations are INVALID_CONFIG and change not
   }
 });
 
-test('an unknown resource type, operation or resource of a configuration change is refused', async () => {
+test('a config change with an unknown resource type, operation or resource is rejected', async () => {
   const connection = await broker.open();
   const request = { request: incrementalAlterConfigsRequest, response: incrementalAlterConfigsResponse, version: 1 };
   const cases = [
@@ -214,7 +214,7 @@ test('an unknown resource type, operation or resource of a configuration change 
   await broker.expectServing();
 });
 
-test('a fetch or an offset look-up that poses as a broker ends its connection', async () => {
+test('a Fetch or ListOffsets that impersonates a broker closes its connection', async () => {
   const topics = [
     {
       topic: 'victim',
@@ -246,7 +246,7 @@ test('a fetch or an offset look-up that poses as a broker ends its connection', 
   await broker.expectServing();
 });
 
-test('clients may neither write __consumer_offsets nor create __cluster_metadata, whoever they say they are', async () => {
+test('clients can neither write to __consumer_offsets nor create __cluster_metadata', async () => {
   const connection = await broker.open();
   await coordinatorReady(connection);
   const outcome = await produce(connection, { topic: '__consumer_offsets', records: batchOf('x', { key: 'k' }) });
@@ -254,7 +254,7 @@ test('clients may neither write __consumer_offsets nor create __cluster_metadata
   assert.equal(await creationError({ name: '__cluster_metadata' }), 'INVALID_REQUEST');
 });
 
-test('acks of 2 is INVALID_REQUIRED_ACKS, a negative partition is unknown', async () => {
+test('acks=2 is INVALID_REQUIRED_ACKS, and a negative partition is unknown', async () => {
   const connection = await broker.open();
   const acks = await produce(connection, { topic: 'victim', records: batchOf('x'), acks: 2 });
   assert.equal(errorName(acks.errorCode), 'INVALID_REQUIRED_ACKS');
@@ -262,7 +262,7 @@ test('acks of 2 is INVALID_REQUIRED_ACKS, a negative partition is unknown', asyn
   assert.equal(errorName(negative.errorCode), 'UNKNOWN_TOPIC_OR_PARTITION');
 });
 
-test('offsets that cannot be are OFFSET_OUT_OF_RANGE, and a fetch with edge values is answered', async () => {
+test('invalid fetch offsets are OFFSET_OUT_OF_RANGE, and negative fetch limits are tolerated', async () => {
   const connection = await broker.open();
   for (const offset of [-1, -2, 1_000_000, 2 ** 53 - 1]) {
     const outcome = await fetch(connection, { topic: 'victim', offset });
@@ -273,7 +273,7 @@ test('offsets that cannot be are OFFSET_OUT_OF_RANGE, and a fetch with edge valu
   assert.equal(answer.errorCode, ErrorCode.NONE);
 });
 
-test('a fetch of at most 0 bytes still gets the first batch, for else its consumer would never move', async () => {
+test('a fetch with maxBytes 0 still returns the first batch, so that the consumer makes progress', async () => {
   const connection = await broker.open();
   assert.equal((await produce(connection, { topic: 'steady', records: batchOf('first') })).errorCode, ErrorCode.NONE);
   const outcome = await fetch(connection, { topic: 'steady', offset: 0, maxBytes: 0, maxWaitMs: 200 });
@@ -281,32 +281,28 @@ test('a fetch of at most 0 bytes still gets the first batch, for else its consum
   assert.ok((outcome.records?.length ?? 0) > 0, 'a batch');
 });
 
-test(
-  'a fetch that is cut short does not wait for more: minBytes is beyond what one read gives',
-  { timeout: 60_000 },
-  async () => {
-    const connection = await broker.open();
-    for (const value of ['one', 'two', 'three']) await produce(connection, { topic: 'steady', records: batchOf(value) });
-    const outcome = await fetch(connection, {
-      topic: 'steady',
-      offset: 0,
-      minBytes: 1_000_000,
-      maxBytes: 100,
-      maxWaitMs: 300_000,
-    });
-    assert.equal(outcome.errorCode, ErrorCode.NONE);
-    assert.ok((outcome.records?.length ?? 0) > 0, 'a batch');
-    // Only the last batch remains, and it alone exceeds maxBytes.
-    const { baseOffset } = await produce(connection, { topic: 'steady', records: batchOf('four') });
-    const last = { topic: 'steady', offset: Number(baseOffset), maxBytes: 10 };
-    const whole = await fetch(connection, { ...last, minBytes: 1_000_000, maxWaitMs: 300_000 });
-    assert.ok((whole.records?.length ?? 0) > 10, 'a batch');
-    const waiting = fetch(connection, { topic: 'steady', offset: 0, minBytes: 1_000_000, maxWaitMs: 300 });
-    assert.ok(((await waiting).records?.length ?? 0) > 100, 'all of it, when the time is over');
-  },
-);
+test('a fetch that is limited by maxBytes does not wait for a larger minBytes', { timeout: 60_000 }, async () => {
+  const connection = await broker.open();
+  for (const value of ['one', 'two', 'three']) await produce(connection, { topic: 'steady', records: batchOf(value) });
+  const outcome = await fetch(connection, {
+    topic: 'steady',
+    offset: 0,
+    minBytes: 1_000_000,
+    maxBytes: 100,
+    maxWaitMs: 300_000,
+  });
+  assert.equal(outcome.errorCode, ErrorCode.NONE);
+  assert.ok((outcome.records?.length ?? 0) > 0, 'a batch');
+  // Only the last batch remains, and it alone exceeds maxBytes.
+  const { baseOffset } = await produce(connection, { topic: 'steady', records: batchOf('four') });
+  const last = { topic: 'steady', offset: Number(baseOffset), maxBytes: 10 };
+  const whole = await fetch(connection, { ...last, minBytes: 1_000_000, maxWaitMs: 300_000 });
+  assert.ok((whole.records?.length ?? 0) > 10, 'a batch');
+  const waiting = fetch(connection, { topic: 'steady', offset: 0, minBytes: 1_000_000, maxWaitMs: 300 });
+  assert.ok(((await waiting).records?.length ?? 0) > 100, 'all of it, when the time is over');
+});
 
-test('a topic id in Metadata v10 is INVALID_REQUEST: that version has no way to answer an unknown one', async () => {
+test('a topic id in Metadata v10 is INVALID_REQUEST, because that version cannot report an unknown id', async () => {
   const connection = await broker.open();
   for (const version of [10, 11]) {
     const body = { topics: [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', name: 'victim' }], allowAutoTopicCreation: false };
@@ -315,7 +311,7 @@ test('a topic id in Metadata v10 is INVALID_REQUEST: that version has no way to 
   }
 });
 
-test('a small request cannot ask for an answer thousands of times its size', async () => {
+test('a small request cannot trigger a response thousands of times its size', async () => {
   const connection = await broker.open();
   const before = broker.process.residentBytes;
   const names = Array.from({ length: 200_000 }, () => ({ name: 'victim' }));
@@ -353,7 +349,7 @@ async function coordinatorReady(connection: RawConnection): Promise<void> {
   }
 }
 
-test('groups: empty names, edge timeouts and strange generations have their errors', async () => {
+test('empty group ids, extreme timeouts and invalid generations get the right errors', async () => {
   const connection = await broker.open();
   await coordinatorReady(connection);
   const join = { request: joinGroupRequest, response: joinGroupResponse, version: 3 };

@@ -26,7 +26,7 @@ for (const [event, brokers] of [
   ['a leader change', 3],
   ['a broker restart', 1],
 ] as const) {
-  test(`${event} keeps the deliveries that ended, and forgets the one in progress`, async (t) => {
+  test(`${event} keeps the count of completed deliveries, but not the one in progress`, async (t) => {
     const cluster = await startCluster({ brokers, topics: { jobs: { partitions: 1 } } });
     t.after(() => cluster.stop());
     const client = await cluster.client();

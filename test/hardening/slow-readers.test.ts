@@ -19,7 +19,7 @@ function fetchFrame(correlationId: number, maxWaitMs = 0, fetchOffset = 0): Uint
   return Buffer.concat(encodeRequestFrame({ schema: fetchRequest, header, body }));
 }
 
-test('F3: 100 stalled consumers, each with many large fetches, keep memory flat, and others are served', async (context) => {
+test('F3: 100 stalled consumers with many large fetches use bounded memory, and others are served', async (context) => {
   const writer = await broker.open();
   for (let i = 0; i < 24; i++) {
     const outcome = await produce(writer, { topic: 'large', records: batchOf('x'.repeat(900_000)) });
@@ -45,7 +45,7 @@ test('F3: 100 stalled consumers, each with many large fetches, keep memory flat,
   await broker.expectServing();
 });
 
-test('a stalled consumer behind a malformed request does not hold its socket for ever', async () => {
+test('the socket of a stalled consumer is eventually closed after a malformed request', async () => {
   const before = await settledSockets();
   const stalled = await Promise.all(Array.from({ length: 20 }, () => broker.open()));
   for (const connection of stalled) {
@@ -61,14 +61,14 @@ test('a stalled consumer behind a malformed request does not hold its socket for
   }
 });
 
-test('F4: a connection that says nothing, or a part of a request, is ended after connections.max.idle.ms', async () => {
+test('F4: a connection that is silent or sends a partial request is closed after connections.max.idle.ms', async () => {
   const silent = await broker.open();
   const half = await broker.open();
   half.send(fetchFrame(1).subarray(0, 9));
   await Promise.all([silent.whenEnded(15_000), half.whenEnded(15_000)]);
 });
 
-test('waiting fetches of clients that are gone are not kept', async () => {
+test('delayed fetches of disconnected clients are released', async () => {
   let before = 0;
   for (let round = 0; round < 30; round++) {
     // Take the baseline once the heap has reached its steady state.

@@ -43,7 +43,7 @@ async function formatted(change: Partial<ProcessOptions> = {}): Promise<ProcessO
   return options;
 }
 
-test('a directory of another node is refused with both ids, and is not changed', async () => {
+test('a directory of another node is rejected with both node ids, and is not changed', async () => {
   const options = await formatted();
   const before = readFileSync(join(options.dataDir, 'meta.properties'), 'utf8');
   const { output } = await failedStart({ ...options, nodeId: 2 });
@@ -52,7 +52,7 @@ test('a directory of another node is refused with both ids, and is not changed',
   assert.equal(readFileSync(join(options.dataDir, 'meta.properties'), 'utf8'), before);
 });
 
-test('a directory of another cluster is refused with both cluster ids, and is not changed', async () => {
+test('a directory of another cluster is rejected with both cluster ids, and is not changed', async () => {
   const options = await formatted({ settings: ['cluster.id=ours'] });
   const before = readFileSync(join(options.dataDir, 'meta.properties'), 'utf8');
   const { output } = await failedStart({ ...options, settings: ['cluster.id=theirs'] });
@@ -61,7 +61,7 @@ test('a directory of another cluster is refused with both cluster ids, and is no
   assert.equal(readFileSync(join(options.dataDir, 'meta.properties'), 'utf8'), before);
 });
 
-test('B16: a cluster.id that is damaged is refused with the path and both ids, for the metadata knows better', async () => {
+test('B16: a cluster.id that contradicts the metadata is rejected with the path and both ids', async () => {
   const options = await formatted();
   const file = join(options.dataDir, 'meta.properties');
   const before = readFileSync(file, 'utf8');
@@ -73,14 +73,14 @@ test('B16: a cluster.id that is damaged is refused with the path and both ids, f
   assert.match(output, /^hint: .*empty directory/m);
 });
 
-test('a meta.properties that cannot be read is refused with its path', async () => {
+test('an unparsable meta.properties is rejected with its path', async () => {
   const options = await formatted();
   writeFileSync(join(options.dataDir, 'meta.properties'), Buffer.from([0, 255, 13, 10, 61, 61]));
   const { output } = await failedStart(options);
   assert.match(output, /meta\.properties/);
 });
 
-test('a second process on the same directory is refused, and the first one serves on', async () => {
+test('a second process on the same directory is rejected, and the first keeps serving', async () => {
   const options = await place();
   const first = await BrokerProcess.start(options);
   try {
@@ -94,7 +94,7 @@ test('a second process on the same directory is refused, and the first one serve
   }
 });
 
-test('a directory whose owner was killed is taken over', async () => {
+test('a directory locked by a killed process can be reused', async () => {
   const options = await place();
   await (await BrokerProcess.start(options)).kill();
   const second = await BrokerProcess.start(options);
@@ -103,7 +103,7 @@ test('a directory whose owner was killed is taken over', async () => {
 
 const ports = { Kafka: 'port', gRPC: 'controllerPort', admin: 'admin' } as const;
 for (const [name, which] of Object.entries(ports)) {
-  test(`a ${name} port in use is refused with the port`, async () => {
+  test(`a ${name} port that is in use fails startup with the port number`, async () => {
     const server = createServer();
     const options = await place();
     const [free = 0] = await freePorts(1);
@@ -132,7 +132,7 @@ for (const [name, which] of Object.entries(ports)) {
   });
 }
 
-test('a data directory that is a file, or below one, is refused with its path', async () => {
+test('a data directory that is a file, or under one, is rejected with its path', async () => {
   const file = join(directory, 'a-file');
   writeFileSync(file, 'x');
   for (const dataDir of [file, join(file, 'data')]) {
@@ -141,7 +141,7 @@ test('a data directory that is a file, or below one, is refused with its path', 
   }
 });
 
-test('a read-only disk is refused with its path', { skip: whyNoMounts() }, async () => {
+test('a read-only disk fails startup with its path', { skip: whyNoMounts() }, async () => {
   const mount = mountTmpfs(16);
   try {
     mount.remount('ro');
@@ -153,7 +153,7 @@ test('a read-only disk is refused with its path', { skip: whyNoMounts() }, async
   }
 });
 
-test('a formatted directory on a disk that became read-only is refused with its path', { skip: whyNoMounts() }, async () => {
+test('a formatted directory on a read-only disk fails startup with its path', { skip: whyNoMounts() }, async () => {
   const mount = mountTmpfs(64);
   try {
     const options = await formatted({ dataDir: join(mount.path, 'data') });
@@ -165,7 +165,7 @@ test('a formatted directory on a disk that became read-only is refused with its 
   }
 });
 
-test('a full disk is refused at the start with its path', { skip: whyNoMounts() }, async () => {
+test('a full disk fails startup with its path', { skip: whyNoMounts() }, async () => {
   const mount = mountTmpfs(1);
   try {
     mount.fill();
@@ -176,7 +176,7 @@ test('a full disk is refused at the start with its path', { skip: whyNoMounts() 
   }
 });
 
-test('every mistake of a configuration is told at once, with key and value', async () => {
+test('all config errors are reported together, with their keys and values', async () => {
   const settings = ['num.partitions=many', 'log.retention.hour=1', 'listeners=WHAT'];
   const { output, code } = await failedStart(await place({ settings }));
   assert.equal(code, 2);

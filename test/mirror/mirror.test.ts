@@ -15,7 +15,7 @@ import {
 } from '@jackdaw/client';
 import { endOf, isCopied, mirror, openAgain, recordsOf, twoClusters, until } from './two-clusters.ts';
 
-test('a topic is copied with offsets, transactions and groups, and clients go on with it once it is open', async (context) => {
+test('a topic is mirrored with its offsets, transactions and groups, and clients continue after promotion', async (context) => {
   const { source, target, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1, configs: { 'retention.ms': '777000' } }]);
   await source.produce('orders', ['one', 'two']);
@@ -56,7 +56,7 @@ test('a topic is copied with offsets, transactions and groups, and clients go on
   assert.equal(after.length, before.length + 1);
 });
 
-test('a group that first commits while a broker is down here does not hold up the end of the copy', async (context) => {
+test('a group whose first commit comes while a target broker is down does not block promotion', async (context) => {
   const { source, target, from, to } = await twoClusters(context, { 'offsets.topic.replication.factor': 3 });
   // Each target broker leads one partition, so the one that stops must first hand over leadership.
   await createTopics(from, [{ name: 'orders', partitions: 3 }]);
@@ -69,7 +69,7 @@ test('a group that first commits while a broker is down here does not hold up th
   assert.equal(committed?.metadata, 'begun');
 });
 
-test('a transaction that is open when the source is given up is aborted, and holds up nobody', async (context) => {
+test('a forced promotion aborts a transaction that is still open', async (context) => {
   const { source, to, target, from } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   const transactional = await TransactionalProducer.open(from, { transactionalId: 'billing' });
@@ -103,7 +103,7 @@ test('a promotion waits for the marker of a transaction that is about to end', a
   assert.equal((await recordsOf(to, 'orders')).length, 1);
 });
 
-test('a copy goes on when the brokers that make it are killed, and has each record once', async (context) => {
+test('mirroring resumes without duplicates when target brokers are killed', async (context) => {
   const { source, target, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
@@ -133,7 +133,7 @@ test('a copy goes on when the brokers that make it are killed, and has each reco
   );
 });
 
-test('topics open with all records although brokers die while they are promoted', async (context) => {
+test('promoted topics have all records even if brokers are killed during promotion', async (context) => {
   const { source, target, from, to } = await twoClusters(context);
   const topics = ['a', 'b', 'c'];
   await createTopics(

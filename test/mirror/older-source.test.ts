@@ -14,7 +14,7 @@ import {
 import { asKafka11 } from './older-source.ts';
 import { endOf, isCopied, mirror, openAgain, recordsOf, twoClusters, until } from './two-clusters.ts';
 
-test('records, transactions, settings and groups come from a Kafka 1.1', async (context) => {
+test('records, transactions, configs and groups are mirrored from Kafka 1.1', async (context) => {
   const { source, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1, configs: { 'retention.ms': '86400000' } }]);
   await source.produce('orders', ['one', 'two']);
@@ -38,7 +38,7 @@ test('records, transactions, settings and groups come from a Kafka 1.1', async (
   );
 });
 
-test('a topic without an id that was created again while nobody looked is not taken for the old one', async (context) => {
+test('a topic without an id that was recreated during a pause is detected as different', async (context) => {
   const { source, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await source.produce('orders', ['old one']);

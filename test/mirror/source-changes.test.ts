@@ -19,7 +19,7 @@ import { endOf, isCopied, mirror, openAgain, recordsOf, twoClusters, until } fro
 
 const problemOf = async (cluster: Cluster): Promise<string> => (await mirroredPartitions(cluster))[0]?.problem ?? '';
 
-test('partitions that the source adds are added and copied', async (context) => {
+test('partitions added at the source are created and mirrored', async (context) => {
   const { source, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await source.produce('orders', ['one']);
@@ -33,7 +33,7 @@ test('partitions that the source adds are added and copied', async (context) => 
   assert.equal((await to.fetchMetadata(['orders'])).topics[0]?.partitions.length, 3);
 });
 
-test('a topic that was created again at the source is not mixed with the copy of the old one', async (context) => {
+test('a topic recreated at the source is not mixed with the mirror of the old one', async (context) => {
   const { source, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await source.produce('orders', ['old one', 'old two']);
@@ -51,7 +51,7 @@ test('a topic that was created again at the source is not mixed with the copy of
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
 });
 
-test('records that the source has deleted before they were copied leave no offset out and none wrong', async (context) => {
+test('records deleted at the source before they are mirrored do not disturb the offsets', async (context) => {
   const { source, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await source.produce('orders', ['0', '1', '2']);
@@ -74,7 +74,7 @@ test('records that the source has deleted before they were copied leave no offse
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
 });
 
-test('records that the source loses by an unclean election stay here, and the copy says why it has stopped', async (context) => {
+test('records that the source loses in an unclean election are kept, and the mirror reports why it stopped', async (context) => {
   const [source, target] = await Promise.all([startCluster({ brokers: 3 }), startCluster()]);
   context.after(() => Promise.all([source.stop(), target.stop()]));
   const [from, to] = [await source.client(), await target.client()];
@@ -99,7 +99,7 @@ test('records that the source loses by an unclean election stay here, and the co
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
 });
 
-test('a mirror that still copies a topic cannot be removed, and no topic can name one that is not there', async (context) => {
+test('a mirror with topics cannot be removed, and a topic cannot name an unknown mirror', async (context) => {
   const { source, from, to } = await twoClusters(context);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
@@ -112,7 +112,7 @@ test('a mirror that still copies a topic cannot be removed, and no topic can nam
   assert.match(created?.error?.message ?? '', /no mirror none/);
 });
 
-test('a topic that cannot be created here holds up no other, and groups get their last offsets', async (context) => {
+test('a topic that cannot be created does not block others, and groups get their final offsets', async (context) => {
   const { source, from, to } = await twoClusters(context);
   await createTopics(to, [{ name: 'a_b', partitions: 1 }]);
   // These names collide in Kafka's metrics, so only one of them may exist in a cluster.

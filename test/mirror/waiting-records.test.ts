@@ -28,7 +28,7 @@ const after = (delay: string) => [
   { key: 'deliver-to', value: 'orders' },
 ];
 
-test('schedules and retries of a mirrored topic start at its promotion, with what the source has left', async (context) => {
+test('a mirrored schedule or retry topic starts delivering its pending records on promotion', async (context) => {
   const { source, target, from, to } = await twoBrokers(context);
   await source.createTopic('orders');
   await source.createTopic('later', { configs: { 'jackdaw.schedule.enable': 'true' } });
@@ -70,7 +70,7 @@ test('schedules and retries of a mirrored topic start at its promotion, with wha
 
 const delayed = { 'jackdaw.delivery.delay.ms': '3600000', 'message.timestamp.type': 'LogAppendTime' };
 
-test('a mirror copies the records of a delayed topic that still wait, and they wait on after its promotion', async (context) => {
+test('pending records of a delayed topic are mirrored, and stay pending after promotion', async (context) => {
   const { source, target, to } = await twoBrokers(context);
   await source.createTopic('delayed', { configs: delayed });
   await source.produce('delayed', ['one']);
@@ -86,7 +86,7 @@ test('a mirror copies the records of a delayed topic that still wait, and they w
   assert.deepEqual(await target.values('delayed', { count: 2 }), ['one', 'two']);
 });
 
-test('without CLUSTER_ACTION nobody gets records that wait, and a mirror refuses their topic by its name', async (context) => {
+test('fetching pending records requires CLUSTER_ACTION, and a mirror without it rejects the topic', async (context) => {
   const guarded = { 'authorizer.class.name': 'StandardAuthorizer', 'allow.everyone.if.no.acl.found': 'true' };
   const { source, target, from, to } = await twoBrokers(context, guarded);
   await source.createTopic('delayed', { configs: delayed });

@@ -28,7 +28,7 @@ test('the catalogue has at least forty mutants, and no two make the same change'
   }
 });
 
-test('a mutant file is read into its headers, files and hunks', () => {
+test('a mutant file is parsed into its headers, files and hunks', () => {
   const mutant = parseMutant('m', `${header}\nfile: packages/x/src/a.ts\n${hunk}file: packages/y/src/b.ts\n${hunk}${hunk}`);
   assert.deepEqual(mutant.breaks, ['A1', 'F15']);
   assert.deepEqual(
@@ -41,7 +41,7 @@ test('a mutant file is read into its headers, files and hunks', () => {
   assert.deepEqual(mutant.files[0]?.hunks[0], { find: '  one();', put: '  two();' });
 });
 
-test('a mutant that the simulator cannot see names the test that does', () => {
+test('a mutant that the simulator cannot detect names the test that does', () => {
   const mutant = parseMutant(
     'm',
     `${header}outside: no sockets\ntest: packages/x/test/a.test.ts\nneeds: a: b; c: d\nfile: a.ts\n${hunk}`,
@@ -52,7 +52,7 @@ test('a mutant that the simulator cannot see names the test that does', () => {
   }
 });
 
-test('seeds that have what a mutant needs run first, else those that together come everywhere', () => {
+test('seeds that meet the needs of a mutant run first, or else those that maximize coverage', () => {
   const run = (seed: number, ...places: string[]) => {
     return { seed, failure: null, hash: '', cpuMs: 1, sometimes: places.map((name) => [name, 1] as const) };
   };
@@ -68,7 +68,7 @@ test('seeds that have what a mutant needs run first, else those that together co
   assert.deepEqual(order('fault kill', 'setting log.roll.ms=200', 'plan nodes.length=2'), [3, 2, 4, 1]);
 });
 
-test('a mutant file with a part missing, or one that is not known, is refused', () => {
+test('a mutant file with a missing or unknown part is rejected', () => {
   const file = 'file: packages/x/src/a.ts\n';
   const wrong: [string, RegExp][] = [
     [`bug: b\nbreaks: A1\n${file}${hunk}`, /no header seen/],
@@ -84,14 +84,14 @@ test('a mutant file with a part missing, or one that is not known, is refused', 
   for (const [text, message] of wrong) assert.throws(() => parseMutant('m', text), message);
 });
 
-test('a hunk that is not found, or found twice, is refused', () => {
+test('a hunk that matches nowhere or more than once is rejected', () => {
   const file = { path: 'a.ts', hunks: [{ find: 'one', put: 'two' }] };
   assert.equal(applyHunks('m', file, 'zero one three'), 'zero two three');
   assert.throws(() => applyHunks('m', file, 'zero'), /does not have: one/);
   assert.throws(() => applyHunks('m', file, 'one and one'), /more than once: one/);
 });
 
-test('a whole name chooses one mutant, a part of names chooses several', () => {
+test('a full name selects one mutant, and a substring selects several', () => {
   const named = (name: string) => ({ name, bug: '', seen: '', breaks: [], needs: [], outside: '', test: '', files: [] });
   const catalogue = [named('vote'), named('vote-twice'), named('torn')];
   const names = (words: string[]) => choose(catalogue, words).map(({ name }) => name);

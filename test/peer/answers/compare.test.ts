@@ -11,7 +11,7 @@ function compare(theirs: unknown, ours: unknown): string[] {
   return differences(plain(kafka, theirs), plain(jackdaw, ours)).map(({ path }) => path);
 }
 
-test('what each cluster makes up for itself is no difference, nor is the order of a list', () => {
+test('cluster-specific values and the order of struct lists are ignored', () => {
   const theirs = {
     clusterId: 'kafka-id',
     brokers: [{ port: 1_001 }, { port: 1_002 }],
@@ -27,14 +27,14 @@ test('what each cluster makes up for itself is no difference, nor is the order o
   assert.deepEqual(compare(theirs, ours), []);
 });
 
-test('other values, missing elements, the order of replicas and a missing text are differences', () => {
+test('different values, missing elements, replica order and a missing message are reported', () => {
   const theirs = { errorCode: 3, errorMessage: null, brokers: [{ port: 1_001 }], topics: [{ name: 't', replicas: [1, 2] }] };
   const ours = { errorCode: 5, errorMessage: 'why', brokers: [], topics: [{ name: 't', replicas: [2, 1] }] };
   assert.deepEqual(compare(theirs, ours), ['errorCode', 'errorMessage', 'brokers', 'topics(t).replicas']);
   assert.deepEqual(compare('the connection is closed', theirs), ['']);
 });
 
-test('of lists with names it is said which is missing', () => {
+test('a missing element of a named list is reported by its name', () => {
   const theirs = { configs: [{ name: 'a', value: 1 }, { name: 'b' }] };
   assert.deepEqual(compare(theirs, { configs: [{ name: 'a', value: 2 }] }), ['configs(a).value', 'configs(b)']);
 });
