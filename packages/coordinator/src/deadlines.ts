@@ -38,7 +38,8 @@ export class Deadline {
 
 interface HeapNode {
   readonly atMs: number;
-  readonly deadline: Deadline;
+  /** Null for a leftover node, which must not keep the callback and all that it captures alive until `atMs`. */
+  deadline: Deadline | null;
 }
 
 /** Leftover nodes are swept out when they are more than this many and more than half of the heap. */
@@ -82,13 +83,13 @@ export class Deadlines {
     for (let first = this.#heap[0]; first !== undefined && first.atMs <= this.nowMs; first = this.#heap[0]) {
       this.#popFirst();
       const deadline = first.deadline;
-      if (deadline.node !== first) continue;
+      if (deadline === null) continue;
       deadline.node = null;
       if (deadline.atMs <= this.nowMs) {
         deadline.atMs = Number.POSITIVE_INFINITY;
         this.#armed--;
         deadline.callback();
-      } else if (deadline.isArmed()) {
+      } else {
         this.#push(deadline);
       }
     }
@@ -106,18 +107,19 @@ export class Deadlines {
     if (!deadline.isArmed()) return;
     deadline.atMs = Number.POSITIVE_INFINITY;
     this.#armed--;
+    detachNode(deadline);
     if (this.#heap.length > sweepThreshold && this.#heap.length > 2 * this.#armed) this.#sweep();
   }
 
   /** Rebuilds the heap from what is armed: an array in ascending order is one. */
   #sweep(): void {
-    const live = this.#heap.filter((node) => node.deadline.node === node && node.deadline.isArmed());
-    for (const node of this.#heap) if (!node.deadline.isArmed()) node.deadline.node = null;
+    const live = this.#heap.filter((node) => node.deadline !== null);
     this.#heap = live.sort((a, b) => a.atMs - b.atMs);
   }
 
   #push(deadline: Deadline): void {
     const node: HeapNode = { atMs: deadline.atMs, deadline };
+    detachNode(deadline);
     deadline.node = node;
     const heap = this.#heap;
     let index = heap.length;
@@ -148,4 +150,9 @@ export class Deadlines {
     }
     heap[index] = last;
   }
+}
+
+function detachNode(deadline: Deadline): void {
+  if (deadline.node !== null) deadline.node.deadline = null;
+  deadline.node = null;
 }

@@ -3,6 +3,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { Deadlines } from '../src/deadlines.ts';
 
@@ -83,4 +85,22 @@ test('the heap does as a list would, whatever is armed, moved and cancelled', ()
     }),
     { numRuns: 200 },
   );
+});
+
+test('a cancelled deadline does not keep its callback alive', async () => {
+  setFlagsFromString('--expose-gc');
+  const collectGarbage = runInNewContext('gc') as () => void;
+  const deadlines = new Deadlines();
+  const armAndCancel = (callback: () => void): WeakRef<object> => {
+    const deadline = deadlines.create(callback);
+    deadline.arm(5_000);
+    deadline.arm(1_000);
+    deadline.cancel();
+    return new WeakRef(callback);
+  };
+  const callback = armAndCancel(() => assert.fail('the deadline was cancelled'));
+  await new Promise(setImmediate);
+  collectGarbage();
+  assert.equal(callback.deref(), undefined);
+  at(deadlines, 5_000);
 });

@@ -82,7 +82,7 @@ function memberAssignments(group: ClassicGroup, request: SyncGroupRequest): Map<
 }
 
 function writeAssignments(state: ShardState, group: ClassicGroup, request: SyncGroupRequest): void {
-  // The callback can outlive the write, so it must not capture the request.
+  // The write can outlive the request's connection, so its callback must not capture the request.
   const assignments = memberAssignments(group, request);
   const writtenGenerationId = request.generationId;
   writeGroup(state, {
