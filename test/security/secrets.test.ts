@@ -9,21 +9,24 @@ import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { alterConfigs, apis, describeConfigs, mirroredPartitions } from '@jackdaw/client';
+import { issueCertificate } from '@jackdaw/client/security';
 import { startCluster } from '@jackdaw/testing';
 import { root } from '../tidy/source-tree.ts';
 import { startTenants, type Tenants } from './tenants.ts';
 
 const jaas = (password: string): string =>
   `org.apache.kafka.common.security.plain.PlainLoginModule required username="u" password=${password};`;
+const validity = { notBefore: new Date(), notAfter: new Date(Date.now() + 86_400_000) };
+const own = issueCertificate({ commonName: 'mirror', usage: 'authority', ...validity });
 const mirrorSecrets = {
   'sasl.password': 'canary-mirror-password',
   'sasl.jaas.config': jaas('"canary-mirror-jaas"'),
   'sasl.oauthbearer.client.credentials.client.secret': 'canary-client-secret',
   'ssl.key.password': 'canary-key-password',
-  'ssl.keystore.key': 'canary-key',
+  'ssl.keystore.key': `canary-key\n${own.key}`,
   // PEM files often have the key next to the certificate.
-  'ssl.keystore.certificate.chain': 'canary-chain',
-  'ssl.truststore.certificates': 'canary-trust',
+  'ssl.keystore.certificate.chain': `canary-chain\n${own.certificate}`,
+  'ssl.truststore.certificates': `canary-trust\n${own.certificate}`,
 };
 const staticSecrets = {
   'delegation.token.secret.key': 'canary-token-key',
@@ -86,6 +89,24 @@ test('a malformed JAAS config of a mirror is rejected without being quoted', asy
       }),
       'INVALID_CONFIG',
     );
+  }
+});
+
+test('malformed PEM text of a mirror is rejected without being quoted', async () => {
+  const garbled = (label: string): string => `-----BEGIN ${label}-----\ncanary\n-----END ${label}-----`;
+  const cases = [
+    ['ssl.keystore.key', 'canary'],
+    ['ssl.keystore.key', garbled('PRIVATE KEY')],
+    ['ssl.keystore.key', own.certificate],
+    ['ssl.keystore.certificate.chain', garbled('CERTIFICATE')],
+    ['ssl.truststore.certificates', 'canary'],
+  ] as const;
+  for (const [key, value] of cases) {
+    const change = { key, operation: 'set', value } as const;
+    const { error } = await alterConfigs(tenants.admin.kafka, { type: 'mirror', name: 'refused' }, [change]);
+    assert.equal(error?.codeName, 'INVALID_CONFIG');
+    assert.ok(error.message.includes(`${key} is malformed`), error.message);
+    assert.doesNotMatch(error.message, /canary/);
   }
 });
 

@@ -4,7 +4,7 @@
  * A mirror reads its source with its own login and changes this cluster with the broker's privileges. So a topic's `mirror.*`
  * configs need ALTER_CONFIGS on the cluster, like the mirror itself, and a mirror that copies ACLs needs what CreateAcls needs.
  */
-import { JaasError, parseJaasLine } from '@jackdaw/client/security';
+import { JaasError, parseJaasLine, pemProblem } from '@jackdaw/client/security';
 import { apiError, configResourceTypes, isMirrorConnectionKey, mirrorTokenUrlKey, type ApiError } from '@jackdaw/metadata';
 import { clusterResourceName } from '@jackdaw/protocol';
 import { disallowedUrl } from '../mirror/allowed-urls.ts';
@@ -17,6 +17,11 @@ export const alterCluster = to('ALTER', 'CLUSTER');
 
 const aclSyncKey = 'acl.sync.enable';
 const jaasKey = 'sasl.jaas.config';
+const pemKeys = new Map([
+  ['ssl.keystore.key', 'PRIVATE KEY'],
+  ['ssl.keystore.certificate.chain', 'CERTIFICATE'],
+  ['ssl.truststore.certificates', 'CERTIFICATE'],
+] as const);
 
 interface Requester {
   readonly access: AccessGuard;
@@ -45,7 +50,10 @@ export function checkMirrorChange(
     const message = `${aclSyncKey}=true creates ACLs: enabling it or changing its source needs ALTER on the cluster.`;
     return apiError('CLUSTER_AUTHORIZATION_FAILED', message);
   }
-  const problem = disallowedUrl(given.get(mirrorTokenUrlKey) ?? '', broker.config.view) ?? jaasProblem(given.get(jaasKey) ?? '');
+  const problem =
+    disallowedUrl(given.get(mirrorTokenUrlKey) ?? '', broker.config.view) ??
+    jaasProblem(given.get(jaasKey) ?? '') ??
+    malformedPem(given);
   return problem === null ? null : apiError('INVALID_CONFIG', problem);
 }
 
@@ -58,6 +66,15 @@ function jaasProblem(text: string): string | null {
     if (!(error instanceof JaasError)) throw error;
     return `${jaasKey} is malformed: ${error.message}. Its form is: <login module> required username="…" password="…";`;
   }
+}
+
+function malformedPem(given: ReadonlyMap<string, string | null>): string | null {
+  for (const [key, expected] of pemKeys) {
+    const text = given.get(key) ?? '';
+    const problem = text.trim() === '' ? null : pemProblem(text, expected);
+    if (problem !== null) return `${key} is malformed: ${problem}. Give the content of a PEM file, with its line breaks.`;
+  }
+  return null;
 }
 
 /** `names` are the topic configs that a request sets or deletes. Null if the client may do so. */

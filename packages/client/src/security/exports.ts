@@ -10,7 +10,15 @@ export { issuerOf, subjectOf } from './distinguished-name.ts';
 export { HttpError, requestJson, type JsonRequest } from './http-json.ts';
 export { issueCertificate, type CertificateRequest, type IssuedCertificate } from './issue-certificate.ts';
 export { JaasError, parseJaasFile, parseJaasLine, type LoginModule } from './jaas.ts';
-export { KeyStoreError, readKeyStore, readPem, type KeyEntry, type KeyStore, type StorePasswords } from './key-store.ts';
+export {
+  KeyStoreError,
+  pemProblem,
+  readKeyStore,
+  readPem,
+  type KeyEntry,
+  type KeyStore,
+  type StorePasswords,
+} from './key-store.ts';
 export { expandJavaProperties, javaProperties } from './java-properties.ts';
 export {
   joinedLines,

@@ -61,6 +61,28 @@ export function readPem(text: string, keyPassword: string | null): KeyStore {
   }
 }
 
+/**
+ * Checks PEM text by itself, for a setting whose counterpart or password may be set later. An encrypted key is not decrypted.
+ * Returns what is wrong without quoting the text, or null.
+ */
+export function pemProblem(text: string, expected: 'PRIVATE KEY' | 'CERTIFICATE'): string | null {
+  const blocks = [...text.matchAll(pemBlock)].filter(([, label = '']) => label.endsWith(expected));
+  if (blocks.length === 0) return `it has no complete ${expected.toLowerCase()}`;
+  for (const [block, , body = ''] of blocks) {
+    try {
+      if (expected === 'CERTIFICATE') void new X509Certificate(Buffer.from(body, 'base64'));
+      else if (!isEncryptedPem(block)) createPrivateKey(block);
+    } catch {
+      return `a ${expected.toLowerCase()} in it cannot be decoded`;
+    }
+  }
+  return null;
+}
+
+function isEncryptedPem(block: string): boolean {
+  return /BEGIN ENCRYPTED|^Proc-Type:.*ENCRYPTED/m.test(block);
+}
+
 function storedKeys(bytes: Buffer, { store, key }: StorePasswords): StoredKeys {
   const magic = bytes.length >= 4 ? bytes.readUInt32BE(0) : 0;
   if (magic === jksMagic) return readJks(bytes, store, key ?? store);
@@ -94,7 +116,7 @@ function storedPem(text: string, password: string | null): StoredKeys {
 }
 
 function keyInPem(block: string, password: string | null): Buffer {
-  const isEncrypted = /BEGIN ENCRYPTED|^Proc-Type:.*ENCRYPTED/m.test(block);
+  const isEncrypted = isEncryptedPem(block);
   if (isEncrypted && password === null) throw new KeyStoreError('its key is encrypted, and no password is given');
   if (!isEncrypted || password === null) return createPrivateKey(block).export({ type: 'pkcs8', format: 'der' });
   try {
