@@ -22,6 +22,9 @@ export interface CoordinatorTopic {
   readonly cleanup: Readonly<Record<string, string>>;
 }
 
+/** The minimum of `segment.bytes`. As in Kafka, the segment size keys of two coordinators accept less. */
+export const minCoordinatorSegmentBytes = 1024 * 1024;
+
 const compacted = { 'cleanup.policy': 'compact' };
 
 export const coordinatorTopics = {

@@ -122,5 +122,11 @@ export {
   maxTopicNameLength,
   unifyCollisionChars,
 } from './topic-name.ts';
-export { allCoordinatorTopics, coordinatorTopicNamed, coordinatorTopics, type CoordinatorTopic } from './coordinator-topics.ts';
+export {
+  allCoordinatorTopics,
+  coordinatorTopicNamed,
+  minCoordinatorSegmentBytes,
+  coordinatorTopics,
+  type CoordinatorTopic,
+} from './coordinator-topics.ts';
 export { hasImportedUser } from './controller/import-users.ts';

@@ -7,7 +7,7 @@
  * a moment, until the leaders of the topic have had time to hear of it: named earlier, it would send clients to a broker that
  * does not know it.
  */
-import { configResourceTypes, coordinatorTopicNamed, invalidTopicName } from '@jackdaw/metadata';
+import { configResourceTypes, coordinatorTopicNamed, minCoordinatorSegmentBytes, invalidTopicName } from '@jackdaw/metadata';
 import type { CoordinatorTopic, MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, errorName, type CreateTopicsRequestDraft } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../config/broker-config.ts';
@@ -142,7 +142,7 @@ function newTopic(broker: TopicCreator, name: string): NewTopic {
     configs: [
       ...Object.entries(cleanup).map(([key, value]) => ({ name: key, value })),
       { name: 'compression.type', value: compressionType },
-      { name: 'segment.bytes', value: String(view.number(settings.segmentBytes)) },
+      { name: 'segment.bytes', value: String(Math.max(minCoordinatorSegmentBytes, view.number(settings.segmentBytes))) },
       ...minIsrOf(settings, { replicationFactor, wanted, view }),
     ],
   };

@@ -4,6 +4,8 @@
  */
 
 import {
+  allCoordinatorTopics,
+  minCoordinatorSegmentBytes,
   brokerKeyNamed,
   foreignBrokerKeys,
   guardKeys,
@@ -69,6 +71,7 @@ export function warnOfChoices(view: ConfigView, network: NetworkConfig, complain
     );
   }
   warnOfIgnored(view, complaints);
+  warnOfSmallSegments(view, complaints);
   for (const warning of lastingWarnings({ ...network, view })) complaints.warn(warning);
   warnOfAccess(view, complaints);
   if (view.isSet('zookeeper.connect') && !view.isSet('controller.quorum.voters') && network.bootstrapServers.length === 0) {
@@ -200,4 +203,15 @@ function warnOfLimits({ kind, settings }: LimitedSettings, view: ConfigView, com
     `${key}.heartbeat.interval.ms=${heartbeat} is not less than ${key}.session.timeout.ms=${session}: ` +
       `members of ${kind} groups are removed between their heartbeats`,
   );
+}
+
+function warnOfSmallSegments(view: ConfigView, complaints: Complaints): void {
+  for (const { name, settings } of allCoordinatorTopics) {
+    const bytes = view.number(settings.segmentBytes);
+    if (bytes >= minCoordinatorSegmentBytes) continue;
+    complaints.warn(
+      `${settings.segmentBytes}=${bytes} is below the smallest segment size, so ${name} is created with ` +
+        `segment.bytes=${minCoordinatorSegmentBytes}. Set the key to at least that.`,
+    );
+  }
 }
