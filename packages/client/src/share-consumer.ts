@@ -117,7 +117,9 @@ export class ShareConsumer {
     for (const record of records) {
       const holder = this.#holders.get(record);
       if (holder === undefined) throw new RangeError('only records that this consumer has got can be acknowledged');
-      bySession.set(holder.session, [...(bySession.get(holder.session) ?? []), holder.taken]);
+      const taken = bySession.get(holder.session) ?? [];
+      taken.push(holder.taken);
+      bySession.set(holder.session, taken);
     }
     const failures = await Promise.all(
       Array.from(bySession, async ([session, taken]) => {
@@ -163,7 +165,10 @@ export class ShareConsumer {
     const sharePartitions = this.#assignedPartitions();
     for (const sharePartition of sharePartitions) {
       const leader = this.#cluster.cachedLeaderOf(sharePartition.topic, sharePartition.partition);
-      if (leader !== undefined) byLeader.set(leader, [...(byLeader.get(leader) ?? []), sharePartition]);
+      if (leader === undefined) continue;
+      const partitions = byLeader.get(leader) ?? [];
+      partitions.push(sharePartition);
+      byLeader.set(leader, partitions);
     }
     const found = [...byLeader.values()].reduce((sum, list) => sum + list.length, 0);
     if (found < this.#assigned.length) this.#inBackground(-1, () => this.#refreshMetadata());

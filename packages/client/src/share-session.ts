@@ -245,7 +245,10 @@ function topicsOf<T>(
   parts: readonly { readonly sharePartition: SharedPartition; readonly part: T }[],
 ): { topicId: string; partitions: T[] }[] {
   const topics = new Map<string, T[]>();
-  for (const { sharePartition, part } of parts)
-    topics.set(sharePartition.topicId, [...(topics.get(sharePartition.topicId) ?? []), part]);
+  for (const { sharePartition, part } of parts) {
+    const partitions = topics.get(sharePartition.topicId) ?? [];
+    partitions.push(part);
+    topics.set(sharePartition.topicId, partitions);
+  }
   return Array.from(topics, ([topicId, partitions]) => ({ topicId, partitions }));
 }
