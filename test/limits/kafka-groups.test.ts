@@ -174,7 +174,7 @@ test('a JoinGroup whose client has disconnected does not keep its request in mem
 });
 
 test('40 connections that ask for 80 MB of offsets each and never read', options, async (t) => {
-  const broker = await start(t);
+  const broker = await start(t, [`jackdaw.coordinator.max.bytes=${128 * mebibyte}`]);
   const connection = await broker.open('flood');
   const groups = Array.from({ length: 200 }, (_, i) => ({ groupId: `group-${i}`, topics: null }));
   for (const { groupId } of groups) assert.equal(await settled(() => commit(connection, groupId, 'm'.repeat(4_000))), 0);

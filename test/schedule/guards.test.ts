@@ -144,3 +144,35 @@ test('retention takes what is delivered and leaves what waits, also over a crash
   assert.deepEqual(await jackdaw.values('orders', { count: 3 }), ['first', 'third', 'second']);
   await jackdaw.waitFor('retention to delete all three records', async () => (await startOf()) >= written.offset);
 });
+
+test('records beyond jackdaw.schedule.max.bytes are rejected, and a cancellation makes room', async (context) => {
+  const jackdaw = await cluster(context, { 'jackdaw.schedule.max.bytes': '10000' });
+  const idOf = (index: number): string => String(index).padEnd(200, '.');
+  const schedule = (index: number) =>
+    jackdaw.produce('later', [{ value: 'v', headers: later('1h', { 'deliver-id': idOf(index) }) }]);
+  let accepted = 0;
+  await assert.rejects(async () => {
+    for (; accepted < 100; accepted++) await schedule(accepted);
+  }, /raise jackdaw\.schedule\.max\.bytes/);
+  assert.ok(accepted > 15 && accepted < 32, `${accepted} records of 320 bytes were accepted`);
+  const cancellations = Array.from({ length: accepted }, (_, index) => ({
+    value: null,
+    headers: [{ key: 'deliver-id', value: Buffer.from(idOf(index)) }],
+  }));
+  await jackdaw.produce('later', cancellations);
+  await jackdaw.waitFor('room for a record', () =>
+    schedule(0).then(
+      () => true,
+      () => false,
+    ),
+  );
+});
+
+test('transactions work if transaction.state.log.segment.bytes is below the smallest segment size', async (context) => {
+  const jackdaw = await cluster(context, { 'transaction.state.log.segment.bytes': '1000' });
+  const producer = await TransactionalProducer.open(await jackdaw.client(), { transactionalId: 'billing' });
+  producer.begin();
+  await producer.send({ topic: 'later', value: Buffer.from('committed'), headers: later('1ms') });
+  await producer.commit();
+  assert.deepEqual(await jackdaw.values('orders', { count: 1 }), ['committed']);
+});

@@ -42,6 +42,8 @@ export const stallThresholdMs = 250;
  * POLICY_VIOLATION.
  */
 export const maxShareStates = 200_000;
+/** State batches of one share partition, several times what a leader writes: POLICY_VIOLATION for a write that adds more. */
+export const maxShareStateBatches = 100_000;
 
 /** Transactional ids in one shard of `__transaction_state`. Beyond it a new one is refused with POLICY_VIOLATION. */
 export const maxTransactionalIds = 200_000;

@@ -21,3 +21,4 @@ export {
 } from './notes.ts';
 export { attemptOf, planRecord, type SchedulePlan, type ScheduleSettings } from './plan-record.ts';
 export { SchedulePartition, type Route, type WaitingRecord, type Work } from './schedule-partition.ts';
+export { plannedBytes } from './memory-estimate.ts';

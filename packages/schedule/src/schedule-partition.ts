@@ -16,6 +16,7 @@ import {
   isTransactionalBatch,
   readEndTxnMarker,
 } from '@jackdaw/protocol';
+import { idBytes, offsetEntryBytes, plannedBytes, recordBytes, routeBytes } from './memory-estimate.ts';
 import {
   readNote,
   type CancelledNote,
@@ -94,6 +95,7 @@ export class SchedulePartition {
   #written: { readonly notes: WrittenNote[]; endOffset: Offset } = { notes: [], endOffset: -1 };
   /** Of transactions that are open. */
   readonly #staged = new Map<number, Entry[]>();
+  readonly #stagedBytes = new Map<number, number>();
   /** Only records with a `deliver-id` are in these. */
   readonly #byId = new SplitMap<string, Offset>(partOfText);
   readonly #idOf = new SplitMap<Offset, string>(rangeOf);
@@ -103,6 +105,7 @@ export class SchedulePartition {
   readonly #cancelled = new Set<Offset>();
   /** Of those that cannot be delivered, when it is not that they were retried too often. */
   readonly #reasons = new Map<Offset, string>();
+  #idBytes = 0;
   #discardsSinceSweep = 0;
   #allowance: { records: number; atMs: number } = { records: 0, atMs: -Infinity };
 
@@ -115,6 +118,18 @@ export class SchedulePartition {
     let count = -this.#gone.size;
     for (const { heap, taken } of this.#routes.values()) count += heap.size + taken.length;
     return Math.max(0, count);
+  }
+
+  /** Estimated memory by writer, who may appear several times. Ids and marks are split evenly among the records. */
+  *sizes(): Generator<readonly [writer: Writer, bytes: number]> {
+    const sharedBytes = this.#idBytes + offsetEntryBytes * (this.#gone.size + this.#reasons.size);
+    const bytesPerRecord = recordBytes + sharedBytes / Math.max(1, this.waiting + this.#gone.size);
+    for (const { name, heap, taken } of this.#routes.values()) {
+      yield [name.writer, routeBytes + (heap.size + taken.length) * bytesPerRecord];
+    }
+    for (const [producerId, [first]] of this.#staged) {
+      if (first !== undefined) yield [first.writer, this.#stagedBytes.get(producerId) ?? 0];
+    }
   }
 
   /** When the first was due that is not delivered; Infinity: none waits. */
@@ -246,7 +261,12 @@ export class SchedulePartition {
     // Without a note it was written before the topic had schedules.
     if (note === undefined || endOffset !== baseOffset || note.crc !== batchCrc(batch, 0)) return;
     const staged = isTransactionalBatch(batch, 0) ? (this.#staged.get(batchProducerId(batch, 0)) ?? []) : null;
-    if (staged !== null) this.#staged.set(batchProducerId(batch, 0), staged);
+    if (staged !== null) {
+      const producerId = batchProducerId(batch, 0);
+      const bytes = notes.reduce((sum, { records }) => sum + plannedBytes(records, true), 0);
+      this.#staged.set(producerId, staged);
+      this.#stagedBytes.set(producerId, (this.#stagedBytes.get(producerId) ?? 0) + bytes);
+    }
     let offset = baseOffset;
     for (const { records } of notes) {
       for (const record of records) {
@@ -262,6 +282,7 @@ export class SchedulePartition {
     if (marker === null) return;
     const entries = this.#staged.get(marker.producerId) ?? [];
     this.#staged.delete(marker.producerId);
+    this.#stagedBytes.delete(marker.producerId);
     if (marker.isCommit) for (const entry of entries) this.#add(entry);
   }
 
@@ -306,6 +327,7 @@ export class SchedulePartition {
       if (dueMs < 0) return;
       this.#byId.set(id, offset);
       this.#idOf.set(offset, id);
+      this.#idBytes += idBytes(id);
     }
     const name = { writer, target };
     // Most records go the way of the one before.
@@ -448,6 +470,7 @@ export class SchedulePartition {
     const id = this.#idOf.get(offset);
     if (id === undefined) return;
     this.#idOf.delete(offset);
+    this.#idBytes -= idBytes(id);
     if (this.#byId.get(id) === offset) this.#byId.delete(id);
   }
 

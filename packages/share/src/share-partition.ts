@@ -36,6 +36,8 @@ export interface AcquireRequest {
   readonly batchSize: number;
   /** Never more than `maxRecords`; else whole batches of the log, unless they are huge (KIP-1206). */
   readonly isRecordLimit: boolean;
+  /** A hard limit on the acquired records, from the broker's memory. The record at the start offset is exempt. */
+  readonly room?: number;
   readonly nowMs: number;
 }
 
@@ -112,6 +114,15 @@ export class SharePartition {
     return this.#runs.all;
   }
 
+  /** The most runs that the partition can have once its acquired records are acknowledged, each in its own way. */
+  get maxRuns(): number {
+    let count = 0;
+    for (const { state, firstOffset, lastOffset } of this.#runs.all) {
+      count += state === recordState.acquired ? lastOffset - firstOffset + 1 : 1;
+    }
+    return count;
+  }
+
   /** Where to read for the next member; null when all that may be locked is. */
   nextOffset(nowMs: number): Offset | null {
     for (const run of this.#runs.all) if (isAvailable(run, nowMs)) return run.firstOffset;
@@ -138,9 +149,11 @@ export class SharePartition {
     const room = settings.partitionMaxRecordLocks - this.#runs.size;
     const lastAllowed = room > 0 ? Infinity : this.#runs.endOffset - 1;
     let left = Math.min(request.maxRecords, room > 0 ? room : Math.max(0, this.#runs.endOffset - fromOffset));
+    // The first record is always delivered, so that every partition makes progress and its state can drain.
+    let hardLeft = Math.max(request.room ?? Infinity, fromOffset <= this.#runs.startOffset ? 1 : 0);
     let nextOffset = fromOffset;
     for (const batch of batches) {
-      if (left <= 0 || batch.firstOffset > lastAllowed) break;
+      if (left <= 0 || hardLeft <= 0 || batch.firstOffset > lastAllowed) break;
       // Compaction may have taken what was handed out before.
       this.#passOver(nextOffset, batch.firstOffset - 1);
       nextOffset = batch.lastOffset + 1;
@@ -151,10 +164,12 @@ export class SharePartition {
       }
       const lastInFlight = Math.min(lastOffset, this.#runs.endOffset + maxBatchRecordsInFlight - 1);
       this.#runs.extend(lastInFlight, newRecords);
-      const taken = this.#acquireOf({ ...batch, lastOffset: lastInFlight }, request, { left, acquired, settings });
+      const limit = Math.min(hardLeft, request.isRecordLimit ? left : Infinity);
+      const taken = this.#acquireOf({ ...batch, lastOffset: lastInFlight }, request, { limit, acquired, settings });
       // Moving on to the next batch would skip the rest of this one.
       if (taken.isLast || lastInFlight < batch.lastOffset) break;
       left -= taken.count;
+      hardLeft -= taken.count;
     }
     this.#runs.merge();
     this.#moveStart();
@@ -165,7 +180,7 @@ export class SharePartition {
   #acquireOf(
     batch: Omit<LogBatch, 'bytes'>,
     { memberId, nowMs, isRecordLimit, batchSize }: AcquireRequest,
-    { left, acquired, settings }: { left: number; acquired: AcquiredRecords[]; settings: ShareSettings },
+    { limit, acquired, settings }: { limit: number; acquired: AcquiredRecords[]; settings: ShareSettings },
   ): { count: number; isLast: boolean } {
     const batchRecords = Math.min(batch.lastOffset - batch.firstOffset + 1, maxBatchRecordsInFlight);
     let count = 0;
@@ -173,7 +188,7 @@ export class SharePartition {
       if (!isAvailable(run, nowMs)) continue;
       const most = mostTogether(run.deliveryCount, { deliveryCountLimit: settings.deliveryCountLimit, batchRecords });
       if (most < Infinity && acquired.length > 0) return { count, isLast: true };
-      const wanted = Math.min(most, isRecordLimit ? left - count : Infinity);
+      const wanted = Math.min(most, limit - count);
       // From here on the run is what remains of it; the rest stays available.
       this.#runs.cut(run.firstOffset, Math.min(run.lastOffset, run.firstOffset + wanted - 1));
       run.state = recordState.acquired;
@@ -182,7 +197,7 @@ export class SharePartition {
       run.dueMs = nowMs + settings.recordLockDurationMs;
       count += run.lastOffset - run.firstOffset + 1;
       addAcquired(acquired, run, isRecordLimit ? Infinity : batchSize);
-      if (most < Infinity || (isRecordLimit && count >= left)) return { count, isLast: true };
+      if (most < Infinity || count >= limit) return { count, isLast: true };
     }
     return { count, isLast: false };
   }

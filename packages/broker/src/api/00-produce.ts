@@ -323,7 +323,7 @@ function appendPartition(broker: BrokerServices, append: PartitionAppend): Parti
   }
   const settings = broker.topicConfigs.scheduledOf(found.name);
   if (settings === null) return appendChecked(broker, append, { led, valid });
-  const schedules = planSchedules(broker, valid.batches, { topic: found.name, settings, client: context });
+  const schedules = planSchedules(broker, valid.batches, { hosted: led.hosted, settings, client: context });
   if (schedules instanceof Uint8Array) return appendChecked(broker, { ...append, schedules }, { led, valid });
   traffic.bytesRejected += records.length;
   return rejected(append, schedules);

@@ -3,15 +3,16 @@
  * writer may write there. The answer goes into the log before them, so nobody has to look at their headers again.
  */
 import { clientHost, type ScheduledTopic } from '@jackdaw/metadata';
-import { batchCrc, decodeRecords, ErrorCode, maxRecordErrors, type RecordError } from '@jackdaw/protocol';
-import { encodeWritten, planRecord, type PlannedRecord } from '@jackdaw/schedule';
+import { batchCrc, decodeRecords, ErrorCode, isTransactionalBatch, maxRecordErrors, type RecordError } from '@jackdaw/protocol';
+import { encodeWritten, plannedBytes, planRecord, type PlannedRecord } from '@jackdaw/schedule';
 import type { Connection } from '../net/connection.ts';
+import type { Partition } from '../replica/partition.ts';
 import { targetProblem } from '../schedule/delivery-targets.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
 import { principalText } from '../security/principal.ts';
 import type { BrokerServices } from './broker-services.ts';
 
-type Broker = Pick<BrokerServices, 'clock' | 'codecs' | 'image' | 'topicConfigs'>;
+type Broker = Pick<BrokerServices, 'clock' | 'codecs' | 'image' | 'topicConfigs' | 'schedules'>;
 
 /** Who writes; without these it is another broker, which has nothing to schedule. */
 export interface SchedulingClient {
@@ -29,8 +30,13 @@ export interface SchedulesRefused {
 export function planSchedules(
   broker: Broker,
   batch: Uint8Array,
-  { topic, settings, client }: { readonly topic: string; readonly settings: ScheduledTopic; readonly client: SchedulingClient },
+  {
+    hosted,
+    settings,
+    client,
+  }: { readonly hosted: Partition; readonly settings: ScheduledTopic; readonly client: SchedulingClient },
 ): Uint8Array | SchedulesRefused {
+  const topic = hosted.topicName;
   const { access } = client;
   const { principal, remoteAddress } = client.connection;
   if (access === undefined || principal === undefined || remoteAddress === undefined) {
@@ -69,5 +75,7 @@ export function planSchedules(
   const [first] = errors;
   if (first !== undefined) return { error: ErrorCode.INVALID_RECORD, message: first.message, recordErrors: errors };
   const writer = { principal: principalText(principal), host: clientHost(remoteAddress).text };
+  const message = broker.schedules.tryReserve(hosted, writer, plannedBytes(planned, isTransactionalBatch(batch, 0)));
+  if (message !== null) return { error: ErrorCode.POLICY_VIOLATION, message, recordErrors: [] };
   return encodeWritten({ crc: batchCrc(batch, 0), writer, records: planned }, nowMs);
 }

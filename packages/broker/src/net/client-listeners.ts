@@ -3,7 +3,8 @@
  */
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ListenerConfig } from '../config/network-config.ts';
-import { memoryLimitOf, type Platform } from '../platform/platform.ts';
+import { memoryTotalsOf } from '../platform/memory-totals.ts';
+import type { Platform } from '../platform/platform.ts';
 import { boundListener, type BoundListener } from '../config/bound-listener.ts';
 import { perAddressLimits } from '../config/per-address-limits.ts';
 import { limitedNetwork, type ConnectionQuotas, type LimitedNetwork, type ListenerQuotas } from './limited-network.ts';
@@ -75,9 +76,7 @@ export class ClientListeners {
 }
 
 function requestMemoryOf({ view, platform }: ClientListenersOptions): BackpressurePool {
-  const configured = view.number('queued.max.request.bytes');
-  const wanted = configured > 0 ? configured : Math.floor(memoryLimitOf(platform) / 5);
-  const capacity = Math.max(wanted, view.number('socket.request.max.bytes'));
+  const capacity = memoryTotalsOf(view, platform).requests;
   return new BackpressurePool({
     capacity,
     description: `the memory for requests (queued.max.request.bytes, ${capacity} bytes)`,

@@ -9,7 +9,6 @@ import { RoundRobinQueue, type Clock, type Scheduler } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
 import type { PoolClient } from './backpressure-pool.ts';
 
-const maxResponseMemoryBytes = 256 * 1024 * 1024;
 /** While the memory is full, a connection that has taken no response for this long is closed. */
 const slowReaderMs = 5_000;
 /** Replaces `slowReaderMs` while a user who holds less is waiting. */
@@ -41,7 +40,7 @@ export class ResponseMemory {
   #isEvictionPlanned = false;
   #isResumePlanned = false;
 
-  constructor(loop: { readonly clock: Clock; readonly scheduler: Scheduler }, maxBytes = maxResponseMemoryBytes) {
+  constructor(loop: { readonly clock: Clock; readonly scheduler: Scheduler }, maxBytes = 256 * 1024 * 1024) {
     this.#loop = loop;
     this.#maxBytes = maxBytes;
   }

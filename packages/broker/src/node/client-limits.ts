@@ -9,8 +9,10 @@ import { StateBudget } from '../coordinators/state-budget.ts';
 import { FetchSessions } from '../fetch/fetch-sessions.ts';
 import { ResponseMemory } from '../net/response-memory.ts';
 import { memoryLimitOf } from '../platform/platform.ts';
+import { ShareStateBudget } from '../share/share-state-budget.ts';
 import { limitProducers, memoryBytesPerProducer } from '../storage/producer-limit.ts';
 import type { NodeEnvironment } from './environment.ts';
+import { memoryTotalsOf } from '../platform/memory-totals.ts';
 
 export function clientLimits(
   { config: { view }, platform, log }: NodeEnvironment,
@@ -20,8 +22,8 @@ export function clientLimits(
   const memoryLimitBytes = memoryLimitOf(platform);
   const maxSessions = (): number => view.number('max.incremental.fetch.session.cache.slots');
   const fetchSessions = new FetchSessions({ clock, random, maxSessions });
-  const responseMemory = new ResponseMemory(platform);
-  const stateBytes = view.number('jackdaw.coordinator.max.bytes');
+  const totals = memoryTotalsOf(view, platform);
+  const responseMemory = new ResponseMemory(platform, totals.responses);
   return {
     fetchSessions,
     responseMemory,
@@ -37,13 +39,25 @@ export function clientLimits(
     }),
     produceQueues: new ProduceQueues(platform),
     stateBudget: new StateBudget({
-      maxBytes: stateBytes < 0 ? Math.floor(memoryLimitBytes / 8) : stateBytes,
+      maxBytes: totals.coordinators,
       clock,
       states: { group: groups, transaction: transactions },
       onRejected: (owner, message) =>
         log.warnSometimes({ owner, reason: message }, 'a request was rejected: jackdaw.coordinator.max.bytes is reached'),
     }),
   };
+}
+
+export function shareStateBudgetOf({ config, platform, log }: NodeEnvironment): ShareStateBudget {
+  const maxBytes = memoryTotalsOf(config.view, platform).shareState;
+  const message =
+    'share consumers get fewer records because jackdaw.share.state.max.bytes is reached: ' +
+    'acknowledge records sooner, delete unused share groups, or raise the limit';
+  return new ShareStateBudget({
+    maxBytes,
+    clock: platform.clock,
+    onExhausted: (owner) => log.warnSometimes({ owner, maxBytes }, message),
+  });
 }
 
 export function enforceProducerLimit({ platform, log }: NodeEnvironment, logManager: LogManager): void {

@@ -18,6 +18,7 @@ import type { BrokerLog } from '../observability/broker-log.ts';
 import type { PeerClient } from '../peers/peer-client.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { Partition } from '../replica/partition.ts';
+import { memoryTotalsOf } from '../platform/memory-totals.ts';
 import { ShareStateClient } from '../share-state/share-state-client.ts';
 import { shareStateConfigOf, ShareStateService } from '../share-state/share-state-service.ts';
 import { MarkerSender } from '../transactions/marker-sender.ts';
@@ -87,6 +88,7 @@ export class Coordinators implements Coordinator {
       ...this.#common('share states', coordinatorTopics.share),
       image,
       config: shareStateConfigOf(config.view),
+      maxBytes: memoryTotalsOf(config.view, platform).shareState,
       onEvent: (event, partition) => log.onShareState(event, partition),
     });
     this.#all = [this.groups, this.transactions, this.shareStates];

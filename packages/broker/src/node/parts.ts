@@ -15,6 +15,7 @@ import { RecentlyFencedBrokers } from '../api/recently-fenced-brokers.ts';
 import { TopicCreation } from '../api/topic-creation.ts';
 import type { BrokerServices } from '../api/broker-services.ts';
 import { maxShareSessions, shareGroupConfigOf } from '../groups/share-groups.ts';
+import { memoryTotalsOf } from '../platform/memory-totals.ts';
 import { memoryLimitOf } from '../platform/platform.ts';
 import { ScheduleService } from '../schedule/schedule-service.ts';
 import { to } from '../security/access-guard.ts';
@@ -25,7 +26,7 @@ import { nodeCodecs } from '../codecs/codecs.ts';
 import { ConsoleCore } from '../console/console-core.ts';
 import { ReadAhead } from '../fetch/read-ahead.ts';
 import { MirrorService } from '../mirror/mirror-service.ts';
-import { clientLimits, enforceProducerLimit } from './client-limits.ts';
+import { shareStateBudgetOf, clientLimits, enforceProducerLimit } from './client-limits.ts';
 import { BrokerMetrics } from '../observability/metrics.ts';
 import { requestObserver } from '../observability/request-observer.ts';
 import { PeerClient } from '../peers/peer-client.ts';
@@ -219,6 +220,7 @@ export class NodeParts {
       image: () => core.metadata.image,
       configOf: (groupId) => shareGroupConfigOf(groupId, core.metadata.image, config.view),
       maxSessions: () => maxShareSessions(config.view),
+      budget: shareStateBudgetOf(this.environment),
       deadLetters: this.#newDeadLetterOffice(),
       owingLetters: () => replica.coordinators.shareStates.owingLetters(),
     });
@@ -291,8 +293,9 @@ export class NodeParts {
   }
 
   #newSchedules(): ScheduleService {
-    const { config, log } = this.environment;
-    return new ScheduleService(() => ({
+    const { config, log, platform } = this.environment;
+    const maxBytes = memoryTotalsOf(config.view, platform).schedules;
+    return new ScheduleService({ maxBytes, clock: platform.clock }, () => ({
       ...this.services,
       view: config.view,
       nextProducerId: () => this.services.producerIds.next(),

@@ -5,7 +5,7 @@
 import { Slices, type Offset, type Timer } from '@jackdaw/base';
 import { batchBaseOffset, batchRecordsCount } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
-import { notesBefore, SchedulePartition, type Work } from '@jackdaw/schedule';
+import { notesBefore, SchedulePartition, type Work, type Writer } from '@jackdaw/schedule';
 import { whenCommitted } from '../coordinators/state-log.ts';
 import type { Partition } from '../replica/partition.ts';
 import { sleep } from '../time/sleep.ts';
@@ -30,6 +30,8 @@ const limits = { recordsPerSecond: 10_000, recordsPerRound: 500 };
 const maxReadBytes = 256 << 10;
 /** Rounds at the same time. */
 const maxRunning = 32;
+/** A transactional batch is appended only after its coordinator has verified the transaction. */
+const maxAppendDelayMs = 30_000;
 const afterErrorMs = 1_000;
 /** While records wait: timers do not notice that the wall clock is set. */
 const maxWaitMs = 1_000;
@@ -64,6 +66,19 @@ export class LedSchedule {
   get stats(): ScheduleStats {
     const lateMs = this.#options.broker.clock.wallMs() - this.#state.earliestDueMs;
     return { waitingRecords: this.#state.waiting, lateMs: Math.max(0, lateMs) };
+  }
+
+  sizes(): Iterable<readonly [writer: Writer, bytes: number]> {
+    return this.#state.sizes();
+  }
+
+  /** Returns a check for whether this leader has read the next batch that is appended, or never will. */
+  watchNextAppend(): () => boolean {
+    const { hosted, broker } = this.#options;
+    const offset = hosted.log?.logEndOffset ?? 0;
+    const deadlineMs = broker.clock.monotonicMs() + maxAppendDelayMs;
+    const hasFailed = (): boolean => hosted.log?.logEndOffset === offset && broker.clock.monotonicMs() > deadlineMs;
+    return () => this.#isOver || this.#position > offset || hasFailed();
   }
 
   wake(): void {

@@ -2,8 +2,10 @@
  * Schedules and retries on this broker: each partition of such a topic that it leads, as long as it does.
  */
 import { configResourceTypes, scheduledTopicOf, type MetadataDelta } from '@jackdaw/metadata';
+import type { Writer } from '@jackdaw/schedule';
 import type { Partition, PartitionListener } from '../replica/partition.ts';
 import { LedSchedule, type ScheduleStats } from './led-schedule.ts';
+import { ScheduleBudget, type ScheduleBudgetOptions } from './schedule-budget.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';
 import type { WaitingRecords } from './waiting-records.ts';
 
@@ -18,10 +20,22 @@ export class ScheduleService {
   readonly #hosted = new Map<Partition, HostedSchedule>();
   /** Whose settings say that records wait there. */
   readonly #topics = new Set<string>();
+  readonly #budget: ScheduleBudget;
   #isClosed = false;
 
-  constructor(broker: () => SchedulingBroker) {
+  constructor(limit: Omit<ScheduleBudgetOptions, 'sizes'>, broker: () => SchedulingBroker) {
     this.#broker = broker;
+    this.#budget = new ScheduleBudget({ ...limit, sizes: () => this.#sizes() });
+  }
+
+  /** Reserves memory for a batch that is about to be appended. Returns null, or why the batch is rejected. */
+  tryReserve(hosted: Partition, writer: Writer, bytes: number): string | null {
+    const isMeasured = this.#hosted.get(hosted)?.led?.watchNextAppend() ?? ((): boolean => true);
+    return this.#budget.tryAdd({ writer, bytes, isMeasured });
+  }
+
+  *#sizes(): Generator<readonly [writer: Writer, bytes: number]> {
+    for (const { led } of this.#hosted.values()) if (led !== null) yield* led.sizes();
   }
 
   /** Of the partitions that this broker leads. */

@@ -19,7 +19,12 @@ import type { Partition } from '../replica/partition.ts';
 
 type RuntimeOptions = Omit<CoordinatorRuntimeOptions<ShareStateShard>, 'topicName' | 'createShard'>;
 
+/** Estimated memory of one stored range of records. */
+const bytesPerBatch = 64;
+
 export interface ShareStateServiceOptions extends RuntimeOptions {
+  /** For the ranges of records in all shards. */
+  readonly maxBytes: number;
   readonly config: ShareStateConfig;
   readonly image: () => MetadataImage;
   readonly onEvent: (event: ShareStateEvent, partition: number) => void;
@@ -71,11 +76,18 @@ export class ShareStateService implements Coordinator {
     this.#runtime.close();
   }
 
+  #freeBatches(): number {
+    let free = Math.floor(this.#options.maxBytes / bytesPerBatch);
+    for (const shard of this.#runtime.loadedShards()) free -= shard.batchCount;
+    return free;
+  }
+
   #createShard(partition: number, append: AppendRecords): ShareStateShard {
     const { config, image, onEvent } = this.#options;
     return new ShareStateShard({
       config,
       append,
+      freeBatches: () => this.#freeBatches(),
       partitionCountOf: (topicId) => image().topicsById.get(topicId)?.partitions.size ?? 0,
       onEvent: (event) => onEvent(event, partition),
     });

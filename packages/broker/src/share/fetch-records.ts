@@ -75,7 +75,7 @@ export async function fetchRecords(broker: FetchingBroker, partitions: SharePart
       wish.notSent(sizeOf(reads) - sentBytes(answers));
       if (answers.length > 0 || leftMs <= 0) return { throttleTimeMs: 0, partitions: answers };
       // Others were faster, or there was nothing to hand out in what was read: the next read begins behind it.
-      if (hasMoved(reads)) continue;
+      if (hasMoved(reads, wish.connection.owner)) continue;
     }
     await somethingChanged(broker.timers, { reads, leftMs, wish });
   }
@@ -97,9 +97,9 @@ function isEnough(reads: readonly Read[], { minBytes }: ShareWish): boolean {
   );
 }
 
-function hasMoved(reads: readonly Read[]): boolean {
+function hasMoved(reads: readonly Read[], owner: string): boolean {
   return reads.some(({ source, fromOffset, sizeBytes }) => {
-    const next = source?.nextOffset() ?? null;
+    const next = source?.nextOffset(owner) ?? null;
     return sizeBytes > 0 && next !== null && next !== fromOffset;
   });
 }
@@ -130,7 +130,7 @@ async function readAll(
     if (typeof source === 'number') {
       reads.push({ place, errorCode: source, source: null, changes: 0, fromOffset: -1, batches: [], sizeBytes: 0 });
     } else {
-      const options = { leftBytes, leftRecords, isCommittedOnly, isFirst: leftBytes === maxBytes };
+      const options = { leftBytes, leftRecords, isCommittedOnly, isFirst: leftBytes === maxBytes, owner: wish.connection.owner };
       const read = await readOne(broker, { place, source }, options);
       leftBytes -= read.sizeBytes;
       leftRecords -= countOf(read.batches);
@@ -145,15 +145,16 @@ interface ReadLimits {
   readonly leftRecords: number;
   readonly isCommittedOnly: boolean;
   readonly isFirst: boolean;
+  readonly owner: string;
 }
 
 async function readOne(
   broker: FetchingBroker,
   { place, source }: { readonly place: TopicPartitionId; readonly source: LedSharePartition },
-  { leftBytes, leftRecords, isCommittedOnly, isFirst }: ReadLimits,
+  { leftBytes, leftRecords, isCommittedOnly, isFirst, owner }: ReadLimits,
 ): Promise<Read> {
   const { changes, errorCode } = source;
-  const fromOffset = source.nextOffset();
+  const fromOffset = source.nextOffset(owner);
   const none = (code: number): Read => ({ place, errorCode: code, source, changes, fromOffset: -1, batches: [], sizeBytes: 0 });
   if (errorCode !== ErrorCode.NONE || fromOffset === null) return none(errorCode);
   const wantedBytes = Math.max(leastReadBytes, Math.min(maxReadBytes, leftRecords * source.recordBytes));
@@ -187,7 +188,8 @@ function countOf(batches: readonly LogBatch[]): number {
 }
 
 /** From here on the records belong to the member. */
-function take(reads: readonly Read[], { session, maxRecords, batchSize, isRecordLimit }: ShareWish): PartitionAnswer[] {
+function take(reads: readonly Read[], wish: ShareWish): PartitionAnswer[] {
+  const { session, connection, maxRecords, batchSize, isRecordLimit } = wish;
   let left = maxRecords;
   const answers: PartitionAnswer[] = [];
   for (const { place, source, errorCode, fromOffset, batches } of reads) {
@@ -197,7 +199,10 @@ function take(reads: readonly Read[], { session, maxRecords, batchSize, isRecord
     }
     if (batches.length === 0 || left <= 0) continue;
     const { memberId } = session;
-    const acquired = source.acquire({ memberId, fromOffset, batches, maxRecords: left, batchSize, isRecordLimit });
+    const acquired = source.acquire(
+      { memberId, fromOffset, batches, maxRecords: left, batchSize, isRecordLimit },
+      connection.owner,
+    );
     for (const { firstOffset, lastOffset } of acquired) left -= lastOffset - firstOffset + 1;
     if (acquired.length > 0) answers.push({ ...place, errorCode, records: recordsOf(batches, acquired), acquired });
   }

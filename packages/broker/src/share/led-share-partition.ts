@@ -22,6 +22,7 @@ import type { PartitionListener } from '../replica/partition.ts';
 import type { LedPartition } from '../replica/topic-lookup.ts';
 import { type DeadLetterOffice, DeadLetterWriter } from './dead-letter-writer.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
+import type { CountStoredRanges, ShareStateBudget } from './share-state-budget.ts';
 import { sleep } from '../time/sleep.ts';
 import { startOffsetOf } from './start-offset.ts';
 import { WriteQueue } from './write-queue.ts';
@@ -33,6 +34,7 @@ export interface LedSharePartitionOptions {
   readonly timers: Timers;
   readonly image: () => MetadataImage;
   readonly persister: SharePersister;
+  readonly budget: ShareStateBudget;
   readonly deadLetters: DeadLetterOffice;
   readonly config: () => ShareGroupConfig;
   /** Whether anybody of the group is connected to this broker. */
@@ -61,6 +63,7 @@ const tryAgainMs = 500;
 export class LedSharePartition {
   readonly led: LedPartition;
   readonly #options: LedSharePartitionOptions;
+  readonly #budgetId: string;
   readonly #writes: WriteQueue;
   readonly #deadLetters: DeadLetterWriter;
   readonly #listener: PartitionListener;
@@ -84,6 +87,7 @@ export class LedSharePartition {
     const { key, led, persister } = options;
     this.led = led;
     this.#options = options;
+    this.#budgetId = `${key.topicId}:${key.partition}:${key.groupId}`;
     this.#writes = new WriteQueue(persister, { key, leaderEpoch: led.leader.leaderEpoch });
     const isWanted = (): boolean => this.#endedWith === ErrorCode.NONE;
     this.#deadLetters = new DeadLetterWriter({ ...options, ...options.deadLetters, isWanted });
@@ -146,12 +150,17 @@ export class LedSharePartition {
     return undefined;
   }
 
-  nextOffset(): Offset | null {
-    return this.state?.nextOffset(this.#options.clock.monotonicMs()) ?? null;
+  /** Where to read for a member of this user; null if the member can acquire nothing. */
+  nextOffset(owner: string): Offset | null {
+    const { clock, budget } = this.#options;
+    const offset = this.state?.nextOffset(clock.monotonicMs()) ?? null;
+    return offset === null || offset === this.state?.startOffset || budget.roomFor(owner) > 0 ? offset : null;
   }
 
-  acquire(request: Omit<AcquireRequest, 'nowMs'>): AcquiredRecords[] {
-    const acquired = this.state?.acquire({ ...request, nowMs: this.#options.clock.monotonicMs() }) ?? [];
+  acquire(request: Omit<AcquireRequest, 'nowMs' | 'room'>, owner: string): AcquiredRecords[] {
+    const { clock, budget } = this.#options;
+    const acquired = this.state?.acquire({ ...request, nowMs: clock.monotonicMs(), room: budget.roomFor(owner) }) ?? [];
+    this.#charge(acquired.length > 0 ? owner : undefined);
     this.#setTimer();
     return acquired;
   }
@@ -254,9 +263,18 @@ export class LedSharePartition {
     if (this.#endedWith !== ErrorCode.NONE) return;
     this.#endedWith = errorCode;
     this.led.hosted.unlisten(this.#listener);
+    if (this.#state === null) return;
+    const { budget } = this.#options;
+    budget.charge(this.#budgetId, errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? 0 : this.#state.runs.length);
+    budget.unload(this.#budgetId, storedRangeCounter(this.#options));
+  }
+
+  #charge(owner?: string): void {
+    if (this.state !== null) this.#options.budget.charge(this.#budgetId, this.state.maxRuns, owner);
   }
 
   #changed(): void {
+    this.#charge();
     this.#sendDeadLetters();
     this.#setTimer();
     this.#wake();
@@ -285,6 +303,16 @@ export class LedSharePartition {
     if (write !== null) void this.#write(write);
     this.#changed();
   }
+}
+
+/** Not a method, because the result must not keep the unloaded partition alive. */
+function storedRangeCounter({ key, led: { leader }, persister }: LedSharePartitionOptions): CountStoredRanges {
+  const { leaderEpoch } = leader;
+  return async () => {
+    const found = await persister.read(key, leaderEpoch);
+    if (typeof found !== 'number') return found.batches.length;
+    return passing.has(found) ? Infinity : 0;
+  };
 }
 
 function ascendingPrefix(ranges: readonly DeadLetters[]): DeadLetters[] {

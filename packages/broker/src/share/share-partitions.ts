@@ -11,6 +11,7 @@ import { findLedPartition } from '../replica/topic-lookup.ts';
 import type { DeadLetterOffice } from './dead-letter-writer.ts';
 import { LedSharePartition } from './led-share-partition.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
+import type { ShareStateBudget } from './share-state-budget.ts';
 
 export interface SharePartitionsOptions {
   readonly clock: Clock;
@@ -18,6 +19,7 @@ export interface SharePartitionsOptions {
   readonly image: () => MetadataImage;
   readonly replicas: ReplicaManager;
   readonly persister: SharePersister;
+  readonly budget: ShareStateBudget;
   readonly deadLetters: DeadLetterOffice;
   readonly configOf: (groupId: string) => ShareGroupConfig;
   /** Whether anybody of the group is connected to this broker. */

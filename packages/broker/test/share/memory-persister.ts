@@ -33,6 +33,10 @@ export class MemoryPersister implements SharePersister {
     return Promise.resolve(ErrorCode.NONE);
   }
 
+  deleteAll(): void {
+    this.#states.clear();
+  }
+
   /** Where records wait for their dead letters. */
   *owingLetters(): Generator<SharePartitionKey, void> {
     for (const [name, { records }] of this.#states) {

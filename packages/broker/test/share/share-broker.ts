@@ -21,6 +21,7 @@ import type { ClientBudget } from '../../src/security/client-budgets.ts';
 import type { ShareGroupConfig } from '../../src/share/share-group-config.ts';
 import { goOnWithLetters } from '../../src/share/dead-letter-reminder.ts';
 import { ShareService } from '../../src/share/share-service.ts';
+import { ShareStateBudget } from '../../src/share/share-state-budget.ts';
 import { contextOf } from '../api/test-context.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { MemoryOffice } from './memory-office.ts';
@@ -81,7 +82,7 @@ export class ShareBroker {
   readonly #log = { logStartOffset: 0, logEndOffset: 0, lastStableOffset: (end: number) => end, read: this.#read.bind(this) };
   readonly #hosted: Partition;
 
-  constructor(maxSessions = 10) {
+  constructor(maxSessions = 10, maxStateBytes = 32 << 20) {
     const { timers, persister } = this;
     const { clock } = timers;
     const host = { clock, onCorrupt: () => undefined, onStorageFailure: () => undefined };
@@ -100,6 +101,7 @@ export class ShareBroker {
     const common = { clock, timers, image: () => image, replicas };
     const shares = new ShareService({
       ...{ ...common, persister, configOf: () => this.config, deadLetters: this.office.office },
+      budget: new ShareStateBudget({ maxBytes: maxStateBytes, clock, onExhausted: () => undefined }),
       maxSessions: () => maxSessions,
       owingLetters: () => persister.owingLetters(),
     });

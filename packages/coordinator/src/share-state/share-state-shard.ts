@@ -12,7 +12,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
 import { AppendQueue } from '../append-queue.ts';
 import { Deadlines } from '../deadlines.ts';
-import { maxPendingAppends, maxRecordsPerAppend, maxShareStates } from '../limits.ts';
+import { maxPendingAppends, maxRecordsPerAppend, maxShareStateBatches, maxShareStates } from '../limits.ts';
 import type { Reply } from '../shard-api.ts';
 import type { CoordinatorRecord, Now } from '../types.ts';
 import { decodeShareState, snapshotRecord, updateRecord } from './share-state-records.ts';
@@ -44,6 +44,8 @@ interface Change {
 
 /** As on the wire: a record that is done once it has its dead letter (KIP-1191). */
 const archiving = 3;
+/** One acknowledged range can split a stored batch in three. Such a write passes the total, so that full state can drain. */
+const maxBatchesAddedByOneRange = 2;
 const ok: ShareStateResult = { errorCode: ErrorCode.NONE, errorMessage: null };
 /** What a summary says of a group that has never been in the partition. */
 const notBegun = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1, deliveryCompleteCount: -1 };
@@ -58,11 +60,17 @@ export class ShareStateShard {
   readonly #owing = new Set<string>();
   #phase: Phase = 'loading';
   #wallMs = 0;
+  #batchCount = 0;
 
   constructor(options: ShareStateShardOptions) {
     this.#options = options;
     const { append, config } = options;
     this.#appends = new AppendQueue({ append, deadlines: this.#deadlines, timeoutMs: config.writeTimeoutMs });
+  }
+
+  /** The state batches of all share partitions. */
+  get batchCount(): number {
+    return this.#batchCount;
   }
 
   /** Begins a state, or begins it anew in an epoch that is no older. */
@@ -100,8 +108,11 @@ export class ShareStateShard {
       refusalOfLeader(entry, asked.leaderEpoch) ??
       refusalOfState(entry, asked.stateEpoch) ??
       this.#refusalOfTopic(key);
-    if (refused !== null || entry === undefined) reply(refused ?? notInitialized);
-    else this.#commit([this.#changeOf(entry, updateOf(entry.value, asked))], reply);
+    if (refused !== null || entry === undefined) return reply(refused ?? notInitialized);
+    const change = this.#changeOf(entry, updateOf(entry.value, asked));
+    const tooLarge = this.#checkGrowth(entry, change.next);
+    if (tooLarge !== null) reply(tooLarge);
+    else this.#commit([change], reply);
   }
 
   /** Of a state that is not there, too: whoever asks again has not heard the answer. */
@@ -159,6 +170,7 @@ export class ShareStateShard {
     this.#appends.close(ErrorCode.NOT_COORDINATOR);
     this.#entries.clear();
     this.#owing.clear();
+    this.#batchCount = 0;
   }
 
   tick(now: Now): void {
@@ -232,6 +244,21 @@ export class ShareStateShard {
     return shareStateFailure(ErrorCode.POLICY_VIOLATION, 'This share coordinator has no room for another state.');
   }
 
+  /** Leaders limit their state before it gets here. This stops direct writes, and state that piles up across restarts. */
+  #checkGrowth(before: StateEntry, after: StateEntry | null): ShareStateFailure | null {
+    const { freeBatches, onEvent } = this.#options;
+    const growth = batchCountOf(after) - batchCountOf(before);
+    if (growth <= 0) return null;
+    const isTooLarge = batchCountOf(after) > maxShareStateBatches;
+    if (!isTooLarge && (growth <= maxBatchesAddedByOneRange || growth <= (freeBatches?.() ?? Infinity))) return null;
+    const limit = isTooLarge ? 'maxShareStateBatches' : 'jackdaw.share.state.max.bytes';
+    onEvent({ kind: 'share-limit-reached', limit, groupId: before.key.groupId });
+    const message = isTooLarge
+      ? `The share partition would have ${batchCountOf(after)} state batches, and the limit is ${maxShareStateBatches}.`
+      : `The share coordinator has no memory for ${growth} more state batches. Delete unused share groups, or raise ${limit}.`;
+    return shareStateFailure(ErrorCode.POLICY_VIOLATION, message);
+  }
+
   /** A short record of what has changed, or now and then all of it. */
   #changeOf(entry: StateEntry, update: ShareStateUpdate): Change {
     const { key, value } = entry;
@@ -262,6 +289,7 @@ export class ShareStateShard {
   }
 
   #put(text: string, entry: StateEntry | null): void {
+    this.#batchCount += batchCountOf(entry) - batchCountOf(this.#entries.get(text) ?? null);
     if (entry === null) this.#entries.delete(text);
     else this.#entries.set(text, entry);
     if (entry?.value.stateBatches.some(({ deliveryState }) => deliveryState === archiving) === true) this.#owing.add(text);
@@ -276,6 +304,10 @@ export class ShareStateShard {
 /** The key as FindCoordinator has it: its partition of `__share_group_state` follows from this text. */
 export function shareStateKeyText({ groupId, topicId, partition }: ShareStateKey): string {
   return `${groupId}:${topicId}:${partition}`;
+}
+
+function batchCountOf(entry: StateEntry | null): number {
+  return entry?.value.stateBatches.length ?? 0;
 }
 
 function removalOf(key: ShareStateKey): Change {

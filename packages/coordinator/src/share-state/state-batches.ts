@@ -7,36 +7,52 @@
  */
 import type { StateBatch } from './types.ts';
 
-interface Edge {
-  readonly offset: number;
-  /** Of the batch: a higher one wins. */
-  readonly rank: number;
-  /** 1 where the batch begins, −1 behind its end. */
-  readonly change: 1 | -1;
-}
-
 /** In the order of offsets, without overlap and without what is before the start offset; −1 cuts off nothing. */
 export function combineBatches(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
   if (isCombined(batches, startOffset)) return batches.slice();
-  const edges: Edge[] = [];
-  for (const batch of batches) {
-    const firstOffset = Math.max(batch.firstOffset, startOffset);
-    if (batch.lastOffset < firstOffset) continue;
-    const rank = rankOf(batch);
-    edges.push({ offset: firstOffset, rank, change: 1 }, { offset: batch.lastOffset + 1, rank, change: -1 });
-  }
-  edges.sort((a, b) => a.offset - b.offset);
+  const half = batches.length >> 1;
+  if (half === 0) return overlay(batches, [], startOffset);
+  const [left, right] = [batches.slice(0, half), batches.slice(half)];
+  return overlay(combineBatches(left, startOffset), combineBatches(right, startOffset), startOffset);
+}
+
+/** Combines stored batches with an update, in linear time if each of them is already combined. */
+export function applyBatches(stored: readonly StateBatch[], update: readonly StateBatch[], startOffset: number): StateBatch[] {
+  return overlay(combineBatches(stored, -1), combineBatches(update, -1), startOffset);
+}
+
+/** Merges two ascending lists, neither of which overlaps itself. Where they overlap each other, the higher rank wins. */
+function overlay(left: readonly StateBatch[], right: readonly StateBatch[], startOffset: number): StateBatch[] {
   const combined: StateBatch[] = [];
-  const open = new Map<number, number>();
-  let from = 0;
-  for (const { offset, rank, change } of edges) {
-    if (offset > from && open.size > 0) extend(combined, { firstOffset: from, lastOffset: offset - 1 }, Math.max(...open.keys()));
-    from = offset;
-    const count = (open.get(rank) ?? 0) + change;
-    if (count === 0) open.delete(rank);
-    else open.set(rank, count);
+  let [leftIndex, rightIndex] = [0, 0];
+  for (let offset = startOffset; ;) {
+    while (isBefore(left[leftIndex], offset)) leftIndex++;
+    while (isBefore(right[rightIndex], offset)) rightIndex++;
+    const one = left[leftIndex];
+    const other = right[rightIndex];
+    if (one === undefined && other === undefined) return combined;
+    const firstOffset = Math.max(offset, Math.min(one?.firstOffset ?? Infinity, other?.firstOffset ?? Infinity));
+    const lastOffset = Math.min(lastUnchanged(one, firstOffset), lastUnchanged(other, firstOffset));
+    const winner = (rankAt(one, firstOffset) >= rankAt(other, firstOffset) ? one : other) as StateBatch;
+    extend(combined, winner, { firstOffset, lastOffset });
+    offset = lastOffset + 1;
+    // Beyond 2^53, adding one changes nothing.
+    if (offset <= firstOffset) return combined;
   }
-  return combined;
+}
+
+function isBefore(batch: StateBatch | undefined, offset: number): boolean {
+  return batch !== undefined && batch.lastOffset < Math.max(offset, batch.firstOffset);
+}
+
+/** The last offset, from `offset` on, before the batch begins or ends. */
+function lastUnchanged(batch: StateBatch | undefined, offset: number): number {
+  if (batch === undefined) return Infinity;
+  return batch.firstOffset > offset ? batch.firstOffset - 1 : batch.lastOffset;
+}
+
+function rankAt(batch: StateBatch | undefined, offset: number): number {
+  return batch === undefined || batch.firstOffset > offset ? -Infinity : rankOf(batch);
 }
 
 /** True for most writes of a leader, which then need no sorting and no copies of their batches. */
@@ -53,16 +69,18 @@ function isCombined(batches: readonly StateBatch[], startOffset: number): boolea
   return true;
 }
 
+/** Appends a range in the state of `source`. */
 function extend(
   combined: StateBatch[],
+  source: StateBatch,
   { firstOffset, lastOffset }: { readonly firstOffset: number; readonly lastOffset: number },
-  rank: number,
 ): void {
   const last = combined.at(-1);
-  const isContinued = last !== undefined && last.lastOffset + 1 === firstOffset && rankOf(last) === rank;
+  const isContinued = last !== undefined && last.lastOffset + 1 === firstOffset && rankOf(last) === rankOf(source);
   // No object spread: it makes larger objects, and the coordinator can hold one batch per record.
-  const { deliveryState, deliveryCount } = stateOf(rank);
+  const { deliveryState, deliveryCount } = source;
   if (isContinued) combined[combined.length - 1] = { firstOffset: last.firstOffset, lastOffset, deliveryState, deliveryCount };
+  else if (source.firstOffset === firstOffset && source.lastOffset === lastOffset) combined.push(source);
   else combined.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
 }
 
@@ -72,9 +90,4 @@ const int8Min = -0x80;
 /** The count above, the state below: both as numbers of the wire, which may be negative. */
 function rankOf({ deliveryCount, deliveryState }: Pick<StateBatch, 'deliveryCount' | 'deliveryState'>): number {
   return deliveryCount * int8Values + (deliveryState - int8Min);
-}
-
-function stateOf(rank: number): Pick<StateBatch, 'deliveryCount' | 'deliveryState'> {
-  const deliveryCount = Math.floor(rank / int8Values);
-  return { deliveryState: rank - deliveryCount * int8Values + int8Min, deliveryCount };
 }

@@ -4,7 +4,7 @@
  * The same few functions serve requests and the loading of the log, so that a coordinator knows after a move what the one before
  * knew.
  */
-import { combineBatches } from './state-batches.ts';
+import { applyBatches, combineBatches } from './state-batches.ts';
 import type { ShareStateKey, ShareStateUpdate, ShareStateValue, WriteShareState } from './types.ts';
 
 /** Immutable, so that the one before can come back. */
@@ -25,7 +25,7 @@ export function withSnapshot(key: ShareStateKey, value: ShareStateValue, before:
 export function withUpdate({ key, value, leaderFence, updates }: StateEntry, update: ShareStateUpdate): StateEntry {
   const startOffset = update.startOffset === -1 ? value.startOffset : update.startOffset;
   const leaderEpoch = update.leaderEpoch === -1 ? value.leaderEpoch : update.leaderEpoch;
-  const stateBatches = combineBatches([...value.stateBatches, ...update.stateBatches], startOffset);
+  const stateBatches = applyBatches(value.stateBatches, update.stateBatches, startOffset);
   const { deliveryCompleteCount } = update;
   return {
     key,

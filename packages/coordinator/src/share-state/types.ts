@@ -93,6 +93,8 @@ export type ShareStateEvent =
 export interface ShareStateShardOptions {
   readonly config: ShareStateConfig;
   readonly append: Append;
+  /** How many more state batches all shards of the broker may store. Unlimited by default. */
+  readonly freeBatches?: () => number;
   /** How many partitions a topic has; 0 when there is no such topic. */
   readonly partitionCountOf: (topicId: string) => number;
   readonly onEvent: (event: ShareStateEvent) => void;

@@ -27,6 +27,7 @@ class World {
   isHolding = false;
   refusesWith: number = ErrorCode.NONE;
   partitions = 3;
+  maxBatches = Infinity;
   nowMs = 0;
   readonly config: ShareStateConfig;
   shard: ShareStateShard;
@@ -104,6 +105,7 @@ class World {
         else if (this.isHolding) this.held.push(append);
         else this.#settle(append, ErrorCode.NONE);
       },
+      freeBatches: () => this.maxBatches - this.shard.batchCount,
       partitionCountOf: (id) => (id === topicId ? this.partitions : 0),
       onEvent: () => undefined,
     });
@@ -261,4 +263,29 @@ test('the next coordinator, too, knows where records wait for their dead letters
   assert.equal(owing(), 1);
   world.write([1, 1], 0, [5, 5, 4, 5]);
   assert.equal(owing(), 0);
+});
+
+/** Every other record is acknowledged. */
+function scattered(firstOffset: number, count: number): number[][] {
+  return Array.from({ length: count }, (_, i) => [firstOffset + 2 * i, firstOffset + 2 * i, 2, 1]);
+}
+
+test('a full coordinator rejects scattered state, also after a failover, and still lets the state drain', () => {
+  const world = new World();
+  world.maxBatches = 100;
+  world.initialize(1, 0);
+  assert.equal(world.write([0, 1], 0, ...scattered(1, 100)), '{}');
+  world.failOver();
+  assert.equal(world.write([0, 1], 0, ...scattered(1_001, 10)), 'POLICY_VIOLATION');
+  assert.equal(world.write([0, 1], 0, [500, 600, 2, 1]), '{}');
+  assert.equal(world.write([0, 1], 0, [0, 600, 2, 1]), '{}');
+  assert.equal(world.shard.batchCount, 1);
+  assert.equal(world.write([0, 1], 0, ...scattered(1_001, 10)), '{}');
+});
+
+test('one share partition stores at most 100,000 state batches', () => {
+  const world = new World();
+  world.initialize(1, 0);
+  for (let i = 0; i < 4; i++) assert.equal(world.write([0, 1], 0, ...scattered(i * 50_000, 25_000)), '{}');
+  assert.equal(world.write([0, 1], 0, ...scattered(200_000, 1)), 'POLICY_VIOLATION');
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { combineBatches } from '../../src/share-state/state-batches.ts';
+import { applyBatches, combineBatches } from '../../src/share-state/state-batches.ts';
 import type { StateBatch } from '../../src/share-state/types.ts';
 
 const available = 0;
@@ -69,6 +69,15 @@ test('each record has the state that wins for it, whatever the order of the batc
       }
       for (const [i, { firstOffset }] of result.entries()) assert.ok(i === 0 || firstOffset > (result[i - 1]?.lastOffset ?? 0));
       assert.deepEqual(combineBatches(batches.toReversed(), startOffset), result);
+      assert.deepEqual(applyBatches(batches.slice(0, 4), batches.slice(4), startOffset), result);
     }),
   );
+});
+
+test('150,000 nested batches in different states are combined', () => {
+  const count = 150_000;
+  const nested = Array.from({ length: count }, (_, i) => {
+    return { firstOffset: i, lastOffset: 2 * count - i, deliveryState: i % 5, deliveryCount: Math.floor(i / 5) };
+  });
+  assert.equal(combineBatches(nested, -1).length, 2 * count - 1);
 });

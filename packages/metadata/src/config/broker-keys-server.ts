@@ -122,7 +122,7 @@ socket.listen.backlog.size int 50 >=1 ro medium
   Connections that the operating system holds until they are accepted.
 queued.max.request.bytes long -1 - ro medium
   Memory for the requests of all connections, from their first byte to their response; connections wait when it is full.
-  -1 is a fifth of the broker's memory. A value below socket.request.max.bytes counts as that.
+  -1 is up to a fifth of the broker's memory (a tenth of 1 GiB). A value below socket.request.max.bytes counts as that.
 socket.request.max.bytes int 104857600 >=1 ro high
   Largest request; a connection that announces a larger one is closed.
 `;
@@ -217,7 +217,13 @@ admin.port int 9644 -1..65535 ro medium
   one has the port, to the next that is free, and says so in its log.
 jackdaw.coordinator.max.bytes long -1 >=-1 ro medium
   Estimated memory for the groups, members, committed offsets and transactional ids that this broker coordinates. Requests that
-  would add more are rejected. -1 is an eighth of the broker's memory.
+  would add more are rejected. -1 is up to an eighth of the broker's memory (a sixteenth of 1 GiB).
+jackdaw.schedule.max.bytes long -1 >=-1 ro medium
+  Estimated memory for the pending records of the schedule and retry partitions that this broker leads. Batches that would add
+  more are rejected. -1 is a fifth of the broker's memory.
+jackdaw.share.state.max.bytes long -1 >=-1 ro medium
+  Estimated memory for the state of records in the share partitions that this broker leads, and again in those that it
+  coordinates. Beyond it, share consumers get fewer records. -1 is up to a sixteenth of the broker's memory (1/32 of 1 GiB).
 jackdaw.max.config.bytes long -1 >=-1 cluster low
   Estimated memory for the configs of all topics, and separately for those of all groups, mirrors and metrics subscriptions.
   The controller rejects changes that would add more. -1 is 1/32 of the controller's memory.

@@ -62,6 +62,8 @@ const own = new Set([
   'jackdaw.max.request.elements',
   'jackdaw.plaintext.brokers.allowed',
   'jackdaw.ready.settled.timeout.ms',
+  'jackdaw.schedule.max.bytes',
+  'jackdaw.share.state.max.bytes',
   'log.format',
   'log.level',
   'metrics.per.partition',

@@ -1,0 +1,38 @@
+/**
+ * Divides a broker's memory among the totals that clients can fill. docs/limits.md shows their sum.
+ */
+import type { ConfigView } from '@jackdaw/metadata';
+import { memoryLimitOf, type Platform } from './platform.ts';
+
+const mebibyte = 1024 * 1024;
+/** Set aside on a small broker for the process itself and for the totals that do not scale, such as those of the HTTP ports. */
+const fixedBytes = 512 * mebibyte;
+/** From this size on, the fractions leave enough for the fixed part. */
+const largeMemoryBytes = 4096 * mebibyte;
+const maxResponseMemoryBytes = 256 * mebibyte;
+
+/** All in bytes. */
+export interface MemoryTotals {
+  readonly requests: number;
+  readonly responses: number;
+  readonly coordinators: number;
+  /** Applies to the partition leader, and again to the share coordinator. */
+  readonly shareState: number;
+  readonly schedules: number;
+}
+
+export function memoryTotalsOf(view: Pick<ConfigView, 'number'>, platform: Pick<Platform, 'memoryLimitBytes'>): MemoryTotals {
+  const memory = memoryLimitOf(platform);
+  const divisible = memory >= largeMemoryBytes ? memory : Math.max(memory / 2, memory - fixedBytes);
+  const configuredOr = (key: string, automatic: number): number =>
+    view.number(key) < 0 ? Math.floor(automatic) : view.number(key);
+  const requests = configuredOr('queued.max.request.bytes', 0) || Math.floor(divisible / 5);
+  return {
+    requests: Math.max(requests, view.number('socket.request.max.bytes')),
+    responses: Math.min(maxResponseMemoryBytes, Math.floor(divisible / 4)),
+    coordinators: configuredOr('jackdaw.coordinator.max.bytes', divisible / 8),
+    shareState: configuredOr('jackdaw.share.state.max.bytes', divisible / 16),
+    // A fraction of the whole memory, so that ten million records fit in 1 GiB.
+    schedules: configuredOr('jackdaw.schedule.max.bytes', memory / 5),
+  };
+}
