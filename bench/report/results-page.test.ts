@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recordOf } from './record-fixture.ts';
-import { entry, newestOf } from './results-page.ts';
+import { currentResults, entry, newestOf } from './results-page.ts';
 
 test('an entry shows the date, commit, machine and durability of each side', () => {
   const text = entry(recordOf({ isDirty: true }));
@@ -24,6 +24,20 @@ test('an entry lists failed workloads', () => {
 test('an entry with only micro-benchmarks omits the broker details', () => {
   const text = entry(recordOf({ figures: [], rounds: 0 }));
   assert.doesNotMatch(text, /On disk|rounds/);
+});
+
+test("the page has one table in row order, and states each run's caveats", () => {
+  const [rate] = recordOf().figures;
+  const newer = recordOf({ figures: [{ ...(rate ?? assert.fail()), row: 'P11', label: 'memory' }], otherBusyCores: [1.24] });
+  const lines = currentResults([newer, recordOf({ figures: [rate ?? assert.fail()] })])
+    .replaceAll(/ +/g, ' ')
+    .split('\n');
+  assert.match(
+    lines[2] ?? '',
+    /^\| P1 \| produce 1 KiB \| MB\/s \| 100 ± 10 % \| 50.0 \| 2.00 \| .* \| yes \| 120 \| – \| 2 \|$/,
+  );
+  assert.match(lines[3] ?? '', /^\| P11 \| memory .* \| 1 \|$/);
+  assert.match(lines.find((line) => line.startsWith('| 1 |')) ?? '', /Kafka 4.3.1 .*background load of up to 1.2 cores/);
 });
 
 test('the page shows the newest value of each metric, preferring runs that include Kafka', () => {

@@ -4,22 +4,24 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { readRecords, type BenchRecord } from './bench-record.ts';
+import { readRecords, type BenchRecord, type MeasuredFigure } from './bench-record.ts';
 import { loadCharts } from './load-charts.ts';
-import { figureTable, microTable } from './table.ts';
+import { cell, figureTable, goalText, isReached, markdown, microTable, ratio, ratioCell, rowNumber } from './table.ts';
 
 const benchDirectory = fileURLToPath(new URL('../../../bench/', import.meta.url));
 export const resultsDirectory = join(benchDirectory, 'results');
 
-const preamble = [
-  '# Benchmark results',
-  '',
-  'The newest run of each row; written by `npm run bench -- report` from the records in [results](results). Each entry is',
-  'one run of one command, the sides in turn on the same machine. A cell is the median of the rounds and half their spread;',
-  "a ratio is Jackdaw's median over Kafka's: above 1 is better for rates, below 1 for times, CPU and memory.",
-  '[docs/performance.md](../docs/performance.md) says what each row does and how to repeat it.',
-  '',
-].join('\n');
+const preamble = `# Benchmark results
+
+The current result of every metric. \`npm run bench -- report\` generates this page from the files in [results](results), and
+[Performance](../docs/performance.md) describes the rows and the method.
+
+- **Jackdaw** and **Kafka** use their default settings: Jackdaw fsyncs before it acknowledges, and Kafka does not. The other
+  two columns give each system the other's durability.
+- A value is the median of the rounds, ± half their range.
+- The **ratio** is Jackdaw's median divided by Kafka's. Above 1 is better for rates; below 1 is better for time, CPU and memory.
+- **Met** applies to the default settings. Compare values only within a line, because the [runs](#runs) used different machines.
+`;
 
 /** A run is flagged as noisy if other processes used more cores than this. */
 const quietCores = 0.15;
@@ -28,7 +30,7 @@ const quietCores = 0.15;
 export function writeResultsPage(): string[] {
   const records = readRecords(resultsDirectory);
   const page = join(benchDirectory, 'results.md');
-  writeFileSync(page, [preamble, ...newestOf(records).map(entry)].join('\n'));
+  writeFileSync(page, [preamble, currentResults(newestOf(records))].join('\n'));
   const withSweep = records.find(({ figures }) => figures.some(({ row }) => row === 'load'));
   return withSweep === undefined ? [page] : [page, ...writeCharts(withSweep)];
 }
@@ -52,6 +54,58 @@ export function newestOf(records: readonly BenchRecord[]): BenchRecord[] {
   return kept.toSorted((a, b) => (a.startedAt < b.startedAt ? 1 : -1));
 }
 
+/** One table of all metrics in row order, followed by the conditions of the runs that they come from. */
+export function currentResults(records: readonly BenchRecord[]): string {
+  const runs = records.filter(({ figures }) => figures.length > 0);
+  const values = ['Jackdaw', 'Kafka', 'ratio', 'goal', 'met', 'Jackdaw, page cache', 'Kafka, fsync'];
+  const lines = runs
+    .flatMap((record, index) => record.figures.map((figure) => ({ record, figure, run: String(index + 1) })))
+    .toSorted((a, b) => rowNumber(a.figure) - rowNumber(b.figure))
+    .map(({ record, figure, run }) => [figure.row, figure.label, figure.unit, ...resultCells(record, figure), run]);
+  const conditions = runs.map((record, index) => [String(index + 1), ...runCells(record)]);
+  const micro = records.flatMap((record) => (record.micro.length === 0 ? [] : ['## Micro-benchmarks', microTable(record.micro)]));
+  return `${[
+    markdown([['row', 'metric', 'unit', ...values, 'run'], ...lines]),
+    '## Runs',
+    markdown([['run', 'date', 'commit', 'machine', 'peer', 'command', 'caveats'], ...conditions]),
+    ...micro,
+  ].join('\n\n')}\n`;
+}
+
+function resultCells({ sides }: BenchRecord, figure: MeasuredFigure): string[] {
+  const [jackdaw, kafka] = ['jackdaw', 'kafka'].map((id) => sides.find((side) => side.id === id));
+  const isMet = jackdaw === undefined ? undefined : isReached(figure, jackdaw, kafka);
+  return [
+    cell(figure.values.jackdaw ?? []),
+    cell(figure.values.kafka ?? []),
+    ratioCell(jackdaw === undefined || kafka === undefined ? undefined : ratio(figure, jackdaw, kafka)),
+    goalText(figure),
+    isMet === undefined ? '' : isMet ? 'yes' : 'no',
+    cell(figure.values['page-cache'] ?? []),
+    cell(figure.values['kafka-fsync'] ?? []),
+  ];
+}
+
+function runCells(record: BenchRecord): string[] {
+  const { machine, sides, warmUps = {} } = record;
+  const busyCores = Math.max(0, ...record.otherBusyCores);
+  const caveats = [
+    ...(record.warmUps === undefined || Object.keys(warmUps).length === 0 ? ['no full warm-up'] : []),
+    ...sides.filter(({ id }) => warmUps[id]?.isSteady === false).map(({ title }) => `warm-up not steady for ${title}`),
+    ...(busyCores > quietCores ? [`background load of up to ${busyCores.toFixed(1)} cores`] : []),
+    ...record.failures.map(({ work, side, message }) => `${work} failed for ${side} (${message.replaceAll('|', '/')})`),
+  ];
+  return [
+    record.startedAt.slice(0, 10),
+    record.isDirty ? `${record.commit} with changes` : record.commit,
+    `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGib} GiB, Node.js ${machine.node}`,
+    sides.find(({ isPeer }) => isPeer)?.title ?? '',
+    `\`${record.command}\``,
+    caveats.join('; '),
+  ];
+}
+
+/** The report that a run prints when it finishes. */
 export function entry(record: BenchRecord): string {
   const { machine } = record;
   const dirty = record.isDirty ? ' with changes' : '';

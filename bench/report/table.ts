@@ -45,7 +45,7 @@ function pairsOf(sides: readonly SideInfo[]): Pair[] {
 }
 
 /** Returns a sort key that puts P2 before P11, and unnumbered rows last. */
-function rowNumber({ row }: MeasuredFigure): number {
+export function rowNumber({ row }: MeasuredFigure): number {
   return row.startsWith('P') ? Number(row.slice(1)) : Number.MAX_SAFE_INTEGER;
 }
 
@@ -93,7 +93,7 @@ function verdicts(figure: MeasuredFigure, pairs: readonly Pair[]): string {
   return answers.map((answer) => (answer === undefined ? '–' : answer ? 'yes' : 'no')).join(', ');
 }
 
-function goalText({ goal, better }: MeasuredFigure): string {
+export function goalText({ goal, better }: MeasuredFigure): string {
   if (goal === undefined) return '';
   const sign = better === 'more' ? '≥' : '≤';
   const parts: string[] = [];
@@ -104,14 +104,14 @@ function goalText({ goal, better }: MeasuredFigure): string {
 }
 
 /** Formats the median, followed by the spread across rounds. */
-function cell(values: readonly number[]): string {
+export function cell(values: readonly number[]): string {
   if (values.length === 0) return '–';
   const summary = summarise(values);
   if (summary.count === 1) return short(summary.median);
   return `${short(summary.median)} ± ${Math.round(spread(summary) * 50)} %`;
 }
 
-function ratioCell(value: number | undefined): string {
+export function ratioCell(value: number | undefined): string {
   return value === undefined || !Number.isFinite(value) ? '–' : value.toFixed(2);
 }
 
@@ -124,7 +124,7 @@ export function short(value: number): string {
   return size >= 1 ? value.toFixed(2) : value.toFixed(3);
 }
 
-function markdown(rows: readonly (readonly string[])[]): string {
+export function markdown(rows: readonly (readonly string[])[]): string {
   const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((row) => (row[i] ?? '').length)));
   const line = (row: readonly string[]): string => `| ${row.map((text, i) => text.padEnd(widths[i] ?? 0)).join(' | ')} |`;
   const rule = `|${widths.map((width) => '-'.repeat(width + 2)).join('|')}|`;

@@ -1,50 +1,61 @@
-/** Checks that the README's headline results match bench/results.md, allowing for rounding. */
+/** The README's figures must match bench/results.md and docs/reliability.md, apart from rounding. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { root } from './manual.ts';
 
-const synced = /^Jackdaw, fsync$/;
-const shipped = /^Kafka [\d.]+$/;
-
-/** Maps each row of the README's table to its metric and its two column headings in bench/results.md. */
-const figures: ReadonlyMap<string, readonly [string, RegExp, RegExp]> = new Map([
-  ['large batches of 1 KiB records, on three disks before they are acknowledged', ['produce 1 KiB', synced, /^Kafka .*fsync$/]],
-  ['the same, in the memory of three brokers', ['produce 1 KiB', /^Jackdaw, page cache$/, shipped]],
-  ['one record in each request, `acks=all`', ['one record a request', synced, shipped]],
-  ['single records to 1,000 topics', ['single records to 1,000 topics', synced, shipped]],
-  ['one consumer', ['consume 1 KiB, cached', synced, shipped]],
-  ['writes stop when a leader is killed', ['leader killed: gap p50', synced, shipped]],
-  ['start of a broker', ['start, 1 node', synced, shipped]],
-  ['memory of a broker under load', ['produce 1 KiB: memory of a node, peak', synced, shipped]],
+/** Maps each README row to its metric, and to the columns of bench/results.md that hold its two values. */
+const figures: ReadonlyMap<string, readonly [metric: string, ours?: string, kafka?: string]> = new Map([
+  ['produce 1 KiB records', ['produce 1 KiB']],
+  ['p99 latency at that rate', ['produce 1 KiB: latency p99 at full load']],
+  ['produce 100-byte records', ['produce 100 B']],
+  ['produce one record per request', ['one record a request']],
+  ['consume 1 KiB records', ['consume 1 KiB, cached']],
+  ['broker CPU for consuming', ["consume 1 KiB, cached: brokers' CPU"]],
+  ['peak memory per broker', ['produce 1 KiB: memory of a node, peak']],
+  ['both fsync', ['produce 1 KiB', 'Jackdaw', 'Kafka, fsync']],
+  ['neither fsyncs', ['produce 1 KiB', 'Jackdaw, page cache', 'Kafka']],
 ]);
 
-/** The relative difference that is allowed for rounding. */
-const tolerance = 0.05;
+/** Maps each README row to a fault in docs/reliability.md. */
+const failovers: ReadonlyMap<string, string> = new Map([
+  ["the leader's process is killed", "kill a partition's leader"],
+  ['the leader stops responding, like a dead machine', 'pause a leader for 12 s'],
+]);
+
+const roundingTolerance = 0.05;
 
 function rowsOf(path: string): string[][] {
   const lines = readFileSync(root + path, 'utf8').split('\n');
   return lines.filter((line) => line.startsWith('|')).map((line) => line.split('|').map((cell) => cell.trim()));
 }
 
-const numberOf = (text: string): number => Number.parseFloat(text.replaceAll(',', ''));
+const numberOf = (text = ''): number => Number.parseFloat(text.replaceAll(/[,*]/g, ''));
 
-test('the headline results in the README match the newest benchmark results', () => {
-  const results = rowsOf('bench/results.md');
-  const shown = rowsOf('README.md').filter(([, label = '']) => figures.has(label));
-  assert.equal(shown.length, figures.size);
-  for (const [, label = '', ours = '', kafka = ''] of shown) {
-    const [figure, ourHead, theirHead] = figures.get(label) ?? assert.fail(label);
-    const at = results.findIndex((cells) => cells[2] === figure);
-    const heads = results.slice(0, at).findLast((cells) => cells[1] === 'row') ?? [];
-    for (const [text, head] of [
-      [ours, ourHead],
-      [kafka, theirHead],
-    ] as const) {
-      const cell = results[at]?.[heads.findIndex((one) => head.test(one))];
-      const value = numberOf(cell ?? '');
-      const isClose = Math.abs(numberOf(text) - value) <= tolerance * value;
-      assert.ok(isClose, `${label}: the README says ${text}, bench/results.md ${cell}`);
-    }
+function expectClose(label: string, shown: string | undefined, measured: string | undefined): void {
+  const isClose = Math.abs(numberOf(shown) - numberOf(measured)) <= roundingTolerance * numberOf(measured);
+  assert.ok(isClose, `${label}: the README says ${shown}, but the result is ${measured}`);
+}
+
+const readme = rowsOf('README.md').filter(([, , ours]) => ours !== 'Jackdaw');
+const readmeRow = (label: string): string[] => readme.find((cells) => cells[1] === label) ?? assert.fail(label);
+
+test("the README's benchmark figures are the current results, all from one run", () => {
+  const [header = [], ...results] = rowsOf('bench/results.md');
+  const runs = new Set<string | undefined>();
+  for (const [label, [metric, ours = 'Jackdaw', kafka = 'Kafka']] of figures) {
+    const result = results.find((cells) => cells[2] === metric) ?? assert.fail(metric);
+    expectClose(label, readmeRow(label)[2], result[header.indexOf(ours)]);
+    expectClose(label, readmeRow(label)[3], result[header.indexOf(kafka)]);
+    runs.add(result[header.indexOf('run')]);
+  }
+  assert.equal(runs.size, 1);
+});
+
+test("the README's failover times are those of the fault injection results", () => {
+  for (const [label, fault] of failovers) {
+    const result = rowsOf('docs/reliability.md').find((cells) => cells[1] === fault) ?? assert.fail(fault);
+    expectClose(label, readmeRow(label)[2], result[3]);
+    expectClose(label, readmeRow(label)[3], result[5]);
   }
 });
