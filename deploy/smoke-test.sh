@@ -68,14 +68,14 @@ records 1001 1100 | client produce "$topic" --quiet
 written=1100
 check "from a container" client consume "$topic" --from-beginning --exit --quiet
 
-step "docker kill of the leader of partition 0, while records come in"
+step "docker-compose kill of the leader of partition 0, while records come in"
 victim=$(leader "$topic")
 [[ -n $victim ]]
 records 1101 2100 | "${host[@]}" produce "$topic" --rate 100 --acks all &
 producer=$!
 sleep 2 # some records under the old leader; the kill may come at any moment
 killed_at=$(date +%s%N)
-docker kill "$(container "$victim")" >/dev/null
+compose kill "broker-$victim"
 wait_until 20 "another broker leads" leader_is_not "$topic" "$victim"
 seen_after=$((($(date +%s%N) - killed_at) / 1000000))
 echo "broker-$victim killed; broker-$(leader "$topic") leads, seen after $seen_after ms (the looks take most of it)"

@@ -23,7 +23,7 @@ export const elsewhere: readonly Elsewhere[] = [
   { command: /^node \S+sweep\/main\.js/, step: 'bit flips: log directories', file: '.ci/steps.sh', words: 'sweep/main.js' },
   { command: /^npm pack$/, step: 'installation', file: 'test/install/run.sh', words: 'npm pack --silent' },
   {
-    command: /^docker-compose (up -d broker-4|stop|rm|exec) ?/,
+    command: /^docker-compose (up -d broker-4|stop|rm|exec|kill) ?/,
     step: 'containers',
     file: 'deploy/smoke-test.sh',
     words: 'compose up -d broker-4',

@@ -8,3 +8,18 @@ tool ProducerPerformance --topic orders --num-records 10 --record-size 10 --thro
 while IFS= read -r command; do
   expect "manual: $command" '!Exception|Error' -- eval "${command//localhost:9092/$BOOTSTRAP}"
 done < <("$node" "$root/dist/test/docs/kafka-commands.js")
+
+# The Java program from docs/getting-started.md never exits, so it is stopped after its first record.
+getting_started() {
+  local pid code=0
+  sed -n '/^```java$/,/^```$/p' "$root/docs/getting-started.md" |
+    sed "/^\`\`\`/d; s/localhost:9092/$BOOTSTRAP/" > "$work/Hello.java"
+  topics --create --if-not-exists --topic greetings --partitions 3
+  exec 3< <(exec timeout 120 "${java[@]}" "$work/Hello.java")
+  pid=$!
+  grep -m 1 '^received' <&3 || code=$?
+  kill "$pid"
+  exec 3<&-
+  return "$code"
+}
+expect 'manual: getting started' 'received: hello from Java' -- getting_started

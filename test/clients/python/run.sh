@@ -63,5 +63,7 @@ registry=http://127.0.0.1
 export SCHEMA_REGISTRY=$registry:$((port + 3000)),$registry:$((port + 3001)),$registry:$((port + 3002))
 
 cd "$here"
-if [ $# -eq 0 ]; then set -- -v test_tutorial test_kafka_python test_confluent test_delays test_schema_registry test_failover; fi
+if [ $# -eq 0 ]; then
+  set -- -v test_getting_started test_tutorial test_kafka_python test_confluent test_delays test_schema_registry test_failover
+fi
 PYTHONDONTWRITEBYTECODE=1 "$venv/bin/python" -W ignore -m unittest "$@"
