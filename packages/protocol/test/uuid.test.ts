@@ -1,5 +1,5 @@
 /**
- * Ids as 22 characters of base64url and as 16 bytes.
+ * Tests the conversion of ids between 16 bytes and 22 base64url characters.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -1,5 +1,5 @@
 /**
- * Growth of the scratch buffer, references, varints and text.
+ * Tests the Writer: buffer growth, uncopied byte fields, varints and strings.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,7 @@
-/** Recognizes a new version that changes only documentation. It is compatible even if it is too complex to compare. */
+/**
+ * Detects a new schema version that changes only documentation. Such a version is compatible even if it is too complex to
+ * compare.
+ */
 import type { Imports } from './format.ts';
 import { InvalidSchemaError } from './invalid-schema-error.ts';
 import { isArray, isObject, parseJson, writeJson, type Json } from './json.ts';

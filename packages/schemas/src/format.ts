@@ -1,27 +1,27 @@
 /**
- * What the schema registry needs to know about a format of schemas, whichever it is: Avro, JSON Schema or Protobuf.
+ * The interface between the schema registry and its formats: Avro, JSON Schema and Protobuf.
  *
- * Each format has a folder beside this file and one door in `index.ts`.
+ * Each format has its own folder, and is exported from `index.ts`.
  */
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
 
-/** What a schema refers to, by the name that it uses for it. */
+/** The texts of a schema's references, keyed by the names that the schema uses for them. */
 export type Imports = ReadonlyMap<string, string>;
 
 export interface SchemaFormat {
   readonly type: SchemaType;
-  /** Throws {@link InvalidSchemaError} with a sentence for the user. */
+  /** Parses a schema. Throws {@link InvalidSchemaError} with a user-facing message. */
   parse(text: string, imports: Imports): ParsedSchema;
 }
 
 export interface ParsedSchema {
-  /** The text as it is stored, compared and given back: Confluent's registry's form. */
+  /** The text that the registry stores, compares and returns, in the same form as Confluent's registry. */
   readonly text: string;
-  /** The same for all schemas that mean the same: what `normalize=true` stores. */
+  /** Returns the canonical text that `normalize=true` stores. Equivalent schemas have the same one. */
   normalized(): string;
   /**
-   * Why data of `writer` cannot be read with this schema, as sentences; none when it can. Gives up with a sentence past its
-   * budget of steps.
+   * Returns the reasons why this schema cannot read data written with `writer`, or none if it can. A comparison that exceeds
+   * its step budget also returns a reason.
    */
   problemsReading(writer: ParsedSchema): readonly string[];
 }

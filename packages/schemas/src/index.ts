@@ -1,6 +1,6 @@
 /**
- * Schemas of records, in the formats that Kafka's schema registries know: parsing, the text that is stored, and whether data of
- * one schema can be read with another. The only entrance of the package.
+ * The package's entry point: parsing, canonical text and compatibility checks for Avro, JSON Schema and Protobuf, record
+ * codecs, and the schema registry's state machine.
  */
 export type { Imports, ParsedSchema, SchemaFormat, SchemaType } from './format.ts';
 export { dataCodecOf, schemaIdOf, schemaLengthOf, type DataCodec, type StoredSchema } from './data/data-codec.ts';

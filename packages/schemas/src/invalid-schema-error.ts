@@ -1,5 +1,5 @@
 /**
- * A text that is no schema of its format. The message is a sentence for whoever wrote the text; the registry hands it on.
+ * Thrown for text that is not a valid schema. The registry passes the message on to the schema's author.
  */
 export class InvalidSchemaError extends Error {
   override readonly name = 'InvalidSchemaError';

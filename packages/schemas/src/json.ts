@@ -1,23 +1,23 @@
 /**
- * JSON as a registry needs it: a text that goes in and out keeps its numbers and the order of its properties.
+ * A JSON parser and serializer that preserves numbers and property order.
  *
- * `JSON.parse` does neither: it rounds whole numbers above 2^53, takes 1.0 for 1, and moves properties such as "1" to the front.
- * Texts are read and written as Java's Jackson does, since a registry compares them by their characters: comments are passed
- * over, 1e10 comes back as 1.0E10, and nothing is nested without end.
+ * `JSON.parse` does neither: it rounds integers above 2^53, turns 1.0 into 1, and moves keys such as "1" to the front.
+ * Registries compare schemas as text, so this module matches Java's Jackson: comments are skipped, 1e10 is written as 1.0E10,
+ * and nesting depth is limited.
  */
 import { InvalidSchemaError } from './invalid-schema-error.ts';
 
 export type Json = null | boolean | string | JsonNumber | readonly Json[] | JsonObject;
 export type JsonObject = ReadonlyMap<string, Json>;
-/** Whole numbers are bigints, all others numbers. */
+/** Integer literals are bigints, and all other numeric literals are numbers. */
 export type JsonNumber = bigint | number;
 
 const maxLevels = 500;
 const maxDigits = 1_000;
-/** Long enough to be recognized, short enough for a sentence. */
+/** The length of the input excerpt in a syntax error message. */
 const maxExcerptLength = 40;
 const numberPattern = /-?(?:0|[1-9]\d*)(?<fraction>(?:\.\d+)?(?:[eE][+-]?\d+)?)/y;
-/** A text that is the same with and without JSON's escapes, as most names are. */
+/** Matches printable ASCII text that needs no JSON escaping, as most names do. */
 const plainText = /^[ !#-[\]-~]*$/;
 
 export function parseJson(text: string): Json {
@@ -39,7 +39,7 @@ export function isNumber(value: Json | undefined): value is JsonNumber {
   return typeof value === 'number' || typeof value === 'bigint';
 }
 
-/** Without spaces. What comes out can be read again. */
+/** Serializes a value as compact JSON that `parseJson` can read back. */
 export function writeJson(value: Json, level = 0): string {
   checkLevel(level);
   if (typeof value === 'string') return writeText(value);
@@ -55,7 +55,10 @@ function checkLevel(level: number): void {
   if (level > maxLevels) throw new InvalidSchemaError(`the schema is nested deeper than ${maxLevels} levels`);
 }
 
-/** Control characters have upper-case digits in Jackson, and half of a pair is no character. */
+/**
+ * Quotes a string like Jackson, which escapes control characters with upper-case hex digits and replaces lone surrogates with
+ * "?".
+ */
 function writeText(text: string): string {
   if (plainText.test(text)) return `"${text}"`;
   return `"${text.replace(/["\\\p{Cc}\p{Cs}]/gu, escaped)}"`;
@@ -67,7 +70,7 @@ function escaped(character: string): string {
   return text.startsWith('\\u') ? `\\u${text.slice(2).toUpperCase()}` : text;
 }
 
-/** As Java's Double.toString has it: 1.0, 0.001, 1.0E-4, 1.0E7. */
+/** Formats a number like Java's Double.toString: 1.0, 0.001, 1.0E-4, 1.0E7. */
 function writeNumber(value: number): string {
   if (!Number.isFinite(value)) return `"${value}"`;
   if (Object.is(value, -0)) return '-0.0';

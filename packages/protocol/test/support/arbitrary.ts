@@ -1,5 +1,5 @@
 /**
- * Random drafts of any message, made from its table, and the body that each should be decoded to.
+ * Generates random drafts for any message schema, together with the body that each should decode to.
  */
 import fc from 'fast-check';
 import type { PlannedField, WireVersion } from '../../src/plan.ts';
@@ -10,7 +10,7 @@ import { referenceBytes } from '../../src/writer.ts';
 
 export type Values = Record<string, unknown>;
 
-/** `draft` has only what the version carries, and not always what has a default; `body` is its decoded form. */
+/** A draft, which has only this version's fields and may omit optional ones, and the body that it should decode to. */
 export interface Sample {
   readonly draft: Values;
   readonly body: Values;

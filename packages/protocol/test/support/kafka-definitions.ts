@@ -1,8 +1,8 @@
 /**
- * Kafka's message definitions and our tables, both brought into one comparable form.
+ * Converts Kafka's message definitions and Jackdaw's schemas into a common form for comparison.
  *
- * The definitions are JSON with `//` comments inside Kafka's jars, which the client tests fetch, and they stay there. Version
- * ranges are compared as they work: clipped to what the message, and the struct around the field, has at all.
+ * The definitions are JSON with `//` comments, read directly from the Kafka jars that the client tests download. Version ranges
+ * are clipped to those of the message and the enclosing struct, so that only effective differences count.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -50,17 +50,17 @@ interface JsonMessage {
   readonly commonStructs?: readonly { readonly name: string; readonly fields: readonly JsonField[] }[];
 }
 
-/** The release that the tables follow. */
+/** The Kafka release that the schemas follow. */
 export const kafkaVersion = '4.4.0';
 
-/** A directory with Kafka's jars, as in test/peer/java.ts; null when they have not been fetched. */
+/** Returns the directory with Kafka's jars, as in test/peer/java.ts, or null if they have not been downloaded. */
 export function jarDirectory(): string | null {
   const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
   const directory = process.env['CLIENTS_KAFKA_LIBS'] ?? join(cache, 'jackdaw', `kafka-${kafkaVersion}`);
   return existsSync(join(directory, `kafka-clients-${kafkaVersion}.jar`)) ? directory : null;
 }
 
-/** All definitions by message name. */
+/** Loads all of Kafka's message definitions, keyed by message name. */
 export function loadDefinitions(directory: string): Map<string, ComparableMessage> {
   const result = new Map<string, ComparableMessage>();
   for (const jar of readdirSync(directory).filter((name) => name.startsWith('kafka-') && name.endsWith(`-${kafkaVersion}.jar`))) {
@@ -141,7 +141,7 @@ function intersection(a: VersionRange | null, b: VersionRange | null): VersionRa
   return range[0] <= range[1] ? range : null;
 }
 
-/** Our table in the same form, from a version on, without what is ours alone. */
+/** Converts a Jackdaw schema to the comparable form, starting at `firstVersion` and omitting custom fields. */
 export function comparableSchema(schema: MessageSchema, firstVersion: number): ComparableMessage {
   const { name, key, flexibleFrom, shape } = schema;
   const versions: VersionRange = [firstVersion, schema.versions[1]];

@@ -1,8 +1,8 @@
 /**
- * Avro as a format of the registry.
+ * The Avro schema format, in a strict and a lenient variant.
  *
- * There are two of it. New schemas keep all of Avro's rules. What a registry has stored may be older than some of them, and is
- * read all the same: names with letters of any alphabet, and defaults that do not fit.
+ * New schemas must satisfy all of Avro's rules. Stored schemas may predate some of them, so the lenient variant accepts names
+ * with non-ASCII letters and invalid defaults.
  */
 import { differOnlyIn } from '../documentation.ts';
 import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
@@ -16,7 +16,7 @@ import { resolve } from './resolve.ts';
 import type { AvroSchema } from './schema.ts';
 import { schemaText } from './text.ts';
 
-/** More than a record of `_schemas` holds, unless its topic has other limits. */
+/** The maximum schema length. It exceeds what a `_schemas` record can hold with the default topic limits. */
 const maxTextLength = 2 ** 20;
 
 export const avroFormat: SchemaFormat = { type: 'AVRO', parse: (text, imports) => parse(text, imports, { isStored: false }) };
@@ -25,7 +25,7 @@ export const storedAvroFormat: SchemaFormat = {
   parse: (text, imports) => parse(text, imports, { isStored: true }),
 };
 
-/** What the text describes, for whoever reads and writes its data. Throws an {@link InvalidSchemaError}. */
+/** Parses a stored schema leniently into the type used to encode and decode its data. Throws an {@link InvalidSchemaError}. */
 export function storedAvroType(text: string, imports: Imports): AvroSchema {
   return parseAll(text, imports, { isStored: true }).schema;
 }
@@ -37,11 +37,11 @@ function parse(text: string, imports: Imports, stored: { readonly isStored: bool
 
 interface Parsed {
   readonly schema: AvroSchema;
-  /** Full names of the types that are described elsewhere. */
+  /** The full names of the types defined by referenced schemas. */
   readonly imported: readonly string[];
 }
 
-/** Imports come in the order in which they build on each other. */
+/** Parses the imports, which must be in dependency order, and then the schema itself. */
 function parseAll(text: string, imports: Imports, { isStored }: { readonly isStored: boolean }): Parsed {
   const context: ParseContext = {
     names: isStored ? formerNames : strictNames,

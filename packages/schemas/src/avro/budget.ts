@@ -1,10 +1,10 @@
 /**
- * How much work one schema, or one comparison, may cause. A short text can describe a schema whose parts multiply, or one that
- * is deeper than the stack.
+ * Limits the work and recursion depth of parsing one schema or comparing two. A short text can describe a schema that expands
+ * exponentially or overflows the stack.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 
-/** No schema of a megabyte needs as many, unless it was made to. A step takes about a microsecond. */
+/** The default step limit, which only a deliberately crafted 1 MB schema would reach. A step takes about a microsecond. */
 const maxSteps = 500_000;
 const maxLevels = 500;
 
@@ -16,13 +16,13 @@ export class Budget {
   #spent = 0;
   #level = 0;
 
-  /** `work` begins the sentence of the error. */
+  /** `work` names the operation in error messages, such as "the comparison". */
   constructor(work: string, steps = maxSteps) {
     this.#work = work;
     this.#steps = steps;
   }
 
-  /** Each call needs its {@link leave}, but for what ends by an error. */
+  /** Enters one recursion level. Each call must be paired with {@link leave}, unless an error is thrown. */
   enter(): void {
     this.spend(1);
     if (++this.#level > maxLevels) throw new BudgetExceededError(`${this.#work} goes deeper than ${maxLevels} levels`);

@@ -1,9 +1,9 @@
 /**
- * Whether data of one Avro schema, the writer's, can always be read with another, the reader's: the judgement of Java's
- * `SchemaCompatibility`, which all registries follow. `test/avro/beside-java` compares the two.
+ * Checks whether data written with one Avro schema can always be read with another. It follows Java's `SchemaCompatibility`, as
+ * all registries do, and `test/avro/beside-java` compares the two.
  *
- * A pair of types is looked at once. A pair that is met again inside of itself counts as compatible: only something else can
- * prove it wrong.
+ * Each pair of types is compared once. A pair that recurs within its own comparison is assumed compatible, because only some
+ * other difference can make it incompatible.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { Budget, BudgetExceededError } from './budget.ts';
@@ -15,7 +15,7 @@ const maxProblems = 100;
 const maxSymbolsNamed = 10;
 const symbolsInStep = 10;
 
-/** Types of a writer that a reader's other type takes. */
+/** For each reader type, the writer types that can be promoted to it. */
 const promotions: ReadonlyMap<AvroSchema['type'], readonly AvroSchema['type'][]> = new Map([
   ['long', ['int']],
   ['float', ['int', 'long']],
@@ -24,7 +24,10 @@ const promotions: ReadonlyMap<AvroSchema['type'], readonly AvroSchema['type'][]>
   ['string', ['bytes']],
 ]);
 
-/** What was found out about a pair. The problems of its parts are theirs: pairs are shared, and would multiply them. */
+/**
+ * The result of comparing one pair of types. Nested failures are linked rather than copied, because pairs are shared and copies
+ * would multiply.
+ */
 interface Verdict {
   readonly problems: Problem[];
   readonly broken: Verdict[];
@@ -32,13 +35,13 @@ interface Verdict {
 
 interface Problem {
   readonly place: Place | null;
-  /** Few of the problems that are found are ever told: a union tries all of its types. */
+  /** Builds the message lazily. Most problems are never reported, because a union tries all of its branches. */
   readonly tell: () => string;
 }
 
-/** A place in the reader's schema, from the inside out. Null is the schema itself. */
+/** A path in the reader's schema, as a linked list from the innermost step outward. Null is the root. */
 interface Place {
-  /** The number of a field, or a step of a JSON pointer. */
+  /** A field index or a JSON pointer segment. */
   readonly step: number | string;
   readonly outer: Place | null;
 }
@@ -56,13 +59,16 @@ interface PairOf<T extends AvroSchema> extends Pair {
 
 interface Comparison {
   readonly budget: Budget;
-  /** By reader, then by writer. */
+  /** The cached results, keyed by reader type and then by writer type. */
   readonly verdicts: Map<AvroSchema, Map<AvroSchema, Verdict>>;
 }
 
 const compatible: Verdict = { problems: [], broken: [] };
 
-/** Sentences, none when all is well. A comparison that is too large is a problem as well, unless `areSame` returns true. */
+/**
+ * Returns the incompatibility messages, or none if the schemas are compatible. Exceeding the step budget counts as incompatible
+ * unless `areSame` returns true.
+ */
 export function problemsReading(reader: AvroSchema, writer: AvroSchema, areSame: () => boolean): readonly string[] {
   const comparison: Comparison = { budget: new Budget('the comparison', maxSteps), verdicts: new Map() };
   try {
@@ -155,7 +161,10 @@ function cannotRead({ reader, writer, place }: Pair): Problem {
   return { place, tell: () => `${nameOf(reader)} cannot read ${nameOf(writer)}` };
 }
 
-/** One type of the reader's union is enough. If none can, the one that was meant says why. */
+/**
+ * A reader's union is compatible if any branch can read the writer's type. If none can, also reports the problems of branches
+ * with a matching type and name.
+ */
 function tryBranches({ reader, writer, place }: Pair, { problems, broken }: Verdict, comparison: Comparison): void {
   const meant: Verdict[] = [];
   for (const [index, branch] of reader.type === 'union' ? reader.branches.entries() : []) {
@@ -173,7 +182,7 @@ function compareNames({ reader, writer, place }: PairOf<NamedType>, { problems }
   if (!isSameName(reader, writer)) problems.push({ place, tell });
 }
 
-/** Namespaces count in aliases only. */
+/** Whether the names match. Namespaces are compared only for aliases. */
 function isSameName(reader: NamedType, writer: NamedType): boolean {
   if (reader.name.simple === writer.name.simple) return true;
   return reader.aliases.some(({ full, space }) => full === writer.name.full && (space !== null || reader.name.space === null));
@@ -194,7 +203,7 @@ function compareFields({ reader, writer, place }: PairOf<RecordType>, verdict: V
   }
 }
 
-/** A field that fits twice is an error in Java too, even if the rest would do without it. */
+/** Finds the writer's field that matches a reader field's name or aliases. As in Java, multiple matches are an error. */
 function writtenField({ name, aliases }: Field, { fieldsByName }: RecordType): Field | undefined {
   if (aliases.length === 0) return fieldsByName.get(name);
   const found = [name, ...aliases].flatMap((word) => fieldsByName.get(word) ?? []);

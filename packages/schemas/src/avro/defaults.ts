@@ -1,5 +1,5 @@
 /**
- * Defaults of fields, which Avro writes as JSON: whether one fits its type, and its normal form.
+ * Validates the default values of Avro fields, which are written as JSON.
  */
 import { isArray, isNumber, isObject, type Json } from '../json.ts';
 import type { Budget } from './budget.ts';
@@ -7,13 +7,16 @@ import type { AvroSchema, NamedType, RecordType, Reference } from './schema.ts';
 
 export interface DefaultContext {
   readonly budget: Budget;
-  /** Null while the type is not known: then any object fits. */
+  /** Resolves a reference. Returns null if the type is not defined yet, in which case any JSON object is accepted. */
   readonly typeOf: (reference: Reference) => NamedType | null;
-  /** Called for each record that a default fills. */
+  /** Called for each record type that the default value instantiates. */
   readonly onRecord?: (record: RecordType) => void;
 }
 
-/** Java's rules: the default of a union may be of any of its types, and a record takes the defaults of its own fields. */
+/**
+ * Validates a default by Java's rules: a union's default may match any branch, and omitted record fields use their own
+ * defaults.
+ */
 export function isValidDefault(schema: AvroSchema, value: Json | undefined, context: DefaultContext): boolean {
   if (value === undefined) return false;
   context.budget.enter();

@@ -1,6 +1,6 @@
 /**
- * Whether two descriptions of a type are alike, so that a text may have both (Java's `Schema.equals`). Documentation and aliases
- * may differ.
+ * Checks whether two definitions of a type are equal, so that a schema may contain both (Java's `Schema.equals`). Docs and
+ * aliases are ignored.
  */
 import { isArray, isObject, type Json } from '../json.ts';
 import type { Budget } from './budget.ts';

@@ -1,5 +1,5 @@
 /**
- * Which logical types Avro, and Confluent's registry beside it, take for one. All others are properties without a meaning.
+ * Recognizes the logical types that Avro and Confluent's registry support. Any other `logicalType` is an ordinary property.
  */
 import type { Json } from '../json.ts';
 import type { Described, RecordType } from './schema.ts';
@@ -15,7 +15,7 @@ const carriers: ReadonlyMap<Json | undefined, (schema: Described) => boolean> = 
   ['map', (schema) => schema.type === 'array' && schema.element.type === 'record' && isEntry(schema.element)],
   ['variant', (schema) => schema.type === 'record' && isVariant(schema)],
 ]);
-/** With one of these, Java's generated classes decide. */
+/** Properties that select a Java class, which takes precedence over a logical type. */
 const javaProperties = ['avro.java.string', 'java-class', 'java-key-class', 'java-element-class'];
 
 export function hasLogicalType(schema: Described): boolean {
@@ -36,7 +36,7 @@ function isDecimal(schema: Described): boolean {
   return precision > 0n && precision <= maxPrecision && scale >= 0n && scale <= precision;
 }
 
-/** How many decimal digits so many bytes hold, one bit being the sign. */
+/** Returns the number of decimal digits that a signed integer of this size can hold. */
 function digitsOf(sizeBytes: number): number {
   return Math.floor(Math.log10(2) * (8 * sizeBytes - 1));
 }

@@ -1,36 +1,36 @@
 /**
- * Names of Avro's types: a simple name in a namespace, and when a text may leave the namespace away.
+ * Avro type names: parsing, validation, and abbreviation within a namespace.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 
 export interface Name {
   readonly simple: string;
-  /** Null where there is none. */
+  /** The namespace, or null if there is none. */
   readonly space: string | null;
   readonly full: string;
 }
 
-/** How far names are checked. Registries of former times took more than today's. */
+/** The rules for validating names. Older registries accepted more names than current ones do. */
 export interface NameRules {
   readonly pattern: RegExp;
-  /** Namespaces and aliases are looked at too. */
+  /** Whether namespaces and aliases are validated too. */
   readonly isStrict: boolean;
 }
 
-/** Avro's specification. */
+/** The rules of the Avro specification. */
 export const strictNames: NameRules = { pattern: /^[A-Za-z_][A-Za-z0-9_]*$/, isStrict: true };
-/** Letters of all alphabets, as Java's Avro took them before 1.12. */
+/** The rules of Java's Avro before 1.12, which allowed letters from any alphabet. */
 export const formerNames: NameRules = { pattern: /^(?!.*[\u{10000}-\u{10ffff}])[\p{L}_][\p{L}\p{Nd}_]*$/u, isStrict: false };
 
-/** A namespace of a megabyte would be repeated for each type in it. */
+/** The maximum length of a full name. A huge namespace would be repeated for every type in it. */
 const maxNameLength = 1_000;
-/** A type may have such a name in a namespace, and is then always written with it. */
+/** Avro's type keywords. A namespaced type with such a name is always written with its full name. */
 const typeWords: ReadonlySet<string> = new Set([
   ...['record', 'enum', 'array', 'map', 'union', 'fixed'],
   ...['string', 'bytes', 'int', 'long', 'float', 'double', 'boolean', 'null'],
 ]);
 
-/** A dot in the name itself ends its namespace; `space` is for names without one. */
+/** Parses a name. A dotted name has its own namespace; otherwise `space` applies. */
 export function toName(text: string, space: string | null): Name {
   const dot = text.lastIndexOf('.');
   const simple = text.slice(dot + 1);
@@ -50,12 +50,12 @@ export function checkSpace({ space }: Name, rules: NameRules): void {
   if (rules.isStrict && space !== null) for (const part of space.split('.')) checkName(part, rules);
 }
 
-/** The name as a text inside of `space` writes it. */
+/** Returns the name as it is written inside `currentSpace`, without the namespace where that is unambiguous. */
 export function shortName({ simple, space, full }: Name, currentSpace: string | null): string {
   return space !== null && space === currentSpace && !typeWords.has(simple) ? simple : full;
 }
 
-/** For sentences: names and values may be long. */
+/** Quotes a name or value for an error message, truncating it if it is long. */
 export function excerpt(text: string): string {
   return text.length > 100 ? `"${text.slice(0, 100)}…"` : `"${text}"`;
 }

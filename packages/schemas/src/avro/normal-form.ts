@@ -1,8 +1,8 @@
 /**
- * What Confluent's registry makes equal when it normalizes a schema: the order of properties, and how defaults write numbers.
+ * Normalizes Avro schemas like Confluent's registry, by sorting properties and canonicalizing numbers in defaults.
  *
- * Two things are kept that it loses: the default of a union that is not of its first type, and that a type inside of a namespace
- * has none.
+ * Unlike Confluent's registry, it preserves a union default that does not match the first branch, and the empty namespace of a
+ * type nested in a namespace.
  */
 import { isArray, isNumber, isObject, type Json, type JsonObject } from '../json.ts';
 import type { Budget } from './budget.ts';
@@ -10,7 +10,7 @@ import { isValidDefault } from './defaults.ts';
 import { hasLogicalType } from './logical-types.ts';
 import type { AvroSchema, Described, Field } from './schema.ts';
 
-/** The logical type first, where Avro takes it for one. */
+/** Sorts the properties by name, with a recognized logical type first. */
 export function normalProperties(described: Described | Field): JsonObject {
   const { properties } = described;
   if (properties.size === 0) return properties;
@@ -51,7 +51,7 @@ function normalValue(schema: AvroSchema, value: Json, budget: Budget): Json {
   );
 }
 
-/** In all levels. */
+/** Sorts object keys recursively. */
 function sortedByName(value: JsonObject): JsonObject;
 function sortedByName(value: Json): Json;
 function sortedByName(value: Json): Json {
@@ -61,7 +61,7 @@ function sortedByName(value: Json): Json {
   return new Map(names.map((name) => [name, sortedByName(value.get(name) ?? null)]));
 }
 
-/** The number with the fewest digits that is the same in 32 bits. */
+/** Returns the shortest decimal that rounds to the same 32-bit float. */
 export function shortestFloat(value: number): number {
   for (let digits = 1; digits < 9; digits++) {
     const short = Number(value.toPrecision(digits));

@@ -1,7 +1,8 @@
 /**
- * Makes Avro schemas from JSON, as Java's `Schema.Parser` does: which properties count, which are kept, how names are found.
+ * Parses Avro schemas from JSON like Java's `Schema.Parser`, including its handling of properties and names.
  *
- * A name may stand before its type. It becomes a {@link Reference}, and `resolve.ts` puts the type in its place.
+ * A name may be used before its type is defined. It then becomes a {@link Reference}, which `resolve.ts` replaces with the
+ * type.
  */
 import { isArray, isObject, type Json, type JsonObject } from '../json.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
@@ -15,11 +16,11 @@ export interface ParseContext {
   readonly names: NameRules;
   readonly checksDefaults: boolean;
   readonly budget: Budget;
-  /** By full name, in the order in which their texts end. */
+  /** The named types by full name, in the order in which their definitions end. */
   readonly types: Map<string, NamedType>;
-  /** Who waits for a type that was not there yet. */
+  /** The forward references that are waiting to be resolved. */
   readonly links: Link[];
-  /** Types that `resolve` has come to, and those that it has left. */
+  /** The types that `resolve` has started to visit. `complete` holds those that it has finished. */
   readonly entered: Set<NamedType>;
   readonly complete: Set<NamedType>;
 }
@@ -58,7 +59,7 @@ function find(text: string, space: string | null, { types }: ParseContext): Avro
   return types.get(fullName) ?? types.get(text) ?? { type: 'reference', fullName };
 }
 
-/** A type may be described again, but not otherwise. */
+/** Registers a named type. A redefinition is allowed only if it is equal to the first definition. */
 function define(type: NamedType, { types, budget }: ParseContext): void {
   const known = types.get(type.name.full);
   if (known === undefined) types.set(type.name.full, type);
@@ -105,7 +106,8 @@ function parseNamed(json: JsonObject, outerSpace: string | null, context: ParseC
   checkName(name.simple, context.names);
   checkSpace(name, context.names);
   if (isPrimitiveName(name.full)) throw new InvalidSchemaError(`a type cannot be named "${name.full}", as one of Avro's own`);
-  // No object here begins with a spread: V8 would give each of them a shape of its own, which is slow to make and to read.
+  // Avoid a leading spread in these literals. V8 would give each object its own hidden class, which is slow to create and to
+  // access.
   const doc = textOf(json, 'doc');
   if (type === 'enum') {
     const symbols = parseSymbols(json, name, context);
@@ -182,7 +184,7 @@ function parseField(json: JsonObject, { name, record, context }: FieldPlace): Fi
     properties: propertiesOf(json, reserved.field),
   };
   if (context.checksDefaults && field.defaultValue !== undefined) {
-    // What a reference leads to is not known yet; `resolve` looks again.
+    // Forward references are not resolved yet, so `resolve` validates the default again.
     const isValid = isValidDefault(schema, field.defaultValue, { budget: context.budget, typeOf: () => null });
     if (!isValid) throw new InvalidSchemaError(`the default of ${excerpt(`${record.full}.${name}`)} does not fit its type`);
   }
@@ -190,7 +192,7 @@ function parseField(json: JsonObject, { name, record, context }: FieldPlace): Fi
   return field;
 }
 
-/** Numbers that JSON does not have, such as NaN, are written as texts. */
+/** Returns a field's default. Float and double defaults may be strings, because JSON cannot represent values such as NaN. */
 function defaultOf(json: JsonObject, { type }: AvroSchema): Json | undefined {
   const value = json.get('default');
   if ((type !== 'float' && type !== 'double') || typeof value !== 'string') return value;

@@ -1,8 +1,9 @@
 /**
- * Puts the types in the place of the names that stood before them, and looks at the defaults again, now that all types are known.
+ * Replaces forward references with their types, and validates the defaults again now that all types are known.
  *
- * A default may fill a record that refers back to the one with the default, but not that one itself: that would have no end. The
- * order in which Java's `SchemaResolver` completes the records decides, and this one goes the same way.
+ * A default may instantiate a record that refers back to the enclosing record, but not the enclosing record itself, which would
+ * recurse forever. The outcome depends on the order in which records are completed, so this follows the order of Java's
+ * `SchemaResolver`.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { isValidDefault } from './defaults.ts';
@@ -10,7 +11,7 @@ import { excerpt } from './names.ts';
 import type { ParseContext } from './parse.ts';
 import type { AvroSchema, NamedType, RecordType, Reference } from './schema.ts';
 
-/** Returns `root` itself, or the type that it names. */
+/** Resolves all references, and returns `root` or the type that it refers to. */
 export function resolve(root: AvroSchema, context: ParseContext): AvroSchema {
   for (const type of context.types.values()) visit(type, context);
   visit(root, context);
@@ -43,7 +44,7 @@ function visitRecord(record: RecordType, context: ParseContext): void {
   if (complete.has(record)) return;
   entered.add(record);
   for (const { schema } of record.fields) visit(schema, context);
-  // A type that refers back may have led here again.
+  // A recursive reference may already have completed this record.
   if (complete.has(record)) return;
   if (context.checksDefaults) checkDefaults(record, context);
   complete.add(record);

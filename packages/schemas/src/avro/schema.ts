@@ -1,14 +1,14 @@
 /**
- * An Avro schema in memory: a graph, in which all references to a named type lead to the same object.
+ * The in-memory form of an Avro schema: a graph in which all references to a named type point to the same object.
  *
- * `parse.ts` makes it from JSON, `resolve.ts` connects it, `text.ts` writes it, `compatibility.ts` compares two.
+ * `parse.ts` builds it from JSON, `resolve.ts` links it, `text.ts` serializes it, and `compatibility.ts` compares two schemas.
  */
 import type { Json, JsonObject } from '../json.ts';
 import type { Name } from './names.ts';
 
 export type AvroSchema = Primitive | Collection | Union | NamedType | Reference;
 export type NamedType = RecordType | EnumType | FixedType;
-/** What may have properties of its own. */
+/** The types that can have custom properties. */
 export type Described = Primitive | Collection | NamedType;
 
 export const primitiveTypes = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const;
@@ -22,7 +22,7 @@ export interface Primitive {
 
 export interface Collection {
   readonly type: 'array' | 'map';
-  /** Of the items or the values. */
+  /** The type of an array's items or a map's values. */
   element: AvroSchema;
   readonly properties: JsonObject;
 }
@@ -36,7 +36,7 @@ interface Named {
   readonly name: Name;
   readonly doc: string | null;
   readonly aliases: readonly Name[];
-  /** What Avro itself gives no meaning, or only a logical type. */
+  /** Custom properties, including those of a logical type. */
   readonly properties: JsonObject;
 }
 
@@ -51,7 +51,7 @@ export interface Field {
   readonly name: string;
   schema: AvroSchema;
   readonly doc: string | null;
-  /** Undefined where the field has none; null is a value. */
+  /** Undefined if the field has no default. Null is a valid default. */
   readonly defaultValue: Json | undefined;
   readonly order: 'ascending' | 'descending' | 'ignore';
   readonly aliases: readonly string[];
@@ -69,7 +69,7 @@ export interface FixedType extends Named {
   readonly size: number;
 }
 
-/** A name that had no type yet where it was read. Gone after `resolve`. */
+/** A forward reference to a named type. None remain after `resolve`. */
 export interface Reference {
   readonly type: 'reference';
   readonly fullName: string;

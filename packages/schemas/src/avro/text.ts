@@ -1,8 +1,8 @@
 /**
- * Writes Avro schemas as Java's `Schema.toString` does, character by character: short forms, Avro's order of the properties, and
- * each type described where it is first used.
+ * Serializes Avro schemas exactly like Java's `Schema.toString`: with short forms, Avro's property order, and each named type
+ * defined at its first use.
  *
- * The normal form is the same text with all free choices made: `normal-form.ts` has them.
+ * The normalized form is the same text with the canonical choices from `normal-form.ts`.
  */
 import { writeJson, type Json, type JsonObject } from '../json.ts';
 import type { Budget } from './budget.ts';
@@ -14,7 +14,7 @@ import type { AvroSchema, Described, Field, NamedType } from './schema.ts';
 const charactersInStep = 20;
 
 export interface Writing {
-  /** Full names of the types that are described already, here or in other schemas. */
+  /** The full names of the types already defined, in this schema or in referenced ones. */
   readonly written: Set<string>;
   readonly isNormal: boolean;
   readonly budget: Budget;
@@ -86,7 +86,7 @@ function fieldsToJson(fields: readonly Field[], space: string | null, writing: W
   });
 }
 
-/** Java copies what may hold a record, and begins with the logical type. */
+/** Returns the properties in Java's order. Java copies arrays and records, which moves their logical type to the front. */
 function propertiesOf(schema: Described): JsonObject {
   const { type, properties } = schema;
   const logicalType = type === 'array' || type === 'record' ? properties.get('logicalType') : undefined;
@@ -99,14 +99,17 @@ interface NamePlace {
   readonly budget: Budget;
 }
 
-/** A long namespace may come back with each name in it. */
+/**
+ * Returns the name as written in `space`, and charges the budget for its length, because a long namespace may be repeated for
+ * every name.
+ */
 function nameWithin(name: Name, { space, budget }: NamePlace): string {
   const text = shortName(name, space);
   budget.spend(Math.ceil(text.length / charactersInStep));
   return text;
 }
 
-/** By characters, as Java sorts. */
+/** Compares by UTF-16 code units, as Java does. */
 function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -1,7 +1,7 @@
 /**
  * Converts data from Avro's binary encoding to its JSON encoding, the reverse of `avro-encode.ts`.
  *
- * The bytes may be damaged or hostile: a few of them can stand for long lists of values that take no bytes, and for deep nesting.
+ * The input may be corrupt or malicious: a few bytes can encode deep nesting, or huge arrays of values that take no bytes.
  */
 import { shortestFloat } from '../avro/normal-form.ts';
 import type { AvroSchema, RecordType, Union } from '../avro/schema.ts';
@@ -11,10 +11,10 @@ import { NotQuickError, type Effort } from './data-limits.ts';
 import { maxLevels } from './exact-json.ts';
 import { InvalidDataError, pathText } from './invalid-data-error.ts';
 
-/** A record may have so many values, and some more for each of its bytes. */
+/** The base limit on decoded values per record. Each byte of the record raises it by `maxValuesPerByte`. */
 const maxValues = 100_000;
 const maxValuesPerByte = 20;
-/** However large the record is. */
+/** The absolute limit on decoded values, regardless of the record's size. */
 const maxAvroValues = 1_000_000;
 const maxQuickValues = 10_000;
 
@@ -80,7 +80,7 @@ class Decoder {
         const entries: [string, unknown][] = [];
         this.#blocks(() => {
           const key = this.#in.text();
-          // An entry takes three times the memory of a list's item.
+          // A map entry takes three times the memory of an array item.
           this.#values += 2;
           entries.push([key, this.#at(key, schema.element)]);
         });
@@ -110,7 +110,10 @@ class Decoder {
     return value;
   }
 
-  /** Each block says how many items it has; a negative number is followed by the block's size. An empty one is the last. */
+  /**
+   * Reads the blocks of an array or map. Each starts with an item count, a negative count is followed by the block's size, and
+   * a zero count ends the sequence.
+   */
   #blocks(readItem: () => void): void {
     for (let count = this.#in.long(); count !== 0; count = this.#in.long()) {
       if (count < 0) this.#in.long();
@@ -118,7 +121,7 @@ class Decoder {
     }
   }
 
-  /** After an error, the path still leads to the wrong value. */
+  /** Reads a nested value. On an error the path is not popped, so that it still points to the invalid value. */
   #at(part: string | number, schema: AvroSchema): unknown {
     if (this.#path.push(part) > maxLevels) throw new InvalidDataError(`the data is nested deeper than ${maxLevels} levels`);
     const value = this.#value(schema);

@@ -1,9 +1,9 @@
 /**
- * Converts data from Avro's JSON encoding to its binary encoding. As with Confluent's console producer, the value of a union
- * names its type, `{"string": "x"}`, and bytes are text in ISO 8859-1.
+ * Converts data from Avro's JSON encoding to its binary encoding. As with Confluent's console producer, a union value names its
+ * type, as in `{"string": "x"}`, and bytes are ISO 8859-1 strings.
  *
- * This works on the schema as `../avro` reads it, so it takes every schema that the registry takes. The library avsc refuses some
- * that Java allows, and rounds whole numbers above 2^53.
+ * It uses the parser in `../avro`, so it supports every schema that the registry accepts. The avsc library rejects some schemas
+ * that Java allows, and rounds integers above 2^53.
  */
 import type { AvroSchema, RecordType, Union } from '../avro/schema.ts';
 import { ByteWriter } from './byte-writer.ts';
@@ -18,7 +18,7 @@ export function encodeAvro(schema: AvroSchema, json: unknown): Uint8Array {
   return encoder.out.written();
 }
 
-/** The name of a union's type in the data. */
+/** Returns the key that identifies a union branch in Avro's JSON encoding. */
 export function labelOf(branch: AvroSchema): string {
   return 'name' in branch ? branch.name.full : branch.type;
 }
@@ -32,7 +32,7 @@ function listed(choices: readonly string[], separator: string): string {
 
 class Encoder {
   readonly out = new ByteWriter();
-  /** The path to the value that is being written; after an error, to the wrong one. */
+  /** The path to the value being written. After an error, it points to the invalid value. */
   readonly #path: (string | number)[] = [];
 
   write(schema: AvroSchema, value: unknown): void {
@@ -96,7 +96,7 @@ class Encoder {
     }
   }
 
-  /** A byte for each character. */
+  /** Converts an ISO 8859-1 string to bytes, one per character. */
   latin(value: unknown): Uint8Array {
     const what = 'a text in which each character stands for a byte, none above U+00FF';
     if (typeof value !== 'string') throw this.#wrong(what, value);
@@ -109,7 +109,7 @@ class Encoder {
     return bytes;
   }
 
-  /** Lists and maps are one block with all items, followed by an empty one. */
+  /** Writes an array or map as one block of all items, followed by the terminating empty block. */
   #block<Key extends string | number>(
     count: number,
     entries: Iterable<[Key, unknown]>,
@@ -166,7 +166,7 @@ class Encoder {
 
   #number(value: unknown): number {
     if (typeof value === 'number' || typeof value === 'bigint') return Number(value);
-    // JSON has no other form for these.
+    // JSON can represent these values only as strings.
     if (value === 'NaN' || value === 'Infinity' || value === '-Infinity') return Number(value);
     throw this.#wrong('a number', value);
   }

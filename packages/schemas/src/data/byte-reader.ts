@@ -1,5 +1,5 @@
 /**
- * Reads what `byte-writer.ts` writes, and checks every length.
+ * A bounds-checked reader for Avro's binary primitives, the counterpart of `byte-writer.ts`.
  */
 import { utf8Decode } from '@jackdaw/base';
 import { InvalidDataError } from './invalid-data-error.ts';
@@ -26,7 +26,7 @@ export class ByteReader {
     return this.#view.getFloat64(this.#take(8), true);
   }
 
-  /** A bigint where a number would lose digits. */
+  /** Reads a zigzag varint. Returns a bigint if the value is not a safe integer. */
   long(): number | bigint {
     let low = 0;
     for (let shift = 0; shift < 28; shift += 7) {

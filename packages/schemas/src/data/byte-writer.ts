@@ -1,5 +1,5 @@
 /**
- * A buffer that grows while Avro data is written to it.
+ * A growable buffer for writing Avro's binary primitives.
  */
 import { utf8Encode } from '@jackdaw/base';
 
@@ -27,7 +27,7 @@ export class ByteWriter {
     this.#length += 8;
   }
 
-  /** 64 bits, as a zigzag varint. */
+  /** Writes a 64-bit integer as a zigzag varint. */
   long(value: number | bigint): void {
     if (typeof value === 'number' && value === (value | 0)) {
       let rest = ((value << 1) ^ (value >> 31)) >>> 0;

@@ -1,5 +1,6 @@
 /**
- * Records in the form of Confluent's serializers: a zero byte, the id of the schema, the data. The door to this folder.
+ * Encodes and decodes records in Confluent's wire format: a zero byte, the schema id, then the data. This is the folder's entry
+ * point.
  */
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
 import { storedAvroType } from '../avro/avro-format.ts';
@@ -17,23 +18,29 @@ export interface StoredSchema {
   readonly id: number;
   readonly type: SchemaType;
   readonly text: string;
-  /** All that it refers to, directly or not, each before those that need it. */
+  /** All transitive references, in dependency order. */
   readonly references: readonly { readonly name: string; readonly text: string }[];
 }
 
-/** The JSON is that of Confluent's console tools. {@link parseExactJson} keeps all digits of its numbers. */
+/**
+ * Converts between records and the JSON that Confluent's console tools use. Parse that JSON with {@link parseExactJson} to keep
+ * large integers exact.
+ */
 export interface DataCodec {
-  /** The whole record. Throws an {@link InvalidDataError} that names the field. */
+  /** Returns the encoded record, including its header. Throws an {@link InvalidDataError} that names the invalid field. */
   encode(json: unknown): Uint8Array;
-  /** Throws an {@link InvalidDataError}, and nothing else. Integers above 2^53 are strings in Protobuf, otherwise bigints. */
+  /**
+   * Decodes a record. Invalid data throws only {@link InvalidDataError}. Integers above 2^53 become strings in Protobuf, and
+   * bigints otherwise.
+   */
   decode(record: Uint8Array): unknown;
 }
 
 const headerSize = 5;
-/** Characters of a schema and its references that a quick codec parses. */
+/** The maximum combined length of a schema and its references for a quick codec. */
 const maxQuickSchemaLength = 4 * 1024;
 
-/** Throws an InvalidSchemaError. Keep the codec for further records, because parsing a schema takes time. */
+/** Creates a codec, or throws an InvalidSchemaError. Reuse the codec, because parsing a schema is slow. */
 export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): DataCodec {
   const { id, type, text, references } = schema;
   if (effort === 'quick' && schemaLengthOf(schema) > maxQuickSchemaLength) throw new NotQuickError();
@@ -55,12 +62,12 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
   };
 }
 
-/** Characters of the schema and all its references. */
+/** Returns the combined length of the schema and its references. */
 export function schemaLengthOf({ text, references }: StoredSchema): number {
   return references.reduce((sum, reference) => sum + reference.text.length, text.length);
 }
 
-/** Null: the record has no schema. */
+/** Returns the schema id from a record's header, or null if the record has no such header. */
 export function schemaIdOf(record: Uint8Array): number | null {
   if (record.length < headerSize || record[0] !== 0) return null;
   return new DataView(record.buffer, record.byteOffset).getInt32(1);
@@ -72,13 +79,13 @@ const forms: Readonly<Record<SchemaType, (text: string, imports: Imports, effort
     return { encode: (json) => encodeAvro(schema, json), decode: (bytes) => decodeAvro(schema, bytes, effort) };
   },
   JSON(text, imports, effort) {
-    // Only writing needs the validator.
+    // Compile the validator lazily, because only encoding needs it.
     let check: Check | undefined;
     return {
       encode(json) {
         const data = exactJsonText(json);
         check ??= checkOf(text, imports, effort);
-        // The validator knows no bigints.
+        // Parse the text again, because the validator does not support bigints.
         check(JSON.parse(data), data.length);
         return utf8Encode(data);
       },

@@ -1,9 +1,9 @@
 /**
- * Converts the data of a record, which follows the id of its schema. Each format has its own.
+ * The per-format conversion of a record's payload, which follows the schema id.
  */
 export interface DataForm {
-  /** Throws an InvalidDataError. */
+  /** Throws an InvalidDataError if the value does not match the schema. */
   encode(json: unknown): Uint8Array;
-  /** Throws an InvalidDataError, and nothing else, whatever the bytes are. */
+  /** Throws only InvalidDataError for invalid bytes, however malformed they are. */
   decode(bytes: Uint8Array): unknown;
 }

@@ -6,7 +6,7 @@
  */
 export type Effort = 'quick' | 'full';
 
-/** Characters of a decoded key or value as JSON. */
+/** The maximum length of a decoded key or value as JSON text. */
 export const maxDecodedLength = 6 * 1024 * 1024;
 export const maxQuickDecodedLength = 128 * 1024;
 

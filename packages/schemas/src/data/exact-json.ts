@@ -1,19 +1,19 @@
 /**
- * JSON with all digits of its numbers. `JSON.parse` rounds integers above 2^53, such as 64-bit identifiers. Here they are
- * bigints; everything else is as in `JSON.parse`.
+ * Parses and serializes JSON without losing integer precision. `JSON.parse` rounds integers above 2^53, such as 64-bit ids.
+ * This module returns them as bigints, and otherwise behaves like `JSON.parse`.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { isArray, isObject, parseJson, type Json } from '../json.ts';
 import { maxDecodedLength, maxQuickDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 
-/** Of nested objects and lists. Deeper ones would overflow the stack of recursive functions. */
+/** The maximum nesting depth of objects and arrays, which keeps recursive functions from overflowing the stack. */
 export const maxLevels = 500;
 
 const longNumber = /\d{16}/;
 const manyBrackets = new RegExp(`^(?:[^[{]*[[{]){${maxLevels + 1}}`);
 
-/** Throws an {@link InvalidDataError}. */
+/** Parses JSON, with unsafe integers as bigints. Throws an {@link InvalidDataError} for invalid JSON. */
 export function parseExactJson(text: string): unknown {
   try {
     const value: unknown = JSON.parse(text);
@@ -25,12 +25,15 @@ export function parseExactJson(text: string): unknown {
   }
 }
 
-/** Without spaces. */
+/** Serializes a value as compact JSON, writing bigints exactly. */
 export function exactJsonText(value: unknown): string {
   return jsonText(value, () => undefined);
 }
 
-/** For decoded data, whose text repeats the schema's names and so can be far larger than the record. */
+/**
+ * Serializes decoded data with a length limit. The JSON repeats the schema's field names, so it can be far larger than the
+ * record.
+ */
 export function limitedJsonText(value: unknown, effort: Effort): string {
   let left = effort === 'quick' ? maxQuickDecodedLength : maxDecodedLength;
   return jsonText(value, (length) => {
@@ -62,7 +65,7 @@ function scalarText(value: unknown): string {
   if (Object.is(value, -0)) return '-0';
   // `JSON.parse` gives Infinity for 1e400.
   if (value === Infinity || value === -Infinity) return value > 0 ? '1e999' : '-1e999';
-  // With an exponent, because its digits are not exact.
+  // Use exponent notation, so that an inexact number does not look like an exact integer.
   if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)) return value.toExponential();
   return JSON.stringify(value) ?? 'null';
 }

@@ -1,7 +1,7 @@
 /**
- * Converts a JSON Schema of any draft, with everything it refers to, to one document of draft 2019-09 for ajv. Schemas that
- * others refer to are numbered under `definitions`. So references are resolved as in comparisons of schemas, and ajv sees only
- * the keywords listed here.
+ * Flattens a JSON Schema of any draft, including its references, into one draft 2019-09 document for ajv. Referenced schemas
+ * become numbered entries under `definitions`. References are therefore resolved exactly as in compatibility checks, and ajv
+ * sees only the keywords listed here.
  */
 import type { Imports } from '../format.ts';
 import {
@@ -16,9 +16,9 @@ import {
 } from '../json-schema/json-value.ts';
 import { References } from '../json-schema/references.ts';
 
-/** Every schema of the document has this keyword, with which the validator counts its steps. */
+/** A custom keyword added to every subschema, with which the validator counts its steps. */
 export const stepKeyword = 'isCounted';
-/** Replaces `enum` and `const`: lists of the allowed values, as text. */
+/** A custom keyword that replaces `enum` and `const` with lists of the allowed values as canonical JSON text. */
 export const valuesKeyword = 'isOneOfTexts';
 
 type Kind = 'value' | 'schema' | 'schemas' | 'schemasByName';
@@ -32,7 +32,7 @@ const keywords: ReadonlyMap<string, Kind> = new Map([
   ...['allOf', 'anyOf', 'oneOf'].map(kind('schemas')),
   ...['properties', 'patternProperties', 'dependentSchemas', 'dependencies'].map(kind('schemasByName')),
 ]);
-/** Draft 4 does not have these, or gives them another meaning. */
+/** Keywords that draft 4 lacks or defines differently. */
 const unknownInDraft4: ReadonlySet<string> = new Set([
   ...['if', 'then', 'else', 'contains', 'propertyNames'],
   ...['exclusiveMinimum', 'exclusiveMaximum'],
@@ -42,18 +42,18 @@ function kind(value: Kind): (name: string) => readonly [string, Kind] {
   return (name) => [name, value];
 }
 
-/** Throws an {@link InvalidSchemaError} for a text that is not JSON. */
+/** Returns the flattened schema. Throws an {@link InvalidSchemaError} if the text is not JSON. */
 export function flatSchema(text: string, imports: Imports): JsonObject {
   const root = parseJson('the schema', text);
   return new Flattening(new References(root, imports)).document(root);
 }
 
-/** Converts a schema inside another one. */
+/** Converts a subschema. */
 type Write = (schema: Json) => Json;
 
 class Flattening {
   readonly #references: References;
-  /** Schemas that others refer to, with their numbers under `definitions`. */
+  /** Maps each referenced schema to its number under `definitions`. */
   readonly #numbers = new Map<Json, number>();
 
   constructor(references: References) {
@@ -84,7 +84,7 @@ class Flattening {
     const name = stringAt(schema, '$ref') ?? (dialect.isModern ? stringAt(schema, '$dynamicRef') : undefined);
     const found = name === undefined ? undefined : this.#references.find(schema, name);
     const reference = found === undefined ? {} : this.#referenceTo(found);
-    // Before draft 2019-09, nothing beside a reference counts.
+    // Before draft 2019-09, keywords next to `$ref` are ignored.
     if (name !== undefined && !dialect.isModern) return reference;
     const written = Object.entries(schema).flatMap(([keyword, value]): [string, Json][] => {
       if (dialect.name === '4' && unknownInDraft4.has(keyword)) return [];
@@ -104,14 +104,14 @@ class Flattening {
 
 function innerOf(what: Kind | undefined, value: Json, write: Write): Json | undefined {
   if (what === 'value') return value;
-  // `items` may have a list, and a dependency is one of names.
+  // `items` may be an array of schemas, and a dependency may be an array of property names.
   if (what === 'schemas' || (what === 'schema' && isArray(value))) return isArray(value) ? value.map(write) : undefined;
   if (what === 'schema') return write(value);
   if (what !== 'schemasByName' || !isObject(value)) return undefined;
   return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, isArray(inner) ? inner : write(inner)]));
 }
 
-/** In draft 4, `exclusiveMaximum` is a boolean that changes the meaning of `maximum`; later it is the limit itself. */
+/** Converts draft 4's boolean `exclusiveMinimum` and `exclusiveMaximum` to the numeric form of later drafts. */
 function draft4Limits(schema: JsonObject): JsonObject {
   const limits: Record<string, Json> = {};
   for (const [exclusive, limit] of [
@@ -125,7 +125,7 @@ function draft4Limits(schema: JsonObject): JsonObject {
   return limits;
 }
 
-/** `prefixItems` and `items` of 2020-12 are `items` and `additionalItems` in earlier drafts. */
+/** Converts draft 2020-12's `prefixItems` and `items` to the `items` and `additionalItems` of earlier drafts. */
 function firstItems(schema: JsonObject, write: Write): JsonObject {
   const first = property(schema, 'prefixItems');
   if (!isArray(first)) return {};

@@ -5,13 +5,13 @@
 import { isArray, isObject, type Json } from '../json-schema/json-value.ts';
 
 export interface CodeSize {
-  /** Objects and lists in the schema. */
+  /** The number of objects and arrays in the schema. */
   nodes: number;
-  /** Characters of all paths and repeated lists. */
+  /** The total length of all keyword paths and repeated name lists. */
   length: number;
 }
 
-/** The errors of these keywords list all names of a dependency, once for each of them. */
+/** For these keywords, the generated code repeats a dependency's full name list once per name. */
 const dependencyKeywords: ReadonlySet<string> = new Set(['dependencies', 'dependentRequired']);
 
 export function codeSizeOf(schema: Json): CodeSize {

@@ -1,6 +1,6 @@
 /**
- * Validates data with a JSON Schema, with ajv. Schemas may be hostile, so the work for one record is limited, and patterns run in
- * RE2, which matches in linear time.
+ * Validates data against a JSON Schema using ajv. Schemas may be malicious, so the work per record is limited, and patterns run
+ * in RE2, which matches in linear time.
  */
 import { Ajv2019 } from 'ajv/dist/2019.js';
 import { RE2JS, RE2JSSyntaxException } from 're2js';
@@ -12,12 +12,12 @@ import { InvalidDataError, pathText } from './invalid-data-error.ts';
 import { flatSchema, stepKeyword, valuesKeyword } from './json-schema-flat.ts';
 import { codeSizeOf } from './json-schema-size.ts';
 
-/** Schemas that are applied to a value: a microsecond each. */
+/** The maximum number of subschema evaluations per record. Each takes about a microsecond. */
 const maxValidationSteps = 500_000;
-/** Comparing so many characters takes as long as one step. */
+/** The number of compared characters that count as one step. */
 const charactersPerStep = 50;
 
-/** ajv generates code for a schema, which takes up to half a millisecond for each subschema. */
+/** The maximum number of subschemas for a quick check. ajv's code generation takes up to half a millisecond for each. */
 const maxQuickNodes = 100;
 const maxQuickCodeLength = 64 * 1024;
 /** The code becomes one string, which must fit the worker thread's heap. */
@@ -25,7 +25,7 @@ const maxCodeLength = 4 * 1024 * 1024;
 /** One step may read the whole schema and all the data. A quick check stops when it may have read this many characters. */
 const maxQuickCharacters = 4_000_000;
 
-/** Throws an {@link InvalidDataError} for data that does not fit. `length` is the size of the data as JSON. */
+/** Throws an {@link InvalidDataError} if the data does not match the schema. `length` is the data's size as JSON. */
 export type Check = (data: unknown, length: number) => void;
 
 export function checkOf(text: string, imports: Imports, effort: Effort): Check {
@@ -50,7 +50,7 @@ export function checkOf(text: string, imports: Imports, effort: Effort): Check {
       throw new InvalidSchemaError('the schema refers to itself without end');
     }
     const error = validate.errors?.[0];
-    // The list can have an entry for every step, and the validator is cached.
+    // Release the errors, because there can be one per step and the validator is cached.
     validate.errors = null;
     throw new InvalidDataError(`${placeOf(error?.instancePath ?? '')}: ${error?.message ?? 'does not fit the schema'}`);
   };
@@ -92,7 +92,7 @@ function compile(steps: Steps, schema: object): ReturnType<Ajv2019['compile']> {
       regExp: Object.assign((pattern: string) => linearPattern(pattern, steps), { code: 'linearPattern' }),
     },
   });
-  // ajv compares each item of a list with all others, in quadratic time.
+  // Replace ajv's `uniqueItems`, which compares all pairs of items in quadratic time.
   ajv.removeKeyword('uniqueItems');
   ajv.addKeyword({
     keyword: 'uniqueItems',
@@ -137,7 +137,7 @@ function countedText(value: Json, steps: Steps): string {
 
 const maxPatternLength = 1_000;
 
-/** Patterns that RE2 does not support, such as those with lookahead, accept every text. */
+/** Compiles a pattern with RE2. Unsupported patterns, such as those with lookahead, match every string. */
 function linearPattern(pattern: string, steps: Steps): { test: (text: string) => boolean; toString: () => string } {
   const compiled = pattern.length > maxPatternLength ? null : compilePattern(pattern);
   const test = (text: string): boolean => {
@@ -157,7 +157,7 @@ function compilePattern(pattern: string): RE2JS | null {
   }
 }
 
-/** A JSON pointer as a path: `/items/2/price` is `items[2].price`. */
+/** Converts a JSON pointer such as `/items/2/price` to a path such as `items[2].price`. */
 function placeOf(pointer: string): string {
   const parts = pointer
     .split('/')

@@ -1,6 +1,6 @@
 /**
- * Records with a Protobuf schema: the index of the message type in the file, followed by the message. JSON follows Protobuf's own
- * mapping, and includes fields with their default value, as Confluent's console consumer does.
+ * Encodes and decodes Protobuf payloads: the message type's index path in the file, followed by the message. The JSON uses
+ * Protobuf's standard mapping and includes default values, as Confluent's console consumer does.
  */
 import protobuf from 'protobufjs';
 import protojson from 'protobufjs/ext/protojson.js';
@@ -18,14 +18,20 @@ import { NotQuickError, type Effort } from './data-limits.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 import { mayBePacked, packedItemsIn } from './protobuf-packed.ts';
 
-/** Levels of messages within each other. */
+/** The maximum nesting depth of message types in an index path. */
 const maxNesting = 32;
-/** Also counts fields that are not set: an empty message can have thousands, each with a default. */
+/**
+ * The maximum number of fields in a decoded record. Unset fields count too, because an empty message can have thousands of
+ * defaults.
+ */
 const maxFields = 5_000_000;
-/** Fields with default values in the JSON of a record. Further ones are left out, which means the same. */
+/** The maximum number of default values added to a record's JSON. Further ones are omitted, which does not change the meaning. */
 const maxDefaults = 100_000;
 const maxQuickFields = 50_000;
-/** A packed list can have an item for each byte. A longer array would grow by more than a worker thread survives. */
+/**
+ * The maximum number of packed items, of which there can be one per byte. Growing a larger array would exhaust a worker
+ * thread's memory.
+ */
 const maxPackedItems = 1_300_000;
 
 export function protobufData(text: string, imports: Imports, effort: Effort): DataForm {
@@ -62,7 +68,7 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
   };
 }
 
-/** The messages of a file by their places in it. */
+/** Looks up a file's message types by index path. */
 class Messages {
   /** The number of fields in the largest message type. */
   readonly mostFields: number;
@@ -88,7 +94,7 @@ class Messages {
     }
   }
 
-  /** Throws an {@link InvalidDataError} if there is none. */
+  /** Returns the message type at the index path. Throws an {@link InvalidDataError} if there is none. */
   at(path: readonly number[]): protobuf.Type {
     let name = this.#space;
     let messages = this.#messages;
@@ -114,7 +120,7 @@ function objectsIn(json: unknown): number {
   return Object.values(json).reduce((sum: number, value) => sum + objectsIn(value), 1);
 }
 
-/** The first message type of a file, which most records have, is written as one zero byte. */
+/** Encodes an index path. The common case, the file's first message type, is a single zero byte. */
 function pathBytes(path: readonly number[]): Uint8Array {
   const writer = new ByteWriter();
   const isFirst = path.length === 1 && path[0] === 0;
@@ -137,7 +143,7 @@ function joinedBytes(first: Uint8Array, second: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** The library throws errors of many kinds, and names the field in their messages. */
+/** Runs `work` and converts any protobufjs error, whose message names the field, into an InvalidDataError. */
 function declared<T>(work: () => T): T {
   try {
     return work();
@@ -155,7 +161,7 @@ function messageOf(type: protobuf.Type, json: unknown): protobuf.Message<object>
     return protojson.fromJson(type, json);
   } catch (error) {
     if (!(error instanceof Error) || error.message !== noBase64 || typeof json !== 'object' || json === null) throw error;
-    // This error does not name the field.
+    // The library's error does not name the field, so find it by converting each field separately.
     for (const [name, value] of Object.entries<unknown>({ ...json })) {
       try {
         protojson.fromJson(type, { [name]: value });
@@ -167,7 +173,7 @@ function messageOf(type: protobuf.Type, json: unknown): protobuf.Message<object>
   }
 }
 
-/** The library's message for bytes that are not base64. */
+/** The protobufjs error message for invalid base64. */
 const noBase64 = 'invalid encoding';
 
 function fieldsIn(type: protobuf.Type, message: object): number {
@@ -181,7 +187,7 @@ function fieldsIn(type: protobuf.Type, message: object): number {
   return count;
 }
 
-/** Protobuf's JSON also accepts integers as strings. */
+/** Converts bigints to strings, which Protobuf's JSON mapping accepts for integers. */
 function withoutBigints(json: unknown): unknown {
   if (typeof json === 'bigint') return String(json);
   if (Array.isArray(json)) return json.map(withoutBigints);
@@ -192,9 +198,9 @@ function withoutBigints(json: unknown): unknown {
 class Defaults {
   #left = maxDefaults;
 
-  /** `json`: of a message of `type`, without its defaults. */
+  /** Returns the JSON of a message with default values added for its unset fields. */
   added(type: protobuf.Type, json: unknown): unknown {
-    // Well-known types have their own JSON.
+    // Well-known types have special JSON mappings.
     if (type.fullName.startsWith('.google.protobuf.') || typeof json !== 'object' || json === null) return json;
     const given = new Map(Object.entries(json));
     const fields = type.fieldsArray.flatMap((field): [string, unknown][] => {
@@ -214,7 +220,7 @@ class Defaults {
   }
 }
 
-/** Undefined for fields that can be absent. */
+/** Returns a field's default JSON value, or undefined if the field has explicit presence. */
 function defaultOf(field: protobuf.Field): unknown {
   if (field.map) return {};
   if (field.repeated) return [];

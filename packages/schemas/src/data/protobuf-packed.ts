@@ -13,7 +13,10 @@ export function mayBePacked({ repeated, type, resolvedType }: protobuf.Field): b
   return repeated && type !== 'string' && type !== 'bytes' && !(resolvedType instanceof protobuf.Type);
 }
 
-/** An upper bound: groups, `Any` and very deep messages count as one item for each byte. Throws if the bytes are malformed. */
+/**
+ * Returns an upper bound on the packed items. Groups, `Any` and very deep messages count as one item per byte. Throws if the
+ * bytes are malformed.
+ */
 export function packedItemsIn(type: protobuf.Type, bytes: Uint8Array, depth = 0): number {
   if (depth > maxDepth || type.fullName === '.google.protobuf.Any') return bytes.length;
   return sumOverFields(bytes, (id, content) => {

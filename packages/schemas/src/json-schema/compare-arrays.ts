@@ -1,5 +1,5 @@
 /**
- * The differences between two schemas of arrays: of all items, of single ones by their position, and what is said of the rest.
+ * Finds the differences between two array schemas: in the item schema, positional items, additional items and limits.
  */
 import type { Compare } from './compare-schemas.ts';
 import { compareBound } from './compare-values.ts';

@@ -1,6 +1,6 @@
 /**
- * The differences between two schemas that combine others with `allOf`, `anyOf` or `oneOf`. Their order means nothing, so each
- * of the older schemas is paired with a newer one that takes its data, in as many pairs as there can be.
+ * Finds the differences between two `allOf`, `anyOf` or `oneOf` schemas. Subschema order is irrelevant, so a maximum matching
+ * pairs each old subschema with a new one that accepts its data.
  */
 import type { Compare } from './compare-schemas.ts';
 import type { Pair } from './content-models.ts';
@@ -27,7 +27,7 @@ export function compareCombined(pair: Pair<CombinedSchema>, compare: Compare): r
   ];
 }
 
-/** One schema alone means the same whichever way it is combined. */
+/** Compares the combining keywords. With a single subschema, all three are equivalent. */
 function compareCriteria({ original, update }: Pair<CombinedSchema>): readonly Difference[] {
   if (original.criterion === update.criterion) return [];
   const [wasSingle, isSingle] = [original.schemas.length === 1, update.schemas.length === 1];
@@ -45,7 +45,10 @@ function compareCounts({ original, update }: Pair<CombinedSchema>): readonly Dif
   return [{ kind: `${criterion === 'allOf' ? 'PRODUCT' : 'SUM'}_TYPE_${more > 0 ? 'EXTENDED' : 'NARROWED'}`, path: '' }];
 }
 
-/** As many values as possible, at most one of each row and column: a matching by augmenting paths. */
+/**
+ * Returns the values of a maximum bipartite matching of rows to columns, found with augmenting paths. Undefined cells cannot be
+ * matched.
+ */
 function mostPairs<T>(rows: readonly (readonly (T | undefined)[])[]): readonly T[] {
   const rowOf = new Map<number, number>();
   const place = (row: number, seen: Set<number>): boolean => {

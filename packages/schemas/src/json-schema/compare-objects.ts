@@ -1,5 +1,6 @@
 /**
- * The differences between two schemas of objects: their properties, which of them are required, and what they say of all others.
+ * Finds the differences between two object schemas: in their properties, required properties, dependencies and additional
+ * properties.
  */
 import type { Compare } from './compare-schemas.ts';
 import { compareBound } from './compare-values.ts';
@@ -30,7 +31,7 @@ export function compareObjects(pair: Pair<ObjectSchema>, compare: Compare): read
   ];
 }
 
-/** Only properties that both schemas have: the others are compared as added or removed. */
+/** Compares `required` for the properties in both schemas. The others are handled as added or removed properties. */
 function compareRequired({ original, update }: Pair<ObjectSchema>): readonly Difference[] {
   const both = [...update.properties].filter(([name]) => original.properties.has(name));
   return both.flatMap(([name, schema]): Difference[] => {
@@ -60,7 +61,7 @@ interface Added {
   readonly schema: Schema;
 }
 
-/** Where any property was allowed, older values may have this one already, with another meaning. */
+/** Classifies an added property. Under an open content model, old data may already contain it with a different type. */
 function compareAdded({ pair, name, schema }: Added, compare: Compare): readonly Difference[] {
   const isRequired = pair.update.required.has(name);
   const how = isRequired ? (hasDefault(schema) ? 'REQUIRED_PROPERTY_WITH_DEFAULT' : 'REQUIRED_PROPERTY') : 'OPTIONAL_PROPERTY';

@@ -1,6 +1,6 @@
 /**
- * Finds the differences between two JSON schemas, as Confluent's registry does. Schemas may refer to each other in circles, and
- * each `oneOf` compares all with all, so every pair is compared once, and the work has an end: {@link maxSteps}.
+ * Finds the differences between two JSON schemas, like Confluent's registry. Schemas can be recursive and each `oneOf` compares
+ * all pairs of subschemas, so results are memoized and the work is limited by {@link maxSteps}.
  */
 import { compareArrays } from './compare-arrays.ts';
 import { compareCombined } from './compare-combined.ts';
@@ -9,26 +9,27 @@ import { compareEnums, compareNumbers, compareStrings } from './compare-values.t
 import { isAllowed, type Difference } from './differences.ts';
 import type { CombinedSchema, Schema } from './model.ts';
 
-/** Pairs of schemas that are looked at in one comparison. */
+/** The maximum number of schema pairs examined in one comparison. */
 export const maxSteps = 200_000;
-/** Of one pair of schemas, with all below it. */
+/** The maximum number of differences kept for a pair of schemas, including nested ones. */
 const maxDifferences = 20;
-/** Pairs that are being compared within each other. */
+/** The maximum recursion depth of a comparison. */
 const maxDepth = 300;
 
-/** Either may be missing where the two schemas have a place for one. */
+/** Compares two subschemas. Either may be undefined if its parent schema omits the keyword. */
 export interface Compare {
   (original: Schema | undefined, update: Schema | undefined): readonly Difference[];
-  /** Counts work that is done elsewhere. */
+  /** Charges other work, such as pattern matching, to the comparison's step budget. */
   readonly spend: (steps: number) => void;
 }
 
-/** The comparison took more than {@link maxSteps}. */
+/** Thrown when a comparison exceeds {@link maxSteps} or the depth limit. */
 export class TooComplexError extends Error {}
 
 /**
- * A pair that leads back to itself is taken to fit, as long as nothing else speaks against it. If it then turns out not to fit,
- * what relied on it is wrong, so all is compared again with what is known, until nothing new comes out.
+ * Returns the differences between two schemas. A pair that recurs within its own comparison is assumed compatible. If it turns
+ * out not to be, results that relied on the assumption are wrong, so the comparison is repeated with the known incompatible
+ * pairs until all assumptions hold.
  */
 export function compareSchemas(original: Schema, update: Schema): readonly Difference[] {
   const unfit = new Pairs();
@@ -42,7 +43,7 @@ export function compareSchemas(original: Schema, update: Schema): readonly Diffe
   }
 }
 
-/** Differences by the two schemas that have them. */
+/** A map from a pair of schemas to their differences. */
 class Pairs {
   readonly #found = new Map<Schema, Map<Schema, readonly Difference[]>>();
 
@@ -119,7 +120,10 @@ class Round {
     return found;
   }
 
-  /** One schema against several that are combined: it may be enough that it fits one of them. */
+  /**
+   * Compares a plain schema with a combined one, where being compatible with one subschema may suffice. Undefined if that does
+   * not apply.
+   */
   #throughOneOf(original: Schema, update: Schema): readonly Difference[] | undefined {
     if ((original.kind === 'combined') === (update.kind === 'combined')) return undefined;
     const combined = (original.kind === 'combined' ? original : update) as CombinedSchema;
@@ -136,7 +140,7 @@ class Round {
   #compareAlike(original: Schema, update: Schema): readonly Difference[] {
     if (original.kind !== update.kind) {
       if (original.kind === 'none' || update.kind === 'any') return [];
-      // Connect's converter once wrote decimals as another type; both are bytes.
+      // Kafka Connect's converter used to write decimals with a different JSON type. Both forms represent bytes.
       const areBytes = [original, update].every(({ annotations }) => annotations.connectType === 'bytes');
       return areBytes ? [] : [{ kind: 'TYPE_CHANGED', path: '' }];
     }
@@ -144,7 +148,10 @@ class Round {
   }
 }
 
-/** Each pair passes on what was found below it, so without a limit the differences could double with each level. */
+/**
+ * Truncates the differences, keeping incompatible ones first. Without a limit, their number could double with each nesting
+ * level.
+ */
 function mostImportant(found: readonly Difference[]): readonly Difference[] {
   if (found.length <= maxDifferences) return found;
   return [...found.filter((one) => !isAllowed(one)), ...found.filter(isAllowed)].slice(0, maxDifferences);
@@ -152,7 +159,7 @@ function mostImportant(found: readonly Difference[]): readonly Difference[] {
 
 function referred(schema: Schema): Schema {
   let found = schema;
-  // A reference to itself means nothing, and takes everything.
+  // A reference cycle constrains nothing, so it accepts any value.
   for (let i = 0; found.kind === 'reference'; i += 1) {
     if (i === maxDepth) return { kind: 'any', annotations: {} };
     found = found.target();
@@ -182,7 +189,7 @@ function compareBodies({ original, update }: { original: Schema; update: Schema 
   if (original.kind === 'object' && update.kind === 'object') return compareObjects({ original, update }, compare);
   if (original.kind === 'array' && update.kind === 'array') return compareArrays({ original, update }, compare);
   if (original.kind === 'not' && update.kind === 'not') {
-    // The other way round: what was forbidden must still cover what is.
+    // The direction is reversed for `not`: the new schema may forbid only what the old one already forbade.
     const fits = compare(update.schema, original.schema).every(isAllowed);
     return [{ kind: fits ? 'NOT_TYPE_NARROWED' : 'NOT_TYPE_EXTENDED', path: 'not' }];
   }

@@ -1,5 +1,5 @@
 /**
- * The differences between two schemas of strings, numbers or listed values. They have no schemas within.
+ * Finds the differences between two string, number or enum schemas, which have no subschemas.
  */
 import type { Pair } from './content-models.ts';
 import type { Difference } from './differences.ts';
@@ -53,7 +53,7 @@ function compareMultipleOf(old: number | undefined, now: number | undefined): re
   return [{ kind: isMultiple(old, now) ? 'MULTIPLE_OF_REDUCED' : 'MULTIPLE_OF_CHANGED', path }];
 }
 
-/** In decimals: 0.3 is a multiple of 0.1, though not in binary. */
+/** Tests divisibility in decimal arithmetic, so that 0.3 is a multiple of 0.1 despite binary rounding. */
 function isMultiple(number: number, of: number): boolean {
   const [a, b] = [decimal(number), decimal(of)];
   const exponent = Math.min(a.exponent, b.exponent);

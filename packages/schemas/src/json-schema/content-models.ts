@@ -1,6 +1,7 @@
 /**
- * What an object or array says of the properties or items that it does not name. It is open if they can be anything, closed
- * if there can be none, and partially open if they must match a schema. What a new version may add or remove depends on it.
+ * Content models describe how an object or array treats undeclared properties or items. An open model allows any, a closed one
+ * allows none, and a partially open one requires them to match a schema. The model determines what a new version may add or
+ * remove.
  */
 import { RE2JS, RE2JSSyntaxException } from 're2js';
 import type { Compare } from './compare-schemas.ts';
@@ -21,7 +22,7 @@ export function isOpen(schema: ObjectSchema | ArraySchema): boolean {
   return schema.unevaluated === undefined || schema.unevaluated.kind === 'any';
 }
 
-/** What a property or item must match that the schema does not name; undefined if there is no such rule. */
+/** Returns the schema that an undeclared property or item must match, or undefined if there is none. */
 export function ruleFor({ schema, name, compare }: Missing): Schema | undefined {
   if (schema.kind === 'object') {
     for (const [pattern, rule] of schema.patternProperties) if (matches(pattern, name, compare)) return rule;
@@ -51,7 +52,7 @@ export function compareUnevaluated(things: Things, { original, update }: Pair<Re
   return compare(original, update);
 }
 
-/** A property or item that one of the two schemas does not name, against what that schema says of all such. */
+/** Classifies an added or removed property or item by whether the other schema's partially open content model covers it. */
 export function compareWithRule(thing: Thing, change: 'ADDED' | 'REMOVED', found: readonly Difference[]): readonly Difference[] {
   const covered = found.every(isAllowed) ? 'IS' : 'NOT';
   return [...found, { kind: `${thing}_${change}_${covered}_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`, path: '' }];
@@ -65,19 +66,22 @@ export function compareRemoved(thing: Thing, old: Schema, missing: Missing): rea
   return [{ kind: `${thing}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, path: '' }];
 }
 
-/** A name that `schema` does not have. */
+/** A property or item that `schema` does not declare. */
 export interface Missing {
   readonly schema: ObjectSchema | ArraySchema;
   readonly name: string;
   readonly compare: Compare;
 }
 
-/** In characters, and in repetitions multiplied: the schema's author chooses the pattern, and it runs in the broker. */
+/**
+ * The limit on a pattern's length and on the product of its repetition counts. Patterns are user-supplied and run in the
+ * broker.
+ */
 const maxPatternSize = 1000;
 
 /**
- * In the language of RE2, which has no pattern that takes more than linear time. What it does not know, as looking ahead,
- * matches nothing.
+ * Matches a property name using RE2, which always runs in linear time. Unsupported patterns, such as those with lookahead,
+ * match nothing.
  */
 function matches(pattern: string, name: string, { spend }: Compare): boolean {
   const counts = [...pattern.matchAll(/\{(\d+)(?:,(\d*))?\}/g)];

@@ -1,6 +1,6 @@
 /**
- * The drafts of JSON Schema: which one a document is written in, what differs between them, and whether it keeps to their
- * rules. A document is checked as data of its draft's own schema; it is never compiled, so nobody's schema becomes code here.
+ * The JSON Schema drafts: detecting a document's draft, the differences between drafts, and meta-schema validation. Here a
+ * document is only validated as data against its draft's meta-schema, so no user schema is compiled to code.
  */
 import { Ajv, type ValidateFunction } from 'ajv';
 import { Ajv2019 } from 'ajv/dist/2019.js';
@@ -11,7 +11,7 @@ import { isObject, stringAt, type Json } from './json-value.ts';
 export interface Dialect {
   readonly name: '4' | '6' | '7' | '2019-09' | '2020-12';
   readonly idKeyword: 'id' | '$id';
-  /** From 2019-09 on, keywords beside a `$ref` count, and there are `unevaluatedProperties` and `prefixItems`. */
+  /** True from draft 2019-09 on, where keywords next to `$ref` apply and `unevaluatedProperties` exists. */
   readonly isModern: boolean;
 }
 
@@ -23,7 +23,7 @@ const dialects = {
   draft2020: { name: '2020-12', idKeyword: '$id', isModern: true },
 } as const satisfies Record<string, Dialect>;
 
-/** Draft 7 if the document does not say, or says something unknown, as in Confluent's registry. */
+/** Returns the document's draft. Like Confluent's registry, defaults to draft 7 if `$schema` is missing or unknown. */
 export function dialectOf(document: Json): Dialect {
   const uri = isObject(document) ? (stringAt(document, '$schema') ?? '') : '';
   const draft = /^https?:\/\/json-schema\.org\/draft(?:-|\/)(04|06|2019-09|2020-12)\/schema/.exec(uri)?.[1];
@@ -33,12 +33,12 @@ export function dialectOf(document: Json): Dialect {
   return draft === '2020-12' ? dialects.draft2020 : dialects.draft7;
 }
 
-/** The schema of the schemas of a draft, if `uri` is one's name. */
+/** Returns the meta-schema that `uri` identifies, if any. */
 export function metaSchema(uri: string): Json | undefined {
   const name = /^https?:\/\/json-schema\.org\/(draft.*)$/.exec(uri)?.[1];
   if (name === undefined) return undefined;
   if (name === 'draft-04/schema') return draft4MetaSchema;
-  // A schema of draft 6 is one of draft 7 that lacks some keywords.
+  // Draft 6 is a subset of draft 7.
   if (name === 'draft-06/schema' || name === 'draft-07/schema')
     return schemaIn(draft7(), 'http://json-schema.org/draft-07/schema');
   return schemaIn(name.startsWith('draft/2019-09') ? modern2019() : modern2020(), `https://json-schema.org/${name}`);
@@ -48,7 +48,7 @@ function schemaIn(ajv: Ajv, uri: string): Json | undefined {
   return ajv.schemas[uri]?.schema;
 }
 
-/** What is wrong with a document as a schema of its draft; undefined if nothing is. */
+/** Validates a document against its draft's meta-schema. Returns the first error, or undefined if it is valid. */
 export function invalidity(document: Json): string | undefined {
   const validate = validatorOf(dialectOf(document));
   if (validate(document)) return undefined;
@@ -68,13 +68,13 @@ function validatorOf({ name }: Dialect): ValidateFunction {
 
 const options = { strict: false, validateFormats: false, logger: false } as const;
 
-// Made when the first schema of a draft comes: most brokers never see one.
+// The validators are created on first use, because most brokers never see a JSON schema.
 const draft4 = once(() => forLongLists(new Ajv(options)).compile(draft4Rules));
 const draft7 = once(() => forLongLists(new Ajv(options)));
 const modern2019 = once(() => forLongLists(new Ajv2019(options)));
 const modern2020 = once(() => forLongLists(new Ajv2020(options)));
 
-/** To see whether all elements of a list differ, ajv compares each with all others. Confluent's registry does not ask. */
+/** Disables `uniqueItems`, which ajv checks in quadratic time and Confluent's registry does not enforce. */
 function forLongLists(ajv: Ajv): Ajv {
   return ajv.removeKeyword('uniqueItems');
 }

@@ -1,10 +1,10 @@
 /**
- * Every kind of difference that two JSON schemas can have, and whether data that was written with the older one can still be
- * read with the newer one. Names and judgement are those of Confluent's registry (its class SchemaDiff), so that a schema which
- * one takes is taken by the other. The comparisons beside this file find the differences; nothing but this table judges them.
+ * The kinds of difference between two JSON schemas, and whether the new schema can still read old data after each. The names
+ * and rules are those of Confluent's `SchemaDiff`, so both registries accept the same schemas. The other modules find
+ * differences, and only this table classifies them.
  */
 
-/** Allowed differences are `null`. The others have the sentence for the user, which follows the place. */
+/** Compatible differences map to `null`. Incompatible ones map to the user-facing message that follows the path. */
 export const differenceKinds = {
   ID_CHANGED: null,
   TITLE_CHANGED: null,
@@ -114,7 +114,7 @@ export type DifferenceKind = keyof typeof differenceKinds;
 
 export interface Difference {
   readonly kind: DifferenceKind;
-  /** The keywords and names that lead to it, joined by `/`; empty for the schema as a whole. */
+  /** The location of the difference, as keywords and names joined by `/`. Empty for the root schema. */
   readonly path: string;
 }
 
@@ -126,7 +126,7 @@ export function describeDifference({ kind, path }: Difference): string {
   return `#/${path} ${differenceKinds[kind] ?? 'differs'} (${kind})`;
 }
 
-/** The same differences, seen from where `path` begins. */
+/** Prefixes each difference's path with `path`. */
 export function below(path: string, differences: readonly Difference[]): readonly Difference[] {
   if (differences.length === 0) return differences;
   return differences.map((found) => ({ kind: found.kind, path: found.path === '' ? path : `${path}/${found.path}` }));
@@ -134,7 +134,7 @@ export function below(path: string, differences: readonly Difference[]): readonl
 
 type BoundKind<K extends string> = `${K}_${'ADDED' | 'REMOVED' | 'INCREASED' | 'DECREASED'}`;
 
-/** The four differences of a limit. A limit may only get wider. */
+/** Builds the four difference kinds of a limit. Only removing or relaxing the limit is compatible. */
 function bound<K extends string>(kind: K, side: 'upper' | 'lower'): Record<BoundKind<K>, string | null> {
   const narrower = `is ${side === 'upper' ? 'lower' : 'higher'} than before`;
   const kinds: Record<string, string | null> = {

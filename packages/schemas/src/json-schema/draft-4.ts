@@ -1,6 +1,6 @@
 /**
- * The schema of the schemas of draft 4, which ajv does not bring: the keywords of the draft and what each must be. It is
- * written with keywords that draft 4 and draft 7 share, so that ajv can use it, and a document can refer to it.
+ * The draft 4 meta-schema, which ajv does not include. It uses only keywords common to drafts 4 and 7, so that ajv can compile
+ * it and draft 4 documents can reference it.
  */
 const schemaOrBoolean = { anyOf: [{ type: 'boolean' }, { $ref: '#' }] } as const;
 const schemasByName = { type: 'object', additionalProperties: { $ref: '#' } } as const;

@@ -1,6 +1,6 @@
 /**
- * The format JSON Schema: reads a schema, checks it by the rules of its draft, and judges whether a newer one takes the
- * data of an older one. The registry's door to this folder.
+ * The JSON Schema format: parses a schema, validates it against its draft, and checks whether it accepts another schema's data.
+ * This is the folder's entry point.
  */
 import { differOnlyIn } from '../documentation.ts';
 import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
@@ -18,8 +18,8 @@ export const jsonSchemaFormat: SchemaFormat = {
   parse: (text, imports) => new JsonSchema(text, imports, { isStored: false }),
 };
 /**
- * For what a registry has stored: Confluent's does not check a schema by the rules of its draft, and may have fetched what it
- * refers to from the web. What is not there takes everything.
+ * The lenient variant for stored schemas. Confluent's registry does not validate against the draft, and may have fetched
+ * references from the web. An unresolved reference accepts any value.
  */
 export const storedJsonSchemaFormat: SchemaFormat = {
   type: 'JSON',

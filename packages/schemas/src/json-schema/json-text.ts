@@ -1,15 +1,14 @@
 /**
- * The text of a JSON document without spaces, as Confluent's registry stores it. Numbers and the order of the properties stay
- * as they came, so it works on the text: `JSON.parse` would make 1 of 1.0. Sorted, it is the form that `normalize=true`
- * stores.
+ * Produces the compact JSON text that Confluent's registry stores, and the sorted text that `normalize=true` stores. It works
+ * on the text to preserve number literals and property order, because `JSON.parse` would turn 1.0 into 1.
  */
 
-/** `text` is valid JSON. */
+/** Removes insignificant whitespace from valid JSON. */
 export function compactJson(text: string): string {
   return text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[\t\n\r ]+/g, (token) => (token.startsWith('"') ? plainString(token) : ''));
 }
 
-/** The same with the properties of every object in the order of their names. `text` is valid JSON. */
+/** Compacts valid JSON and sorts every object's properties by name. */
 export function sortedJson(text: string): string {
   const tokens = text.match(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s"{}[\],:]+/g) ?? [];
   let next = 0;
@@ -43,12 +42,12 @@ export function sortedJson(text: string): string {
   return value();
 }
 
-/** Escapes that need not be are written out: both stand for the same text. */
+/** Rewrites a string literal without unnecessary escapes. */
 function plainString(token: string): string {
   return token.includes('\\') ? JSON.stringify(JSON.parse(token)) : token;
 }
 
-/** By the text of the names, without the quotes around them. */
+/** Compares two quoted names by their contents. */
 function byText(a: string, b: string): number {
   const [left, right] = [a.slice(1, -1), b.slice(1, -1)];
   return left < right ? -1 : Number(left > right);

@@ -1,6 +1,6 @@
 /**
- * Values of JSON, and how they are read from a schema: keywords by their own names only, so that none is taken from an
- * object's prototype. Two values are equal if their texts are, whatever the order of their properties.
+ * JSON values and helpers for reading schema keywords. Only own properties are read, never inherited ones. Equality of values
+ * ignores property order.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 
@@ -9,12 +9,12 @@ export interface JsonObject {
   readonly [name: string]: Json;
 }
 
-/** In characters: more than a record of `_schemas` holds, unless its topic has other limits. */
+/** The maximum schema length. It exceeds what a `_schemas` record can hold with the default topic limits. */
 const maxTextLength = 2 ** 20;
-/** Objects and arrays within each other. */
+/** The maximum nesting depth of objects and arrays. */
 const maxNesting = 200;
 
-/** `name`: what the text is, for the user. */
+/** Parses JSON with length and depth limits. `name` identifies the text in error messages. */
 export function parseJson(name: string, text: string): Json {
   if (text.length > maxTextLength) throw new InvalidSchemaError(`${name} has more than ${maxTextLength} characters`);
   const value = parsed(name, text);
@@ -56,7 +56,7 @@ export function stringAt(object: JsonObject, name: string): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
 
-/** Numbers values so that equal ones have the same number. Each object is looked at once. */
+/** Assigns ids to JSON values so that equal values get the same id. Each object is traversed only once. */
 export class EqualValues {
   readonly #numbers = new Map<string, number>();
   readonly #known = new Map<Json, number>();

@@ -1,7 +1,7 @@
 /**
- * Makes the schemas of `model.ts` from a JSON document. A schema's keywords fall into groups, one for each type of value, and
- * every group that is there makes a schema of its own; several are combined with `allOf`. That is how the libraries below
- * Confluent's registry read them, and its comparison goes by these kinds.
+ * Builds the schemas of `model.ts` from a JSON document. Keywords are grouped by the value type that they constrain. Each group
+ * present becomes its own schema, and several are combined with `allOf`. The libraries underlying Confluent's registry do the
+ * same, and its compatibility rules depend on that structure.
  */
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
@@ -31,13 +31,15 @@ import { References, type Place } from './references.ts';
 interface Loading {
   readonly references: References;
   readonly loaded: Map<Json, Schema>;
-  /** Schemas that something refers to, and that may not have been read yet. */
+  /** Loaders for referenced schemas that may not have been loaded yet. */
   readonly referredTo: (() => Schema)[];
   readonly equal: EqualValues;
   readonly isStored: boolean;
 }
 
-/** Throws an InvalidSchemaError if something that the schema refers to is missing. In a stored schema, that takes everything. */
+/**
+ * Loads a schema. An unresolved reference throws an InvalidSchemaError, except in a stored schema, where it accepts any value.
+ */
 export function loadSchema(root: Json, imports: Imports, { isStored = false } = {}): Schema {
   const loading = {
     references: new References(root, imports),
@@ -61,7 +63,7 @@ function load(loading: Loading, json: Json): Schema {
   return schema;
 }
 
-/** An object of a schema, and all that is needed to read it. */
+/** A JSON object in a schema document, with the context needed to load it. */
 interface Source {
   readonly loading: Loading;
   readonly json: JsonObject;
@@ -126,7 +128,7 @@ function combinedFirst(schemas: readonly Schema[]): readonly Schema[] {
   return [...schemas.filter(({ kind }) => kind === 'combined'), ...schemas.filter(({ kind }) => kind !== 'combined')];
 }
 
-/** The groups of keywords, and the types whose values they are about. */
+/** The keyword groups, and the value types that each constrains. */
 const groups: readonly { types: readonly string[]; read(source: Source): Body | undefined }[] = [
   { types: ['array'], read: arraySchema },
   { types: ['object'], read: objectSchema },
@@ -176,7 +178,10 @@ const anyNumber: NumberSchema = {
   multipleOf: undefined,
 };
 
-/** In draft 4, `exclusiveMaximum` is a flag and changes nothing else; Confluent's registry does not compare it either. */
+/**
+ * Loads the numeric keywords. Draft 4's boolean `exclusiveMaximum` is ignored, because Confluent's registry does not compare it
+ * either.
+ */
 function numberSchema({ json }: Source): NumberSchema | undefined {
   if (!hasAny(json, ['maximum', 'minimum', 'exclusiveMaximum', 'exclusiveMinimum', 'multipleOf'])) return undefined;
   return {
@@ -249,7 +254,10 @@ const anyArray: ArraySchema = {
   uniqueItems: false,
 };
 
-/** The schemas of single items are `prefixItems` since 2020-12, and were an array in `items` before. */
+/**
+ * Loads the array keywords. Positional item schemas are in `prefixItems` since draft 2020-12, and in an `items` array before
+ * that.
+ */
 function arraySchema(source: Source): ArraySchema | undefined {
   const { loading, json, place } = source;
   if (!hasAny(json, arrayKeywords)) return undefined;
@@ -273,7 +281,7 @@ function arraySchema(source: Source): ArraySchema | undefined {
 }
 
 function annotations(json: JsonObject, { dialect }: Place): Annotations {
-  // Before 2019-09, what stands beside a reference does not count.
+  // Before draft 2019-09, keywords next to `$ref` are ignored.
   if (!dialect.isModern && '$ref' in json) return {};
   return {
     id: property(json, dialect.idKeyword),

@@ -1,6 +1,7 @@
 /**
- * A JSON schema as the comparison sees it: each has one kind, and what was said side by side is an `allOf` of several. So do the
- * libraries below Confluent's registry, and its judgement depends on it. `load-schema.ts` makes these of a document.
+ * The schema model for compatibility checks, built by `load-schema.ts`. Each schema has exactly one kind, and sibling keywords
+ * of different kinds become an `allOf`. This mirrors the libraries underlying Confluent's registry, on which its results
+ * depend.
  */
 import type { Json } from './json-value.ts';
 
@@ -9,7 +10,7 @@ export interface Annotations {
   readonly title?: Json | undefined;
   readonly description?: Json | undefined;
   readonly default?: Json | undefined;
-  /** What Kafka Connect says the value is. */
+  /** The Kafka Connect type, from the `connect.type` keyword. */
   readonly connectType?: Json | undefined;
 }
 
@@ -30,7 +31,7 @@ export interface NumberSchema {
   readonly multipleOf: number | undefined;
 }
 
-/** What a schema says of the properties or items that it does not name. Undefined: nothing. */
+/** The schema for undeclared properties or items, or undefined if they are unconstrained. */
 export type Rest = Schema | undefined;
 
 export interface ObjectSchema {
@@ -38,7 +39,7 @@ export interface ObjectSchema {
   readonly properties: ReadonlyMap<string, Schema>;
   readonly required: ReadonlySet<string>;
   readonly patternProperties: ReadonlyMap<string, Schema>;
-  /** `true` counts as nothing said. */
+  /** The `additionalProperties` schema. `true` is treated as absent. */
   readonly additional: Rest;
   readonly unevaluated: Rest;
   readonly maxProperties: number | undefined;
@@ -49,10 +50,10 @@ export interface ObjectSchema {
 
 export interface ArraySchema {
   readonly kind: 'array';
-  /** The schema of every item, when the items have no schemas of their own. */
+  /** The schema for all items, if the array has no positional item schemas. */
   readonly every: Schema | undefined;
   readonly items: readonly Schema[];
-  /** `true` counts as nothing said. */
+  /** The schema for items beyond the positional ones. `true` is treated as absent. */
   readonly additional: Rest;
   readonly unevaluated: Rest;
   readonly maxItems: number | undefined;
@@ -65,12 +66,12 @@ export interface ArraySchema {
 export interface CombinedSchema {
   readonly kind: 'combined';
   readonly criterion: 'allOf' | 'anyOf' | 'oneOf';
-  /** No two are written alike. */
+  /** The subschemas, without duplicates. */
   readonly schemas: readonly Schema[];
 }
 
 export type Body =
-  /** `any` takes everything, `none` nothing. What a condition says is not compared. */
+  /** `any` accepts every value and `none` accepts no value. The contents of an if/then/else `condition` are not compared. */
   | { readonly kind: 'any' | 'none' | 'boolean' | 'null' | 'condition' }
   | StringSchema
   | NumberSchema
@@ -80,7 +81,7 @@ export type Body =
   | { readonly kind: 'const'; readonly value: string }
   | { readonly kind: 'enum'; readonly values: ReadonlySet<string> }
   | { readonly kind: 'not'; readonly schema: Schema }
-  /** The same object each time: the comparison knows by it where it has been. */
+  /** `target` always returns the same object, so that the comparison can detect cycles by identity. */
   | { readonly kind: 'reference'; readonly target: () => Schema };
 
 export type Schema = Body & { readonly annotations: Annotations };

@@ -1,13 +1,13 @@
 /**
- * Finds what a `$ref` means: a place in the same document, one with an `$id` or an anchor, or another schema that was registered
- * as a reference, by the name under which it was. Addresses are names here, and nothing is ever fetched.
+ * Resolves a `$ref` to a JSON pointer target, a subschema with an `$id` or anchor, or a registered reference by its name. URIs
+ * are only identifiers, and nothing is ever fetched.
  */
 import type { Imports } from '../format.ts';
 import { dialectOf, metaSchema, type Dialect } from './dialects.ts';
 import { isArray, isObject, parseJson, property, stringAt, type Json, type JsonObject } from './json-value.ts';
 import { resolveUri, splitFragment } from './uris.ts';
 
-/** Where an object of a schema stands. */
+/** The base URI, document and draft that apply to a subschema. */
 export interface Place {
   readonly base: string;
   readonly document: Json;
@@ -36,7 +36,7 @@ export class References {
     return place;
   }
 
-  /** What `reference` means in the schema `from`. */
+  /** Resolves `reference` as it appears in the subschema `from`. Returns undefined if there is no target. */
   find(from: JsonObject, reference: string): Json | undefined {
     const { base, document } = this.placeOf(from);
     const uri = resolveUri(base, reference);
@@ -58,7 +58,7 @@ export class References {
     return document;
   }
 
-  /** Notes where each object stands, and its names. */
+  /** Recursively indexes each object's base URI, `$id` and anchors. */
   #add(value: Json, place: Place): void {
     if (isArray(value)) for (const item of value) this.#add(item, place);
     if (!isObject(value) || this.#places.has(value)) return;
@@ -90,7 +90,7 @@ function at(document: Json, pointer: string): Json | undefined {
     .split('/')
     .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
   const found = follow(document, names);
-  // Confluent's registry finds definitions under both names, whichever the author took.
+  // Like Confluent's registry, fall back to `definitions` for a `$defs` pointer.
   return found === undefined && names[0] === '$defs' ? follow(document, ['definitions', ...names.slice(1)]) : found;
 }
 

@@ -1,9 +1,9 @@
 /**
- * How a reference is read where it stands: RFC 3986, section 5.2, for the few forms that schemas use. Nothing is ever fetched
- * from these addresses; they are names.
+ * Resolves relative URI references (RFC 3986, section 5.2), for the few forms that schemas use. The URIs are only identifiers,
+ * and are never fetched.
  */
 
-/** Without its fragment, and with it. */
+/** Splits a URI into its document part and its fragment. */
 export function splitFragment(uri: string): readonly [document: string, fragment: string] {
   const at = uri.indexOf('#');
   return at < 0 ? [uri, ''] : [uri.slice(0, at), uri.slice(at + 1)];
@@ -19,7 +19,7 @@ export function resolveUri(base: string, reference: string): string {
   return scheme + authority + withoutDots(authority !== '' && !whole.startsWith('/') ? `/${whole}` : whole);
 }
 
-/** `a/./b/../c` is `a/c`. */
+/** Removes dot segments, so that `a/./b/../c` becomes `a/c`. */
 function withoutDots(path: string): string {
   const [, beforeQuery = '', rest = ''] = /^([^?#]*)(.*)$/s.exec(path) ?? [];
   const kept: string[] = [];

@@ -1,5 +1,5 @@
 /**
- * The differences between two versions of a field. Its type may change to one that is written in the same way:
+ * Finds the differences between two versions of a field. Its type may change only to a wire-compatible one:
  * https://protobuf.dev/programming-guides/proto3/#updating
  */
 import type { Comparison, NamedFile } from './compare-files.ts';
@@ -13,7 +13,7 @@ interface Pair {
 
 export function compareFields(comparison: Comparison, path: string, { original, update }: Pair): void {
   if (original.name !== update.name) comparison.found.push({ kind: 'FIELD_NAME_CHANGED', path });
-  // Confluent's registry does not compare a field with a label to one without.
+  // Like Confluent's registry, compare labels only if both fields have an explicit one.
   const [old, now] = [original.writtenLabel, update.writtenLabel];
   const kinds = compareTypes(comparison, { original, update }, old !== undefined && now !== undefined && old !== now);
   for (const kind of kinds) comparison.found.push({ kind, path });
@@ -47,7 +47,7 @@ function shapeOf(field: ProtoField, { names }: NamedFile): Shape {
   return isMap ? { kind: 'map', parts: declared.message.field } : { kind: 'message' };
 }
 
-/** Types that are written alike. The others are only like themselves. */
+/** Groups of wire-compatible scalar types. An unlisted type is compatible only with itself. */
 const groups: Readonly<Record<string, string>> = {
   TYPE_INT32: 'number',
   TYPE_INT64: 'number',
@@ -65,7 +65,10 @@ const groups: Readonly<Record<string, string>> = {
   TYPE_SFIXED64: 'eight bytes',
 };
 
-/** Messages of the two files themselves are compared anyway. A type may move to another package with its file. */
+/**
+ * Compares two message-typed fields by type name, ignoring the package, and queues imported types for comparison. Types in the
+ * two files themselves are compared anyway.
+ */
 function compareMessageTypes({ original, update, imported }: Comparison, pair: Pair): readonly DifferenceKind[] {
   const old = original.names.get((pair.original.typeName ?? '').slice(1));
   const now = update.names.get((pair.update.typeName ?? '').slice(1));

@@ -1,7 +1,6 @@
 /**
- * Finds the differences between two .proto files, as Confluent's registry does. Fields are known by their numbers. Messages of
- * imported files are compared where a field has them as its type, and each pair once, so the work is never more than the files
- * are long.
+ * Finds the differences between two .proto files, like Confluent's registry. Fields are matched by number. Imported messages
+ * are compared only where a field uses them, and each pair only once, so the work is bounded by the size of the files.
  */
 import { grouped } from '@jackdaw/base';
 import { compareFields } from './compare-fields.ts';
@@ -9,7 +8,7 @@ import type { Difference } from './differences.ts';
 import type { Names } from './names.ts';
 import { isMapEntry, type ProtoEnum, type ProtoField, type ProtoFile, type ProtoMessage } from './proto-file.ts';
 
-/** A file whose types have their full names, and what those names stand for. */
+/** A file with fully qualified type names, and the declarations that those names refer to. */
 export interface NamedFile {
   readonly file: ProtoFile;
   readonly names: Names;
@@ -24,7 +23,7 @@ export interface Comparison {
   readonly original: NamedFile;
   readonly update: NamedFile;
   readonly found: Difference[];
-  /** Pairs of imported messages, by their two names: those that are compared, and those that will be. */
+  /** The pairs of imported messages that have been or will be compared, keyed by both type names. */
   readonly imported: Map<string, MessagePair & { readonly path: string }>;
 }
 
@@ -32,7 +31,7 @@ export function compareFiles(original: NamedFile, update: NamedFile): readonly D
   const comparison: Comparison = { original, update, found: [], imported: new Map() };
   if ((original.file.package ?? '') !== (update.file.package ?? '')) comparison.found.push({ kind: 'PACKAGE_CHANGED', path: '' });
   compareTypes(comparison, '', { original: typesOf(original.file), update: typesOf(update.file) });
-  // The map grows while it is gone through.
+  // The map grows during this loop.
   for (const pair of comparison.imported.values()) compareMessages(comparison, pair.path, pair);
   return comparison.found;
 }
@@ -115,7 +114,7 @@ function isRequired(field: ProtoField | undefined): boolean {
 interface Fields {
   readonly byNumber: ReadonlyMap<number, ProtoField>;
   readonly oneofOf: ReadonlyMap<number, string>;
-  /** The numbers in each oneof that the text has. */
+  /** The field numbers of each explicitly declared oneof. */
   readonly oneofs: ReadonlyMap<string, readonly number[]>;
 }
 
@@ -130,12 +129,12 @@ function oneofsOf({ field, oneofDecl }: ProtoMessage): Fields {
   };
 }
 
-/** A oneof may go as a whole, but not lose single fields. */
+/** Whether a oneof was removed together with all of its fields. That is compatible, but removing only some of them is not. */
 function isGone(oneof: string, original: Fields, update: Fields): boolean {
   return !update.oneofs.has(oneof) && (original.oneofs.get(oneof) ?? []).every((number) => !update.byNumber.has(number));
 }
 
-/** Fields that older data can have together must not exclude each other now. */
+/** Compares the oneofs. Fields that could be set together in old data must not become mutually exclusive. */
 function compareOneofs(path: string, original: Fields, update: Fields): readonly Difference[] {
   const found: Difference[] = [];
   for (const [name, numbers] of update.oneofs) {

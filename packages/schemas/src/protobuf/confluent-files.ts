@@ -1,6 +1,7 @@
 /**
- * The .proto files below confluent, which their serializers know and do not register. Without their comments, else as they are
- * in Confluent's protobuf-types: Copyright Confluent Inc., under the Apache License, version 2.0, as this project.
+ * The `confluent/` .proto files, which Confluent's serializers have built in and do not register. Apart from removed comments,
+ * they are as in Confluent's protobuf-types: Copyright Confluent Inc., under the Apache License, version 2.0, like this
+ * project.
  */
 export const confluentFiles: ReadonlyMap<string, string> = new Map([
   [

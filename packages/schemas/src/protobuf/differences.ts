@@ -1,9 +1,9 @@
 /**
- * Every kind of difference that two .proto files can have, and whether data that was written with the older one can still be
- * read with the newer one. Names and judgement are those of Confluent's registry (its class SchemaDiff for Protobuf).
+ * The kinds of difference between two .proto files, and whether the new file can still read old data after each. The names and
+ * rules are those of Confluent's `SchemaDiff` for Protobuf.
  */
 
-/** Allowed differences are `null`. The others have the sentence for the user, which follows the place. */
+/** Compatible differences map to `null`. Incompatible ones map to the user-facing message that follows the path. */
 export const differenceKinds = {
   PACKAGE_CHANGED: 'is in another package',
   MESSAGE_ADDED: null,
@@ -37,7 +37,7 @@ export type DifferenceKind = keyof typeof differenceKinds;
 
 export interface Difference {
   readonly kind: DifferenceKind;
-  /** The names of messages, enums and oneofs, and the numbers of fields and values, joined by `/`. */
+  /** The location of the difference: message, enum and oneof names and field or value numbers, joined by `/`. */
   readonly path: string;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The .proto files below google/type, which clients do not register. Without their comments, else as they are in Google's
- * googleapis: Copyright Google LLC, under the Apache License, version 2.0, as this project.
+ * The `google/type/` .proto files, which clients do not register. Apart from removed comments, they are as in Google's
+ * googleapis: Copyright Google LLC, under the Apache License, version 2.0, like this project.
  */
 export const googleTypeFiles: ReadonlyMap<string, string> = new Map([
   [

@@ -1,6 +1,5 @@
 /**
- * The files that a .proto file imports, directly or through others: those that were registered as its references, and those that
- * every client has built in.
+ * Collects a .proto file's transitive imports, from its registered references and from the files built into every client.
  */
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
@@ -13,11 +12,11 @@ export interface ImportedFile {
   readonly file: ProtoFile;
 }
 
-/** A file that is not there is left out: it matters only if something in it is used. */
+/** Returns the transitive imports. Missing files are skipped, because they matter only if one of their types is used. */
 export function importedFiles(names: readonly string[], imports: Imports): readonly ImportedFile[] {
   const found = new Map<string, ImportedFile>();
   const wanted = new Set(names);
-  // The set grows while it is gone through.
+  // The set grows during this loop.
   for (const name of wanted) {
     const text = imports.get(name);
     const file = text === undefined ? knownFile(name) : { text, file: readImport(name, text) };

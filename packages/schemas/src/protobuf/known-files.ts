@@ -1,5 +1,5 @@
 /**
- * The .proto files that clients have built in and never register, so that the registry must have them as well.
+ * The .proto files that clients have built in and never register, which the registry must therefore provide.
  */
 import { confluentFiles } from './confluent-files.ts';
 import { googleProtobufFiles } from './google-protobuf-files.ts';

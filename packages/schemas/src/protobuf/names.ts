@@ -1,5 +1,5 @@
 /**
- * The names that some .proto files declare, and what a name means where it is used: the innermost scope that has it wins.
+ * Indexes the names declared in .proto files, and resolves a name by searching from the innermost scope outward.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import type { ProtoEnum, ProtoFile, ProtoMessage } from './proto-file.ts';
@@ -7,17 +7,19 @@ import type { ProtoEnum, ProtoFile, ProtoMessage } from './proto-file.ts';
 export interface DeclaredMessage {
   readonly kind: 'message';
   readonly message: ProtoMessage;
-  /** Where the file's package ends in the full name. */
+  /** The full name without the package prefix. */
   readonly localName: string;
   readonly isImported: boolean;
 }
 
 export type Declared = DeclaredMessage | { readonly kind: 'enum' } | { readonly kind: 'extension' };
 
-/** By full names, without a dot before them. */
+/** Declarations by full name, without a leading dot. */
 export type Names = ReadonlyMap<string, Declared>;
 
-/** Every use of a type repeats its full name, and is looked up once for each part of the scope's name. */
+/**
+ * The limits on full names. Every use of a type repeats its full name, and needs one lookup per component of the scope's name.
+ */
 const maxFullNameLength = 1_000;
 const maxNameParts = 64;
 
@@ -66,7 +68,7 @@ function expectShort(name: string): void {
   throw new InvalidSchemaError(`the name ${name.slice(0, 60)}… has ${limit}, including its package; use shorter names`);
 }
 
-/** The full name that `name` stands for in `scope`, without a dot before it. */
+/** Resolves `name` in `scope` to a full name without a leading dot, or undefined if it is not declared. */
 export function findName(names: Names, scope: string, name: string): string | undefined {
   if (name.startsWith('.')) return names.has(name.slice(1)) ? name.slice(1) : undefined;
   for (let around = scope; ; around = around.slice(0, Math.max(0, around.lastIndexOf('.')))) {

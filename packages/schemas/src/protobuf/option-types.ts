@@ -1,7 +1,6 @@
 /**
- * The options of a .proto file by their types. Those of Protobuf itself are in descriptor.proto; every file may add more, such
- * as `(confluent.field_meta)`. With the types, a file can be written as the bytes of a FileDescriptorProto, and read from
- * them.
+ * The types of a .proto file's options. Built-in options are declared in descriptor.proto, and any file can add custom ones
+ * such as `(confluent.field_meta)`. The types are needed to encode and decode the file as a FileDescriptorProto.
  */
 import protobuf from 'protobufjs';
 import { knownFiles } from './known-files.ts';
@@ -14,7 +13,7 @@ const descriptorFile = knownFiles.get('google/protobuf/descriptor.proto') ?? '';
 export class OptionTypes {
   readonly #root = new protobuf.Root();
 
-  /** `texts`: the files that may declare options. */
+  /** `texts` are the .proto files that may declare custom options. */
   constructor(texts: readonly string[]) {
     protobuf.parse(descriptorFile, this.#root);
     for (const text of texts) if (text !== descriptorFile) protobuf.parse(text, this.#root, { keepCase: true });
@@ -31,7 +30,9 @@ export class OptionTypes {
     return type.toObject(type.decode(bytes), { enums: String, longs: Number, arrays: true }) as unknown as ProtoFile;
   }
 
-  /** Options as a text has them, by the names and in the form of their types. Those without a type stay as they are. */
+  /**
+   * Converts options from their source form to descriptor field names and typed values. Undeclared options are left unchanged.
+   */
   typed(kind: OptionsOf, options: Options, fullName: (name: string) => string | undefined): Options {
     const type = this.#type(kind);
     const entries = Object.entries(options).map(([name, value]): [string, OptionValue] => {
@@ -43,7 +44,7 @@ export class OptionTypes {
     return Object.fromEntries(entries);
   }
 
-  /** The field that stands for an option; undefined for one that nobody declares. */
+  /** Returns the field that declares an option, or undefined if the option is undeclared. */
   field(kind: OptionsOf, name: string): protobuf.Field | undefined {
     return fieldOf(this.#type(kind), name);
   }
@@ -57,7 +58,10 @@ export function fieldOf(type: protobuf.Type, name: string): protobuf.Field | und
   return Object.hasOwn(type.fields, name) ? type.fields[name] : undefined;
 }
 
-/** In a text, a list of one looks like its element, and a map like a list of its entries. */
+/**
+ * Converts a value to its field's shape. In source text, a one-element list looks like a single value, and a map like a list of
+ * entries.
+ */
 function typedValue(field: protobuf.Field, value: OptionValue): OptionValue {
   const list = Array.isArray(value) ? (value as readonly OptionValue[]) : [value];
   if (field instanceof protobuf.MapField) {

@@ -1,6 +1,6 @@
 /**
- * Writes a .proto file as text, in the form that Confluent's registry gives its own: so schemas that it normalized, and that
- * came here with its topic, are found by the text that we make of them.
+ * Prints a .proto file in the same format as Confluent's registry, so that normalized schemas in a migrated `_schemas` topic
+ * still match on lookup.
  */
 import { grouped } from '@jackdaw/base';
 import type { OptionTypes } from './option-types.ts';
@@ -15,7 +15,7 @@ import {
   type Range,
 } from './proto-file.ts';
 
-/** A file whose types have their full names. */
+/** Prints a file whose type names are fully qualified. */
 export function printFile(file: ProtoFile, types: OptionTypes): string {
   const imports = file.dependency.map((name, i) => ({ name, kind: kindOfImport(file, i) }));
   const inOrder = [...imports.filter(({ kind }) => kind === ''), ...imports.filter(({ kind }) => kind !== '')];
@@ -43,7 +43,7 @@ function kindOfImport({ publicDependency, weakDependency }: ProtoFile, place: nu
 
 interface Printing {
   readonly types: OptionTypes;
-  /** Those beside the fields, among them the entries of their maps and the bodies of groups. */
+  /** The messages declared alongside the fields being printed, including map entries and group bodies. */
   readonly messages: ReadonlyMap<string, ProtoMessage>;
 }
 
@@ -51,7 +51,7 @@ function optionLines(options: readonly PrintedOption[]): readonly string[] {
   return options.map(({ text }) => `option ${text};`);
 }
 
-/** Sections that are not empty, with an empty line between them. */
+/** Prints a braced block, with a blank line between its non-empty sections. */
 function block(head: string, sections: readonly (readonly string[])[]): string {
   const body = sections.filter((lines) => lines.length > 0).map((lines) => indented(lines.join('\n')));
   return body.length === 0 ? `${head} {}` : `${head} {\n${body.join('\n\n')}\n}`;
@@ -88,8 +88,9 @@ function sectionsOf(message: ProtoMessage, outer: Printing): readonly (readonly 
 }
 
 /**
- * Maps and groups bring a nested type with them. Fields come first, but for those whose type has its place behind a message:
- * the order of the nested types must stay.
+ * Splits a message's members into those printed first and those printed with the nested types. Maps and groups implicitly
+ * declare a nested type, and the order of nested types must be preserved, so such a field is printed late if its type follows a
+ * nested message.
  */
 function placesOf(
   { field, nestedType }: ProtoMessage,
@@ -111,7 +112,7 @@ function reservedNames({ reservedName }: { readonly reservedName: readonly strin
 const maxFieldNumber = 2 ** 29 - 1;
 const maxEnumNumber = 2 ** 31 - 1;
 
-/** `after`: how far behind its last number the range's end is. */
+/** Prints a range. `after` is 1 if its end is exclusive, and 0 if it is inclusive. */
 function printRange({ start, end }: Range, after: 0 | 1): string {
   const last = end - after;
   if (last === start) return String(start);

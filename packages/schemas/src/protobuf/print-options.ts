@@ -1,11 +1,11 @@
 /**
- * Writes options as a .proto file has them. Whether a value is a name or a string only its type tells.
+ * Prints options in .proto syntax. An option's type determines whether a value is an enum name or a quoted string.
  */
 import protobuf from 'protobufjs';
 import { fieldOf, type OptionsOf, type OptionTypes } from './option-types.ts';
 import type { Options, OptionValue, ProtoField } from './proto-file.ts';
 
-/** An option by its name without parentheses, and as it is written. Lists of them are in the order of the names. */
+/** An option's name without parentheses, which is used for sorting, and its source text. */
 export interface PrintedOption {
   readonly name: string;
   readonly text: string;
@@ -16,7 +16,7 @@ export function printOptions(kind: OptionsOf, options: Options | undefined, type
     const field = types.field(kind, key);
     const name = field === undefined ? key.replace(/^\((.*)\)$/, '$1') : (field.protoName ?? field.name).replace(/^\./, '');
     const written = key === name || (field !== undefined && !key.startsWith('.')) ? name : `(${name})`;
-    // An option that may stand there several times does.
+    // A repeated option is printed once per value.
     const values = Array.isArray(value) ? (value as readonly OptionValue[]) : [value];
     return values.map((one) => ({ name, text: `${written} = ${printElement(field, one)}` }));
   });
@@ -27,7 +27,7 @@ function byName({ name: a }: PrintedOption, { name: b }: PrintedOption): number 
   return a < b ? -1 : Number(a > b);
 }
 
-/** The options of a field, with the two that descriptors keep elsewhere. */
+/** Prints a field's options, including `default` and `json_name`, which descriptors store separately. */
 export function printFieldOptions(field: ProtoField, types: OptionTypes): readonly PrintedOption[] {
   const { defaultValue, jsonName } = field;
   const isQuoted = field.type === 'TYPE_STRING' || field.type === 'TYPE_BYTES';
@@ -60,11 +60,11 @@ function printElement(field: protobuf.Field | undefined, value: OptionValue): st
   const type = field?.resolve().resolvedType;
   if (typeof value === 'object') return printMessage(type instanceof protobuf.Type ? type : undefined, value as Options);
   if (typeof value !== 'string' || type instanceof protobuf.Enum) return String(value);
-  // Without a type, a name in capitals is taken for a value of an enum.
+  // Without type information, treat an upper-case identifier as an enum value.
   return field === undefined && /^[A-Z][A-Z\d_]*$/.test(value) ? value : quoted(value);
 }
 
-/** Fields in the order of their names; a list without elements says nothing. */
+/** Prints a message-valued option with its fields sorted by name. Empty lists are omitted. */
 function printMessage(type: protobuf.Type | undefined, message: Options): string {
   const lines = Object.entries(message)
     .filter(([, value]) => !Array.isArray(value) || value.length > 0)

@@ -1,12 +1,12 @@
 /**
- * A .proto file as Protobuf itself describes one (google/protobuf/descriptor.proto), in the JSON form of those messages. All
- * else in this folder works on it: it is read from text or bytes, compared, and written as text or bytes.
+ * The model of a .proto file: the JSON form of the messages in google/protobuf/descriptor.proto. The other modules in this
+ * folder parse, compare, print and serialize it.
  */
 export type OptionValue = string | number | boolean | readonly OptionValue[] | { readonly [name: string]: OptionValue };
 
 /**
- * By the name of the field in descriptor.proto (`javaPackage`), or by the full name of an extension with a dot before it
- * (`.confluent.field_meta`). An option that nobody declares keeps the name that it has in the text.
+ * Options keyed by their field name in descriptor.proto (`javaPackage`), or by an extension's full name with a leading dot
+ * (`.confluent.field_meta`). An undeclared option keeps its source name.
  */
 export type Options = Readonly<Record<string, OptionValue>>;
 
@@ -20,16 +20,16 @@ export interface ProtoField {
   readonly number: number;
   readonly label: 'LABEL_OPTIONAL' | 'LABEL_REQUIRED' | 'LABEL_REPEATED';
   readonly type: string;
-  /** Of a message or enum: its full name with a dot before it. */
+  /** For a message or enum field, the type's full name with a leading dot. */
   readonly typeName?: string | undefined;
-  /** Of an extension: which message has the field now. */
+  /** For an extension, the message that it extends. */
   readonly extendee?: string | undefined;
   readonly oneofIndex?: number | undefined;
-  /** Declared `optional` in proto3. It is then alone in a oneof that the text does not have. */
+  /** True for a proto3 `optional` field, which is the only member of a synthetic oneof. */
   readonly proto3Optional?: boolean | undefined;
   readonly defaultValue?: string | undefined;
   readonly jsonName?: string | undefined;
-  /** What the text has before the type. Only known once the file is resolved, and no part of a descriptor. */
+  /** The label as written in the source. It is set when the file is resolved, and is not part of the descriptor. */
   readonly writtenLabel?: string | undefined;
   readonly options?: Options | undefined;
 }
@@ -38,11 +38,11 @@ export interface ProtoMessage {
   readonly name: string;
   readonly field: readonly ProtoField[];
   readonly oneofDecl: readonly { readonly name: string; readonly options?: Options | undefined }[];
-  /** With the entries of maps, which have the option `mapEntry`. */
+  /** The nested messages, including the synthetic map entry types, which have the `mapEntry` option. */
   readonly nestedType: readonly ProtoMessage[];
   readonly enumType: readonly ProtoEnum[];
   readonly extension: readonly ProtoField[];
-  /** The ends of both are not part of them. */
+  /** The end of each range is exclusive, here and in `reservedRange`. */
   readonly extensionRange: readonly Range[];
   readonly reservedRange: readonly Range[];
   readonly reservedName: readonly string[];
@@ -52,7 +52,7 @@ export interface ProtoMessage {
 export interface ProtoEnum {
   readonly name: string;
   readonly value: readonly { readonly name: string; readonly number: number; readonly options?: Options | undefined }[];
-  /** The ends are part of them, unlike those of messages. */
+  /** The end of each range is inclusive, unlike in messages. */
   readonly reservedRange: readonly Range[];
   readonly reservedName: readonly string[];
   readonly options?: Options | undefined;
@@ -75,11 +75,11 @@ export interface ProtoService {
 
 export interface ProtoFile {
   readonly package?: string | undefined;
-  /** Missing: proto2. */
+  /** Absent for proto2. */
   readonly syntax?: string | undefined;
   readonly edition?: string | undefined;
   readonly dependency: readonly string[];
-  /** Places in `dependency`. */
+  /** Indexes into `dependency`. */
   readonly publicDependency: readonly number[];
   readonly weakDependency: readonly number[];
   readonly messageType: readonly ProtoMessage[];

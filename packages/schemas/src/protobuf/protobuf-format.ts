@@ -1,6 +1,6 @@
 /**
- * The format Protobuf: reads a .proto file, finds the types that it uses, and judges whether a newer one reads the data of an
- * older one. The registry's door to this folder.
+ * The Protobuf format: parses a .proto file, resolves its types, and checks whether it can read another version's data. This is
+ * the folder's entry point.
  */
 import protobuf from 'protobufjs';
 import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
@@ -17,25 +17,28 @@ import { resolveFile, type Resolving } from './resolve-file.ts';
 import { sortFile } from './sort-file.ts';
 
 export interface ProtobufSchema extends ParsedSchema {
-  /** The file's FileDescriptorProto in base64: what `format=serialized` gives. */
+  /** Returns the base64-encoded FileDescriptorProto, as served for `format=serialized`. */
   serialized(): string;
 }
 
-/** That a comparison tells of. */
+/** The maximum number of incompatibilities that a comparison reports. */
 const maxProblems = 20;
-/** In a descriptor, as with Confluent's registry: a stored schema has no name, and Protobuf for Go refuses a file without one. */
+/**
+ * The file name in descriptors, as in Confluent's registry. Stored schemas have no name, but Go's Protobuf library requires
+ * one.
+ */
 const fileName = 'default';
 
 interface ProtobufFormat extends SchemaFormat {
   parse(text: string, imports: Imports): ProtobufSchema;
 }
 
-/** Takes the text of a .proto file, or a FileDescriptorProto in base64, as clients in Python send it. */
+/** Accepts .proto source text, or a base64-encoded FileDescriptorProto as Python clients send. */
 export const protobufFormat: ProtobufFormat = {
   type: 'PROTOBUF',
   parse: (text, imports) => new ParsedFile(text, imports, { isStored: false }),
 };
-/** For what a registry has stored: Confluent's also takes files that use types without importing them. */
+/** The lenient variant for stored schemas, because Confluent's registry accepts files that use types without importing them. */
 export const storedProtobufFormat: ProtobufFormat = {
   type: 'PROTOBUF',
   parse: (text, imports) => new ParsedFile(text, imports, { isStored: true }),
@@ -75,7 +78,7 @@ class ParsedFile implements ProtobufSchema {
   }
 }
 
-/** The bytes of a text that is a descriptor in base64. No .proto file looks like one. */
+/** Decodes the text if it is base64, which no .proto source can be. Returns undefined otherwise. */
 function descriptorIn(text: string): Uint8Array | undefined {
   const trimmed = text.trim();
   if (trimmed === '' || !/^[A-Za-z\d+/]+={0,2}$/.test(trimmed)) return undefined;
@@ -84,7 +87,7 @@ function descriptorIn(text: string): Uint8Array | undefined {
   return bytes;
 }
 
-/** Only with a value of its type can an option be a part of the descriptor. */
+/** Throws if an option's value does not match its type, by trying to encode the descriptor. */
 function checkOptions(file: ProtoFile, types: OptionTypes): void {
   try {
     types.encode(file);
@@ -93,7 +96,10 @@ function checkOptions(file: ProtoFile, types: OptionTypes): void {
   }
 }
 
-/** In two steps: options that the file itself declares can only be read once it has a text. */
+/**
+ * Converts a descriptor to source text. This takes two passes, because options declared in the file itself can be decoded only
+ * once its text is available.
+ */
 function textOf(descriptor: Uint8Array, imports: Imports): string {
   const plain = decode(ownOptions(), descriptor);
   const imported = importedFiles(plain.dependency, imports);
@@ -123,7 +129,7 @@ function nameAll(file: ProtoFile, imported: readonly ImportedFile[], resolving: 
   };
 }
 
-/** Most files use no options but those of Protobuf itself. */
+/** Returns the file's option types. Most files declare no custom options and share the built-in types. */
 function optionTypesOf(own: ImportedFile, imported: readonly ImportedFile[], { isStored }: Resolving): OptionTypes {
   const all = [own, ...imported];
   if (!all.some(({ file }) => file.extension.length > 0 || file.messageType.some(hasExtensions))) return ownOptions();
@@ -140,7 +146,7 @@ function hasExtensions({ extension, nestedType }: ProtoMessage): boolean {
 }
 
 let own: OptionTypes | undefined;
-/** The options of Protobuf itself. */
+/** Returns the types of Protobuf's built-in options. */
 function ownOptions(): OptionTypes {
   return (own ??= new OptionTypes([]));
 }

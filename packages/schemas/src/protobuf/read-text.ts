@@ -1,6 +1,6 @@
 /**
- * Reads the text of a .proto file. Names of types stay as they are in it, and options too: `resolve-file.ts` finds what they
- * mean once all files are there.
+ * Parses .proto source text. Type names and options are left as written, and `resolve-file.ts` resolves them once all imports
+ * are available.
  */
 import protobuf from 'protobufjs';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
@@ -17,7 +17,7 @@ import type {
   Range,
 } from './proto-file.ts';
 
-/** In characters: more than a record of `_schemas` holds, unless its topic has other limits. */
+/** The maximum schema length. It exceeds what a `_schemas` record can hold with the default topic limits. */
 const maxTextLength = 2 ** 20;
 
 export function readText(text: string): ProtoFile {
@@ -38,7 +38,7 @@ export function readText(text: string): ProtoFile {
 type Declarations = Pick<ProtoFile, 'messageType' | 'enumType' | 'service' | 'extension'>;
 
 interface Place extends Pick<SourceOrder, 'nested'> {
-  /** The message that it is in, as the order has it. */
+  /** The name of the enclosing message, as a key into `nested`. */
   readonly within: string;
 }
 
@@ -58,10 +58,10 @@ function extension(object: protobuf.ReflectionObject): ProtoField[] {
 function message(type: protobuf.Type, { nested, within }: Place): ProtoMessage {
   const place = { nested, within: `${within}.${type.name}` };
   const { messageType, enumType, extension: extensions } = declarations(type, place);
-  // An `optional` of proto3 is a oneof of its own. Those come last, as protoc has them.
+  // Each proto3 `optional` field has a synthetic oneof. As in protoc, those come after the real ones.
   const isReal = ({ fieldsArray }: protobuf.OneOf): boolean => fieldsArray.every((one) => !isProto3Optional(one));
   const oneofs = [...type.oneofsArray.filter(isReal), ...type.oneofsArray.filter((oneof) => !isReal(oneof))];
-  // Fields that an extension in the same file adds are listed with the extension.
+  // Skip fields added by an extension in the same file, which are listed with that extension.
   const fields = type.fieldsArray.filter((one) => one.declaringField === null);
   const groups = new Set(type.nestedArray.filter((one) => (one as { group?: boolean }).group).map(({ name }) => name));
   const maps = fields.filter((one) => one instanceof protobuf.MapField);
@@ -84,7 +84,7 @@ function message(type: protobuf.Type, { nested, within }: Place): ProtoMessage {
   };
 }
 
-/** `names`: of messages, and of the fields for whose maps there are entries. */
+/** Sorts nested types into source order. `names` lists the nested messages and map fields in that order. */
 function inOrder(messages: readonly ProtoMessage[], names: readonly string[]): readonly ProtoMessage[] {
   const places = new Map(names.flatMap((name, i) => [[name, i] as const, [entryName(name), i] as const]));
   return [...messages].sort((a, b) => (places.get(a.name) ?? 0) - (places.get(b.name) ?? 0));
@@ -94,7 +94,7 @@ function isProto3Optional({ options }: protobuf.FieldBase): boolean {
   return options?.['proto3_optional'] === true;
 }
 
-/** protobufjs has the last number of a range; descriptors of messages have the one after it. */
+/** Converts protobufjs's inclusive ranges. `more` is 1 for message descriptors, whose range ends are exclusive. */
 function ranges(list: readonly (string | number[])[], more: number): readonly Range[] {
   return list.flatMap((range) => (typeof range === 'string' ? [] : [{ start: range[0] ?? 0, end: (range[1] ?? 0) + more }]));
 }
@@ -125,7 +125,7 @@ function typeNamed(name: string): Pick<ProtoField, 'type' | 'typeName'> {
   return scalars.has(name) ? { type: `TYPE_${name.toUpperCase()}` } : { type: '', typeName: name };
 }
 
-/** As protoc names the message that stands for an entry of the map. */
+/** Returns the name that protoc gives to a map field's entry message. */
 function entryName(name: string): string {
   return `${name.replace(/(?:^|_)(.?)/g, (_, letter: string) => letter.toUpperCase())}Entry`;
 }
@@ -181,7 +181,7 @@ function method(one: protobuf.Method): ProtoMethod {
   };
 }
 
-/** An option that stands there several times has a list of values. */
+/** Returns an object's options. A repeated option's values are collected into an array. */
 function optionsOf(object: protobuf.ReflectionObject): Options | undefined {
   const { parsedOptions } = object as unknown as { parsedOptions: readonly Options[] | null };
   const options = new Map<string, OptionValue>();
@@ -195,7 +195,7 @@ function optionsOf(object: protobuf.ReflectionObject): Options | undefined {
 const optionName = /^(?:[\w.]+|\([\w.]+\))$/;
 const innerName = /^(?:\w+|\[[\w./]+\])$/;
 
-/** protobufjs also takes options without a name, and values whose names are none. */
+/** Validates option names, because protobufjs accepts empty and malformed ones. */
 function wellNamed(options: ReadonlyMap<string, OptionValue>, pattern = optionName): Options {
   for (const [name, value] of options) {
     if (!pattern.test(name)) throw new InvalidSchemaError(`the schema has an option with the name ${name}`);
@@ -205,7 +205,7 @@ function wellNamed(options: ReadonlyMap<string, OptionValue>, pattern = optionNa
   return Object.fromEntries(options);
 }
 
-/** Of an enum's value, protobufjs gives each option with its whole path: `(a.b).c`. */
+/** Nests an enum value's options, which protobufjs returns under flat paths such as `(a.b).c`. */
 function flatOptions(flat: Readonly<Record<string, unknown>> | undefined): Options | undefined {
   if (flat === undefined) return undefined;
   const options = new Map<string, OptionValue>();

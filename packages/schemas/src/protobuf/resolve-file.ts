@@ -1,6 +1,6 @@
 /**
- * Gives every type that a .proto file uses its full name, and its options their fields in descriptor.proto. A name that is
- * neither in the file nor in those that it imports makes the schema invalid.
+ * Resolves a .proto file's type names to full names, and its options to descriptor fields. A type that is declared neither in
+ * the file nor in its imports makes the schema invalid.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { findName, joined, type Names } from './names.ts';
@@ -8,22 +8,22 @@ import type { OptionTypes, OptionsOf } from './option-types.ts';
 import type { Options, ProtoEnum, ProtoField, ProtoFile, ProtoMessage, ProtoMethod } from './proto-file.ts';
 
 export interface Resolving {
-  /** Without them, options stay as they are. */
+  /** If absent, options are left unresolved. */
   readonly optionTypes?: OptionTypes | undefined;
-  /** A registry has it: types that are not there keep the names that they have in the text. */
+  /** True for an already stored schema, in which unknown types keep their source names instead of causing an error. */
   readonly isStored?: boolean | undefined;
 }
 
 interface Scope extends Resolving {
   readonly names: Names;
   readonly isProto2: boolean;
-  /** The full name of what is being looked at. */
+  /** The full name of the current scope. */
   readonly name: string;
-  /** Characters of the full names that the file's fields and methods have used so far. */
+  /** The total length of the full names resolved so far in this file. */
   readonly resolved: { length: number };
 }
 
-/** A file that is printed or serialized has all of these names in one string. */
+/** The limit on the total length of resolved names, all of which end up in one string when the file is printed or serialized. */
 const maxResolvedLength = 4 * 1024 * 1024;
 
 export function resolveFile(file: ProtoFile, names: Names, resolving: Resolving): ProtoFile {

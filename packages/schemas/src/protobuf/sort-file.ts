@@ -1,6 +1,6 @@
 /**
- * Puts a .proto file into an order of its own, so that all which mean the same have the same text. Messages, enums and services
- * stay where they are: records say by its place which message they are.
+ * Sorts a .proto file into canonical order, so that equivalent files have the same text. Messages, enums and services keep
+ * their order, because records identify their message type by index.
  */
 import { grouped } from '@jackdaw/base';
 import { isMapEntry, type ProtoEnum, type ProtoField, type ProtoFile, type ProtoMessage, type Range } from './proto-file.ts';
@@ -24,10 +24,10 @@ export function sortFile(file: ProtoFile): ProtoFile {
 
 function sortMessage(message: ProtoMessage): ProtoMessage {
   const field = sortFields(message.field);
-  // In the order in which their fields come.
+  // Order the oneofs by their first field.
   const old = [...new Set(field.flatMap(({ oneofIndex }) => oneofIndex ?? []))];
   const places = new Map(old.map((index, place) => [index, place]));
-  // Maps and groups are written with the fields, and so are their types.
+  // Maps and groups are printed with the fields, so their nested types come first.
   const groups = new Set(
     field.filter(({ type }) => type === 'TYPE_GROUP').map(({ typeName = '' }) => typeName.replace(/.*\./, '')),
   );

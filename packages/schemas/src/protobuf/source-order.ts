@@ -1,7 +1,7 @@
 /**
- * What protobufjs does not tell of a .proto file: its syntax, which of its imports are public or weak, and in which order a
- * message has its nested types. That order counts, since records say by their places which message they are, and the entries
- * of maps count with them.
+ * Scans .proto source for what protobufjs does not report: the syntax, which imports are public or weak, and the order of
+ * nested types. That order matters because records identify their message type by index, and map entry types occupy indexes
+ * too.
  */
 import { grouped } from '@jackdaw/base';
 import protobuf from 'protobufjs';
@@ -13,7 +13,7 @@ export interface SourceOrder {
   readonly dependency: readonly string[];
   readonly publicDependency: readonly number[];
   readonly weakDependency: readonly number[];
-  /** By the name of a message within the file: its nested messages, groups and map fields, as they come. */
+  /** For each message name, its nested messages, groups and map fields in source order. */
   readonly nested: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -37,17 +37,17 @@ export function readSourceOrder(text: string): SourceOrder {
 }
 
 interface Scan {
-  /** The words of the statements that stand outside of all braces; strings are one word, without their quotes. */
+  /** The tokens of each top-level statement. A string literal is one token, without its quotes. */
   readonly statements: readonly (readonly string[])[];
-  /** A message, and what is nested in it. */
+  /** Pairs of a message's name and the name of a declaration nested in it. */
   readonly nested: readonly (readonly [string, string])[];
 }
 
-/** What stands between two braces. A oneof is a part of its message. */
+/** The scan state of one braced block. A oneof shares its message's state. */
 interface Body {
-  /** Of the message that it is or belongs to. */
+  /** The name of the message that this block defines or belongs to. */
   readonly message: string;
-  /** Of a message: the file and enums have no fields. */
+  /** True for a message, and false for the file or an enum. */
   readonly hasFields: boolean;
   statements: number;
   reserved: number;
@@ -55,8 +55,8 @@ interface Body {
 }
 
 /**
- * protobufjs compares each field of a message with all others and with all that is reserved, and each option too. Some 3000
- * fields in one message are the most that it reads in a second.
+ * A limit on protobufjs's quadratic work: it compares each field with all other fields and reserved entries, and does likewise
+ * for options. About 3,000 fields in one message take it a second to parse.
  */
 const maxComparisons = 10_000_000;
 
@@ -112,7 +112,7 @@ function comparisonsIn({ hasFields, statements, reserved, options }: Body): numb
   return hasFields ? (statements + reserved) ** 2 : statements * reserved + options ** 2;
 }
 
-/** The name of a message, group or map that a statement begins. */
+/** Returns the name of the message, group or map field that a statement declares, if any. */
 function nestedName(words: readonly string[]): string | undefined {
   if (words[0] === 'message') return words[1];
   if (words[0] === 'map' && words[1] === '<') return words[words.indexOf('>') + 1];

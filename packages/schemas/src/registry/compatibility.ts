@@ -1,6 +1,6 @@
 /**
- * Whether a schema may follow the versions before it. BACKWARD: it reads their data; FORWARD: they read its data; FULL: both. The
- * plain levels look at the latest version, the transitive ones at all.
+ * Checks a new schema against a subject's earlier versions. BACKWARD means that it can read their data, FORWARD that they can
+ * read its data, and FULL both. Transitive levels check all versions, and the others only the latest.
  */
 import type { ParsedSchema } from '../format.ts';
 import type { Steps } from './decision.ts';
@@ -12,10 +12,13 @@ export interface Candidate {
   readonly schema: ParsedSchema;
 }
 
-/** Characters of an older schema in an answer. */
+/** The maximum length of an old schema's text in a response. */
 const maxShownCharacters = 10 * 1024;
 
-/** Sentences for the user, about the first version that does not fit; none when all do. `versions` are live, the latest last. */
+/**
+ * Returns user-facing messages about the newest incompatible version, or none if all are compatible. `versions` must be
+ * ascending and exclude deleted ones.
+ */
 export function* incompatibilities(
   state: RegistryState,
   candidate: Candidate,

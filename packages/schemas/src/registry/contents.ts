@@ -1,32 +1,32 @@
 /**
- * The different schemas of a registry. A text that many subjects and versions share is in memory once.
+ * Interns the registry's distinct schemas, so that a text shared by many subjects and versions is held in memory once.
  */
 import { guidOf, type Md5 } from './guid.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 export interface SchemaReference {
-  /** As the schema's text calls it. */
+  /** The name by which the schema's text refers to it. */
   readonly name: string;
   readonly subject: string;
   readonly version: number;
 }
 
 export interface ContentFields {
-  /** A {@link SchemaType}; a topic from another registry may have more. */
+  /** Normally a {@link SchemaType}, but a topic written by another registry may contain other types. */
   readonly type: string;
   readonly text: string;
   readonly references: readonly SchemaReference[];
-  /** Tags, properties and rules for clients, as they came; null: none. */
+  /** Client-side tags and properties, stored as received, like `ruleSet`. Null if absent. */
   readonly metadata: JsonObject | null;
   readonly ruleSet: JsonObject | null;
 }
 
-/** Two schemas are the same when they are the same object. */
+/** An interned schema. Two registered schemas are equal only if they are the same object. */
 export interface SchemaContent extends ContentFields {
-  /** The same in every registry: a hash. */
+  /** A content hash, which is the same in every registry. */
   readonly guid: string;
-  /** An estimate of its memory. */
+  /** The estimated memory usage. */
   readonly sizeBytes: number;
 }
 
@@ -40,10 +40,10 @@ const referenceOverheadBytes = 200;
 const bytesPerJsonCharacter = 16;
 
 export class Contents {
-  /** The sum over all schemas. */
+  /** The estimated memory usage of all schemas. */
   sizeBytes = 0;
   readonly #md5: Md5;
-  /** Several where one text has different references or rules. */
+  /** Schemas by text. One text has several entries if their references or rules differ. */
   readonly #byText = new Map<string, Counted[]>();
   readonly #byGuid = new Map<string, Counted>();
 
@@ -55,7 +55,7 @@ export class Contents {
     return this.#byGuid.size;
   }
 
-  /** The one that equals `fields`; null: nobody has registered it. */
+  /** Returns the registered schema that equals `fields`, or null if there is none. */
   find(fields: ContentFields): SchemaContent | null {
     return this.#byText.get(fields.text)?.find((content) => isSame(content, fields)) ?? null;
   }
@@ -64,13 +64,16 @@ export class Contents {
     return this.#byGuid.get(guid) ?? null;
   }
 
-  /** What it will be when it is registered. */
+  /** Computes the content that `fields` would have if registered, without interning it. */
   describe(fields: ContentFields): SchemaContent {
     const { type, text, references, metadata, ruleSet } = fields;
     return { type, text, references, metadata, ruleSet, guid: guidOf(fields, this.#md5), sizeBytes: sizeOf(fields) };
   }
 
-  /** To be given back with `release`. `probable` has the same text: to look for a long one takes time. */
+  /**
+   * Interns a schema and increments its reference count; pair with `release`. `probable` is a candidate with the same text,
+   * which saves a slow lookup of a long text.
+   */
   take(fields: ContentFields, probable: SchemaContent | null): SchemaContent {
     if (probable !== null && isSame(probable, fields)) {
       (probable as Counted).uses++;
@@ -80,7 +83,7 @@ export class Contents {
     const same = this.#byText.get(text);
     let content = same?.find((one) => isSame(one, fields));
     if (content === undefined) {
-      // No spread copy, and no push to an empty list: both would take more memory for each schema.
+      // Avoid a spread copy and a push onto an empty array, both of which would use more memory per schema.
       content = {
         type,
         text,

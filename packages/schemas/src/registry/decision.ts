@@ -1,14 +1,17 @@
 /**
- * What a decision of the registry gives. It changes nothing: who asks for it appends the records to `_schemas`, replays them, and
- * then gives the answer.
+ * The result of a registry write operation, which does not itself change any state. The caller appends the records to
+ * `_schemas`, replays them, and then returns the result.
  */
 import type { RegistryRecord } from './records.ts';
 
 export interface Decision<Answer> {
-  /** None: everything is as it was asked for. */
+  /** Empty if the state is already as requested. */
   readonly records: readonly RegistryRecord[];
   readonly answer: Answer;
 }
 
-/** Work that may be long: its driver lets others go first between the steps. The state must not change meanwhile. */
+/**
+ * A potentially long computation that yields between steps, so that its driver can run other work. The state must not change
+ * meanwhile.
+ */
 export type Steps<Result> = Generator<undefined, Result, undefined>;

@@ -1,6 +1,6 @@
 /**
- * Deletes versions and subjects: first softly, so that consumers still find the schemas by their ids, then for good. What others
- * refer to stays.
+ * Deletes versions and subjects in two steps: a soft delete, after which consumers can still fetch the schemas by id, and then
+ * a permanent one. Referenced schemas cannot be deleted.
  */
 import type { Decision } from './decision.ts';
 import { deleteSubjectRecord, schemaKey, schemaRecord, settingKey, type RegistryRecord } from './records.ts';
@@ -13,7 +13,7 @@ interface Deletion {
   readonly isPermanent: boolean;
 }
 
-/** Answers with the version's number. */
+/** Deletes one version. The result is its version number. */
 export function deleteVersion(
   state: RegistryState,
   { subject, version: wanted }: { readonly subject: string; readonly version: number },
@@ -36,7 +36,7 @@ export function deleteVersion(
   return { records, answer: version };
 }
 
-/** Answers with the numbers of the deleted versions. */
+/** Deletes a subject. The result lists the deleted version numbers. */
 export function deleteSubject(state: RegistryState, subject: string, { isPermanent }: Deletion): Decision<readonly number[]> {
   const all = state.versions(subject);
   const live = all.filter(({ isDeleted }) => !isDeleted);
@@ -51,17 +51,17 @@ export function deleteSubject(state: RegistryState, subject: string, { isPermane
   const answer = versions.map(({ version }) => version);
   if (!isPermanent) return { records: [deleteSubjectRecord(subject, answer.at(-1) ?? 0)], answer };
   if (live.length > 0) throw registryErrors.subjectNotSoftDeleted(subject);
-  // The latest first: within a subject, later versions refer to earlier ones.
+  // Delete the latest version first, because later versions may reference earlier ones in the same subject.
   const tombstones = answer.toReversed().flatMap((version) => tombstoneOf(state, schemaKey(subject, version)));
   return { records: [...tombstones, ...settingsOf(state, subject)], answer };
 }
 
-/** For good, those count as well that are deleted softly. */
+/** Returns the versions that reference this one. For a permanent delete, soft-deleted versions count too. */
 function referrersOf(state: RegistryState, { subject, version }: SchemaVersion, { isPermanent }: Deletion): SchemaVersion[] {
   return state.referrersOf(subject, version).filter(({ isDeleted }) => isPermanent || !isDeleted);
 }
 
-/** They go with the last version. */
+/** Returns tombstones for the subject's mode and config, which are deleted with its last version. */
 function settingsOf(state: RegistryState, subject: string): RegistryRecord[] {
   return [
     ...(state.modes.has(subject) ? tombstoneOf(state, settingKey('MODE', subject)) : []),

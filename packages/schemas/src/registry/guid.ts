@@ -1,10 +1,13 @@
 /**
- * The id of a schema that is the same in every registry: an MD5 of the text, the references and the rules, in the order in which
- * Confluent's registry hashes them. Clients may send it in a header of each record.
+ * Computes a schema's GUID, which is the same in every registry: an MD5 of its text, references and rules, in the order that
+ * Confluent's registry uses. Clients may send it in a record header.
  */
 import type { ContentFields, JsonObject } from './contents.ts';
 
-/** Of all parts, one after another, as 32 hexadecimal digits; texts are UTF-8. This package has no hash of its own. */
+/**
+ * Returns the MD5 of the concatenated parts as 32 hex digits, with strings encoded as UTF-8. It is injected because this
+ * package has no hash implementation.
+ */
 export type Md5 = (parts: readonly (string | Uint8Array)[]) => string;
 
 type Parts = (string | Uint8Array)[];
@@ -23,7 +26,7 @@ function dashed(hex: string): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }
 
-/** Maps and sets are sorted: they are equal in whatever order they came. */
+/** Returns the metadata's parts to hash. Maps and sets are sorted, so that their order does not affect the GUID. */
 function metadataParts({ tags, properties, sensitive }: JsonObject): Parts {
   return [
     ...sortedEntries(tags).flatMap(([name, values]) => [name, ...sortedTexts(values)]),

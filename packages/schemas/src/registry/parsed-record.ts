@@ -1,11 +1,11 @@
 /**
- * Reads the records of `_schemas`, from whichever registry they come: properties in any order, and more of them than are known.
+ * Parses `_schemas` records written by any registry, accepting any property order and unknown properties.
  */
 import type { JsonObject, SchemaReference } from './contents.ts';
 import { contextKey, schemaKey, settingKey, type RegistryRecord, type SchemaFields, type Scope } from './records.ts';
 
 export type ParsedRecord = {
-  /** As we write it. */
+  /** The record's key in Jackdaw's canonical form. */
   readonly key: string;
 } & (
   | { readonly type: 'SCHEMA'; readonly subject: string; readonly version: number; readonly fields: SchemaFields | null }
@@ -18,17 +18,17 @@ export type ParsedRecord = {
 );
 
 interface SchemaPlace {
-  /** As we write it. */
+  /** The record's key in Jackdaw's canonical form. */
   readonly key: string;
   readonly subject: string;
   readonly version: number;
 }
 
 const noReferences: readonly SchemaReference[] = [];
-/** Exactly what `schemaKey` writes for a subject without escapes. Nearly all keys of a topic are of this form. */
+/** A fast path for what `schemaKey` writes when the subject needs no escaping, which covers nearly all keys. */
 const plainSchemaKey = /^\{"keytype":"SCHEMA","subject":"([ !#-[\]-~]+)","version":([1-9]\d{0,8}),"magic":1\}$/;
 
-/** Null: it says nothing that is known here. */
+/** Parses a record. Returns null if it is malformed or of an unknown type. */
 export function parseRecord(record: RegistryRecord): ParsedRecord | null {
   const value = record.value === null ? null : fieldsIn(record.value);
   if (value === null && record.value !== null) return null;
@@ -53,7 +53,7 @@ export function parseRecord(record: RegistryRecord): ParsedRecord | null {
     case 'CONTEXT':
       if (typeof key['context'] !== 'string') return null;
       return { type: 'CONTEXT', key: contextKey(key['context']), context: key['context'], isThere: value !== null };
-    // The keys of these two are written again and again, and never deleted: their bytes do not matter.
+    // Records of these two types are only overwritten and never deleted, so their keys need no canonical form.
     case 'DELETE_SUBJECT':
       if (!isWhole(value?.['version'])) return null;
       return { type: 'DELETE_SUBJECT', key: record.key, subject: scope ?? '', version: value['version'] };
@@ -66,7 +66,7 @@ export function parseRecord(record: RegistryRecord): ParsedRecord | null {
   }
 }
 
-/** A topic may have a million of these: no spread copies here, nor in what is called. */
+/** Parses a SCHEMA record. A topic may hold a million of them, so avoid spread copies here and in the callees. */
 function parseSchema({ key, subject, version }: SchemaPlace, value: JsonObject | null): ParsedRecord | null {
   if (value === null) return { type: 'SCHEMA', key, subject, version, fields: null };
   const { id, schema, schemaType, references, metadata, ruleSet, deleted } = value;
@@ -91,7 +91,7 @@ function parseMode(scope: Scope, value: JsonObject | null): ParsedRecord | null 
   return { type: 'MODE', key: settingKey('MODE', scope), scope, mode };
 }
 
-/** Those that are whole: of a request they were checked before. */
+/** Returns the well-formed references and drops the rest. References in requests have already been validated. */
 function referencesIn(value: unknown): readonly SchemaReference[] {
   if (!Array.isArray(value)) return noReferences;
   return (value as unknown[]).flatMap((one) => {

@@ -1,6 +1,6 @@
 /**
- * What can be asked of the registry's state. Whoever names a subject without a context also finds it in another one, if the
- * default context does not have it: clients know the topic, and not where its schemas were imported.
+ * Read-only queries on the registry's state. An unqualified subject that the default context lacks is also searched in the
+ * other contexts, because clients know the topic but not the context into which its schemas were imported.
  */
 import type { SchemaContent } from './contents.ts';
 import { objectOrNull } from './parsed-record.ts';
@@ -9,10 +9,10 @@ import type { RegistryState, SchemaVersion } from './registry-state.ts';
 import { latestVersion } from './schema-parser.ts';
 import { anyContext, defaultContext, parseSubject, subjectIn } from './subject-name.ts';
 
-/** Which of the versions and subjects that are deleted softly. */
+/** Whether a query excludes, includes or returns only soft-deleted versions and subjects. */
 export type Deleted = 'without' | 'with' | 'only';
 
-/** Throws when the subject, or the version of it, is not there. */
+/** Returns a subject's version. Throws if the subject or the version does not exist. */
 export function versionOf(
   state: RegistryState,
   { subject, version }: { readonly subject: string; readonly version: number },
@@ -27,7 +27,7 @@ export function versionOf(
   throw registryErrors.versionNotFound(version);
 }
 
-/** `scope` is a subject, or a context by its prefix; empty: the default one. Null: the id is not known there. */
+/** Finds a version by schema id, or returns null. `scope` is a subject, a context prefix, or empty for the default context. */
 export function versionWithId(state: RegistryState, id: number, scope: string): SchemaVersion | null {
   const { context, name } = parseSubject(scope);
   const first = (): SchemaVersion | null => state.withId(context, id)[0] ?? null;
@@ -37,7 +37,7 @@ export function versionWithId(state: RegistryState, id: number, scope: string): 
   return inAnyContext(state, scope, ofSubject) ?? (context === defaultContext ? first() : null);
 }
 
-/** All versions with the schema of `version`, in its context. */
+/** Returns all versions in the same context that have the same schema id. */
 export function usesOf(state: RegistryState, version: SchemaVersion, deleted: Deleted): readonly SchemaVersion[] {
   return state.withId(parseSubject(version.subject).context, version.id).filter(({ isDeleted }) => isMeant(isDeleted, deleted));
 }
@@ -47,7 +47,7 @@ export interface ContextId {
   readonly id: number;
 }
 
-/** The ids of a schema that is known by the hash of its content, the default context's first. */
+/** Returns the schema with this GUID and its id in each context, starting with the default context. */
 export function idsOfGuid(
   state: RegistryState,
   guid: string,
@@ -61,7 +61,10 @@ export function idsOfGuid(
   return { content, ids };
 }
 
-/** Sorted. A prefix means names in one context: `:.sales:ord`; after `:*:` in all of them. */
+/**
+ * Returns the sorted subjects that start with the prefix. A prefix such as `:.sales:ord` searches one context, and `:*:`
+ * searches all.
+ */
 export function subjectsWith(state: RegistryState, prefix: string, deleted: Deleted): string[] {
   const isEverywhere = prefix.startsWith(anyContext);
   const wanted = isEverywhere ? { context: '', name: prefix.slice(anyContext.length) } : parseSubject(prefix);
@@ -75,12 +78,12 @@ export function subjectsWith(state: RegistryState, prefix: string, deleted: Dele
   });
 }
 
-/** Ascending. */
+/** Returns the subject's versions in ascending order. */
 export function versionsOf(state: RegistryState, subject: string, deleted: Deleted): readonly SchemaVersion[] {
   return state.versions(subject).filter(({ isDeleted }) => isMeant(isDeleted, deleted));
 }
 
-/** The latest version whose metadata has all these properties; null: there is none. */
+/** Returns the latest version whose metadata has all the given properties, or null if there is none. */
 export function latestWith(
   state: RegistryState,
   subject: string,

@@ -1,18 +1,18 @@
 /**
- * The records of `_schemas`, as Confluent's registry writes them. Compaction compares the bytes of keys: another order of the
- * properties, or a space, would be another key, and what was deleted under one of them would come back under the other.
+ * Builds `_schemas` records exactly as Confluent's registry writes them. Compaction compares keys byte for byte, so different
+ * property order or spacing would make a different key, and data deleted under one spelling would reappear under the other.
  *
- * What is empty is left out, a key's subject as well: the global configuration has none.
+ * Empty values are omitted, including a key's subject, which the global config does not have.
  */
 import type { JsonObject, SchemaReference } from './contents.ts';
 
 export interface RegistryRecord {
   readonly key: string;
-  /** Null deletes the key. */
+  /** Null for a tombstone. */
   readonly value: string | null;
 }
 
-/** In the order of the stored properties. */
+/** The fields of a SCHEMA record, in the order in which they are serialized. */
 export interface SchemaFields {
   readonly subject: string;
   readonly version: number;
@@ -25,11 +25,11 @@ export interface SchemaFields {
   readonly deleted: boolean;
 }
 
-/** A subject's, a context's, or everybody's (null). */
+/** The target of a setting: a subject, a context prefix, or null for the top-level default. */
 export type Scope = string | null;
 
 export function schemaKey(subject: string, version: number): string {
-  // Asked for every record of the topic: several times as fast as an object.
+  // This runs for every record in the topic, and concatenation is several times faster than serializing an object.
   const name = subject === '' ? '' : `"subject":${JSON.stringify(subject)},`;
   return `{"keytype":"SCHEMA",${name}"version":${version},"magic":1}`;
 }
@@ -54,7 +54,7 @@ export function schemaRecord(fields: SchemaFields): RegistryRecord {
   return { key: schemaKey(subject, version), value: JSON.stringify(value) };
 }
 
-/** Marks the versions up to `version` as deleted. */
+/** Builds the record that soft-deletes a subject's versions up to `version`. */
 export function deleteSubjectRecord(subject: string, version: number): RegistryRecord {
   return {
     key: JSON.stringify({ keytype: 'DELETE_SUBJECT', ...named(subject), magic: 0 }),
@@ -62,7 +62,7 @@ export function deleteSubjectRecord(subject: string, version: number): RegistryR
   };
 }
 
-/** Forgets what is deleted in a scope. */
+/** Builds the record that purges the soft-deleted versions in a scope. */
 export function clearSubjectRecord(scope: Scope): RegistryRecord {
   return {
     key: JSON.stringify({ keytype: 'CLEAR_SUBJECT', ...named(scope), magic: 0 }),

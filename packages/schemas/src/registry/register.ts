@@ -1,5 +1,5 @@
 /**
- * Registers schemas, finds registered ones, and says whether one could be registered.
+ * Registers schemas, looks up registered ones, and checks whether a schema could be registered.
  */
 import type { ParsedSchema } from '../format.ts';
 import { incompatibilities } from './compatibility.ts';
@@ -11,21 +11,21 @@ import { maxSchemaId, type RegistryState, type SchemaVersion } from './registry-
 import { configFor, expectNotReadOnly, inContext, modeFor, tombstoneOf } from './settings.ts';
 import { contextPrefix, expectSubject, parseSubject } from './subject-name.ts';
 
-/** The latest versions with references that a schema without any is compared with. */
+/** The maximum number of recent versions with references against which a request without references is matched. */
 const maxWrittenOut = 20;
 const maxVersion = 2 ** 31 - 1;
 
-/** A schema as somebody sends it. */
+/** A schema submitted by a client. */
 export interface SchemaRequest extends ContentFields {
   readonly subject: string;
   readonly isNormalized: boolean;
-  /** For imports, and for whoever insists on the next one; null: the next. */
+  /** An explicit version, for imports or to assert the next version number. Null assigns the next one. */
   readonly version: number | null;
-  /** For imports only. */
+  /** An explicit schema id, allowed only in import mode. */
   readonly id: number | null;
 }
 
-/** A version that is there, or will be. */
+/** A version that exists, or will exist once its records are written. */
 export type Registered = Omit<SchemaVersion, 'isDeleted'>;
 
 interface Prepared extends ContentFields {
@@ -33,7 +33,8 @@ interface Prepared extends ContentFields {
 }
 
 export function* register(state: RegistryState, request: SchemaRequest): Steps<Decision<Registered>> {
-  // Before anything else is asked: producers register what they have, and go on where nothing new is taken.
+  // Look for an existing version first. Producers re-register their schemas, and must keep working even if the subject is
+  // read-only.
   const same = registeredAs(state, request);
   if (same !== null) return { records: [], answer: same };
 
@@ -69,7 +70,7 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
   return { records, answer: { subject, version, id, content: known ?? state.contents.describe(fields) } };
 }
 
-/** The version that `register` would answer with, without a record. Null: it would write, or refuse. */
+/** Returns the existing version that `register` would return without writing. Null if it would write a record or fail. */
 export function registeredAs(state: RegistryState, request: SchemaRequest): SchemaVersion | null {
   expectSubject(request.subject);
   const live = state.versions(request.subject).filter(({ isDeleted }) => !isDeleted);
@@ -77,7 +78,7 @@ export function registeredAs(state: RegistryState, request: SchemaRequest): Sche
   return request.id === null || request.id === same?.id ? same : null;
 }
 
-/** Null: the subject does not have it. */
+/** Returns the subject's version with this schema, or null if there is none. */
 export function lookUp(
   state: RegistryState,
   request: SchemaRequest,
@@ -87,7 +88,7 @@ export function lookUp(
   return findSame(state, versions, { ...request, version: null });
 }
 
-/** What speaks against registering it after `versions`, which are live and ascending. */
+/** Returns the schema's incompatibilities with `versions`, which must be ascending and exclude deleted ones. */
 export function* problemsOf(
   state: RegistryState,
   request: SchemaRequest,
@@ -98,7 +99,7 @@ export function* problemsOf(
   return yield* incompatibilities(state, prepared, { versions, level });
 }
 
-/** The id that the schema already has in the context, or a new one. A stored id that does not fit a record is not reused. */
+/** Returns the schema's existing id in the context, or a new one. A stored id too large for a record's header is not reused. */
 function idFor(state: RegistryState, context: string, known: SchemaContent | null): number {
   const existing = known === null ? null : state.idOf(context, known);
   const id = existing !== null && existing <= maxSchemaId ? existing : state.nextId(context);
@@ -116,9 +117,9 @@ function prepare(state: RegistryState, request: SchemaRequest, how: { readonly i
   return { type, text: isNormalized ? schema.normalized() : schema.text, references, metadata, ruleSet, schema };
 }
 
-/** The latest of `versions` that is the schema asked for. */
+/** Returns the latest of `versions` that matches the requested schema. */
 function findSame(state: RegistryState, versions: readonly SchemaVersion[], request: SchemaRequest): SchemaVersion | null {
-  // Nothing is parsed for the contexts that do not have the subject.
+  // Skip parsing for contexts that do not have the subject.
   if (versions.length === 0) return null;
   const prepared = prepare(state, request, { isNew: false });
   const candidates = versions.filter(({ version, content }) => isMeant(content, prepared, { version, wanted: request.version }));
@@ -128,7 +129,7 @@ function findSame(state: RegistryState, versions: readonly SchemaVersion[], requ
   return referring.findLast((version) => isWrittenOut(state, version, request)) ?? null;
 }
 
-/** Whether they can be the same as far as all but the texts say. Who sends no rules or references means those that are there. */
+/** Whether a version matches the request in everything but the text. Omitted references, metadata or rules match any. */
 function isMeant(
   content: ContentFields,
   { type, references, metadata, ruleSet }: ContentFields,
@@ -144,8 +145,8 @@ function isMeant(
 }
 
 /**
- * Whether a schema without references has in its text what `version` refers to: Avro's clients send whole schemas. Read beside
- * the references, it has the text of the version then.
+ * Whether the request is this version with its references inlined, as Avro clients send it. If so, parsing it with the
+ * version's references yields the version's text.
  */
 function isWrittenOut(state: RegistryState, { content }: SchemaVersion, request: SchemaRequest): boolean {
   try {
@@ -156,14 +157,17 @@ function isWrittenOut(state: RegistryState, { content }: SchemaVersion, request:
   }
 }
 
-/** Clients encrypt fields by these rules: a version without them would write the fields openly. */
+/**
+ * Inherits omitted metadata and rules from the previous version. Clients use the rules to encrypt fields, so losing them would
+ * expose those fields.
+ */
 function withRulesOf(previous: SchemaVersion | undefined, prepared: Prepared): ContentFields {
   const { metadata = null, ruleSet = null } = previous?.content ?? {};
   const { type, text, references } = prepared;
   return { type, text, references, metadata: prepared.metadata ?? metadata, ruleSet: prepared.ruleSet ?? ruleSet };
 }
 
-/** Deleted versions of the same schema: the new one stands for them, unless somebody refers to them. */
+/** Returns tombstones for soft-deleted versions of the same schema, which the new version replaces unless they are referenced. */
 function replacedVersions(
   state: RegistryState,
   versions: readonly SchemaVersion[],
@@ -175,7 +179,7 @@ function replacedVersions(
     .flatMap(({ subject, version }) => tombstoneOf(state, schemaKey(subject, version)));
 }
 
-/** Whether ids and versions come from outside. */
+/** Checks that the subject's mode allows the request, and returns whether it is an import. */
 function expectMode(state: RegistryState, { subject, id }: SchemaRequest): boolean {
   expectNotReadOnly(state, subject);
   const isImport = isImporting(state, subject);

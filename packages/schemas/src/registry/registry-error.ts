@@ -1,6 +1,6 @@
 /**
- * What the registry refuses, with the codes and messages of Confluent's REST API: clients look at the codes, and some at the
- * messages. The first three digits of a code are the status of the answer.
+ * Registry errors, with the codes and messages of Confluent's REST API, because clients match on the codes and sometimes the
+ * messages. The first three digits of a code are the HTTP status.
  */
 
 export class RegistryError extends Error {
@@ -43,7 +43,7 @@ export const errorCodes = {
 const deletePermanently = 'Set permanent=true to delete permanently';
 const notDeletedFirst = 'was not deleted first before being permanently deleted';
 
-/** The errors that several decisions share. */
+/** Factories for the errors that several operations share. */
 export const registryErrors = {
   subjectNotFound: (subject: string) => new RegistryError(errorCodes.subjectNotFound, `Subject '${subject}' not found.`),
   versionNotFound: (version: number) => new RegistryError(errorCodes.versionNotFound, `Version ${version} not found.`),

@@ -3,14 +3,14 @@
  */
 import type { SchemaContent } from './contents.ts';
 
-/** A version or a setting, with its places in the indexes. */
+/** The estimated size of a version or setting, including its index entries. */
 const entryOverheadBytes = 160;
-/** A version is in the index of referrers once for each of its references. */
+/** The estimated size of an entry in the referrer index, where a version has one per reference. */
 const referrerBytes = 40;
 const subjectOverheadBytes = 200;
 
 export class RegistrySize {
-  /** Subjects, versions and settings, without the schemas themselves, which subjects share. */
+  /** The estimated size of subjects, versions and settings, excluding the shared schema contents. */
   entryBytes = 0;
   readonly bySubject = new Map<string, number>();
 

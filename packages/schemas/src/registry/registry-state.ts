@@ -1,8 +1,9 @@
 /**
- * What `_schemas` says: subjects with their versions, ids by context, settings. Only `replay` changes it, in the order of the
- * topic, so that every broker comes to the same state. Decisions read it and give records.
+ * The in-memory state of `_schemas`: subjects and their versions, ids per context, and settings. Only `replay` modifies it, in
+ * topic order, so every broker reaches the same state. Write operations read it and return records.
  *
- * Made for a million versions of 100,000 schemas: a version is one small object, and a schema's text is in memory once.
+ * It is designed for a million versions of 100,000 schemas: each version is one small object, and each schema text is stored
+ * once.
  */
 import { Contents, type SchemaContent } from './contents.ts';
 import type { Md5 } from './guid.ts';
@@ -16,14 +17,14 @@ import { contextPrefix, isInScope, parseSubject, referredSubject } from './subje
 export interface SchemaVersion {
   readonly subject: string;
   readonly version: number;
-  /** One for each schema of a context. */
+  /** The schema id, which is unique within a context. */
   readonly id: number;
   readonly content: SchemaContent;
-  /** Softly: consumers still find it by its id. */
+  /** True if soft-deleted. Consumers can still fetch the schema by id. */
   readonly isDeleted: boolean;
 }
 
-/** The properties of a `CONFIG` record without the subject. */
+/** The properties of a `CONFIG` record, excluding the subject. */
 export type ConfigFields = Readonly<Record<string, unknown>>;
 
 interface StoredVersion extends SchemaVersion {
@@ -33,9 +34,9 @@ interface StoredVersion extends SchemaVersion {
 interface ContextState {
   readonly versionsById: Map<number, StoredVersion[]>;
   readonly ids: Map<SchemaContent, number>;
-  /** The highest that was ever seen: ids are not given twice. */
+  /** The highest id ever seen, so that ids are never reused. */
   maxId: number;
-  /** The highest that was ever seen in the lower half of the range. */
+  /** The highest id ever seen in the lower half of the id range. */
   maxLowId: number;
 }
 
@@ -50,14 +51,14 @@ export class RegistryState {
   readonly contents: Contents;
   readonly configs = new Map<Scope, ConfigFields>();
   readonly modes = new Map<Scope, string>();
-  /** Those that have a record of their own: all but the default one. */
+  /** The names of all contexts except the default one. */
   readonly contexts = new Set<string>();
-  /** Ascending by version. */
+  /** Each subject's versions, in ascending order. */
   readonly #subjects = new Map<string, StoredVersion[]>();
   readonly #byContext = new Map<string, ContextState>();
-  /** By {@link placeOf} what they refer to. */
+  /** The versions that reference a given version, keyed by the referenced version and subject. */
   readonly #referrers = new Map<string, Set<StoredVersion>>();
-  /** By the key that we would write: keys in the topic that mean the same in other bytes, as other registries write them. */
+  /** Maps a canonical key to equivalent keys with different bytes that other registries have written to the topic. */
   readonly #strayKeys = new Map<string, string[]>();
   readonly #subjectNames = new SortedNames(this.#subjects);
   readonly #size = new RegistrySize();
@@ -67,27 +68,30 @@ export class RegistryState {
     this.contents = new Contents(md5);
   }
 
-  /** Sorted. */
+  /** The subject names, sorted. */
   get subjects(): readonly string[] {
     return this.#subjectNames.all;
   }
 
-  /** The length of `subjects`, without sorting them. */
+  /** The number of subjects. Unlike `subjects.length`, this needs no sorting. */
   get subjectCount(): number {
     return this.#subjects.size;
   }
 
-  /** An estimate of the memory that the state takes. */
+  /** The estimated memory usage of the state. */
   get sizeBytes(): number {
     return this.#size.entryBytes + this.contents.sizeBytes;
   }
 
-  /** The same for each subject that has versions or settings. A text that subjects share counts for each of them. */
+  /**
+   * The estimated memory usage of each subject that has versions or settings. A shared schema counts toward every subject that
+   * uses it.
+   */
   get subjectSizes(): ReadonlyMap<string, number> {
     return this.#size.bySubject;
   }
 
-  /** Ascending, with those that are deleted softly. */
+  /** Returns the subject's versions in ascending order, including soft-deleted ones. */
   versions(subject: string): readonly SchemaVersion[] {
     return this.#subjects.get(subject) ?? nothing;
   }
@@ -106,24 +110,24 @@ export class RegistryState {
     return this.subjects.some((subject) => isInScope(subject, scope) && isThere(subject));
   }
 
-  /** Everything that has the id in a context, with what is deleted softly. */
+  /** Returns all versions with this schema id in a context, including soft-deleted ones. */
   withId(context: string, id: number): readonly SchemaVersion[] {
     return this.#byContext.get(context)?.versionsById.get(id) ?? nothing;
   }
 
-  /** Null: the context does not have the schema. */
+  /** Returns the schema's id in a context, or null if it is not registered there. */
   idOf(context: string, content: SchemaContent): number | null {
     return this.#byContext.get(context)?.ids.get(content) ?? null;
   }
 
-  /** 0: none was given. */
+  /** Returns the highest id ever assigned in a context, or 0 if there is none. */
   maxId(context: string): number {
     return this.#byContext.get(context)?.maxId ?? 0;
   }
 
   /**
-   * The id for a new schema; null: none is left. After an import has taken the highest id, this continues behind the ids in the
-   * lower half of the range.
+   * Returns the id for a new schema, or null if none is left. If an import has taken the maximum id, allocation continues after
+   * the highest id in the lower half of the range.
    */
   nextId(context: string): number | null {
     const state = this.#byContext.get(context);
@@ -138,12 +142,12 @@ export class RegistryState {
     return [...(this.#referrers.get(placeOf(subject, version)) ?? nothing)];
   }
 
-  /** What `record` needs before it, so that no other spelling of its key outlives it. */
+  /** Returns the record, preceded by tombstones for all other spellings of its key so that none of them survives compaction. */
   withStrayKeys(record: RegistryRecord): RegistryRecord[] {
     return [...Array.from(this.#strayKeys.get(record.key) ?? nothing, (key) => ({ key, value: null })), record];
   }
 
-  /** False: the record was not understood, or contradicts an earlier one, and changes nothing. */
+  /** Applies a record. Returns false, and ignores the record, if it is not understood or conflicts with an earlier one. */
   replay(record: RegistryRecord): boolean {
     const parsed = parseRecord(record);
     if (parsed === null) return false;
@@ -151,7 +155,7 @@ export class RegistryState {
     try {
       return this.#apply(parsed);
     } catch (error) {
-      // Rules that are nested so deep that they cannot be compared: nothing was changed yet.
+      // Deeply nested rules overflowed the stack while being compared. The state has not been modified at that point.
       if (error instanceof RangeError) return false;
       throw error;
     }
@@ -196,7 +200,7 @@ export class RegistryState {
   #put({ subject, version, id, schemaType, schema, references, metadata, ruleSet, deleted }: SchemaFields): boolean {
     const context = this.#contextOf(subject);
     let sameId = context.versionsById.get(id);
-    // All with this id have one text: whoever lost its leadership may have given an id again, and the first schema keeps it.
+    // An id always denotes one text. A deposed leader may have assigned the id again, in which case the first schema keeps it.
     const probable = sameId?.[0]?.content ?? null;
     if (probable !== null && probable.text !== schema) return false;
     const content = this.contents.take({ type: schemaType, text: schema, references, metadata, ruleSet }, probable);
@@ -246,7 +250,7 @@ export class RegistryState {
   }
 
   #removeId({ versionsById, ids }: ContextState, version: StoredVersion): void {
-    // In place: a schema such as "string" may have a hundred thousand subjects.
+    // Modify the array in place, because a schema such as "string" may be used by a hundred thousand subjects.
     const others = versionsById.get(version.id) ?? [];
     others.splice(others.indexOf(version), 1);
     if (others.length === 0) versionsById.delete(version.id);
@@ -260,7 +264,7 @@ export class RegistryState {
     let state = this.#byContext.get(context);
     if (state === undefined) {
       this.#byContext.set(context, (state = { versionsById: new Map(), ids: new Map(), maxId: 0, maxLowId: 0 }));
-      // Topics of old registries have subjects in contexts that were never declared.
+      // Topics from old registries can have subjects in contexts that have no CONTEXT record.
       if (contextPrefix(context) !== '') this.contexts.add(context);
     }
     return state;

@@ -1,6 +1,6 @@
 /**
- * Turns stored and sent texts into schemas that can be compared, with what they refer to. Keeps those that were used last: the
- * latest version of a busy subject is compared with every new one.
+ * Parses stored and submitted schemas together with their references. Keeps an LRU cache, because a busy subject's latest
+ * version is compared with every new one.
  */
 import type { ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
@@ -10,7 +10,7 @@ import type { RegistryState, SchemaVersion } from './registry-state.ts';
 import { referredSubject } from './subject-name.ts';
 
 export interface SchemaSource {
-  /** Whose context its references mean. */
+  /** The subject in whose context the references are resolved. */
   readonly subject: string;
   readonly type: string;
   readonly text: string;
@@ -19,24 +19,24 @@ export interface SchemaSource {
 
 export interface Formats {
   readonly formats: readonly SchemaFormat[];
-  /** For what the topic has, where that is read with fewer rules than new schemas; a type that is not here has the same. */
+  /** Lenient formats for schemas that are already stored. A type that is not listed uses its entry in `formats`. */
   readonly storedFormats?: readonly SchemaFormat[];
 }
 
-/** Characters of the texts; what is parsed takes several times as much. */
+/** The cache limit, in characters of schema text. The parsed forms take several times as much memory. */
 const maxKeptCharacters = 4 * 1024 * 1024;
-/** Schemas that one refers to, directly and by others. */
+/** The maximum number of a schema's transitive references. */
 const maxImports = 1000;
-/** Characters of those schemas together. One schema can be referred to under many names, and is parsed for each. */
+/** The maximum total length of a schema's references. One schema can be referenced under many names, and is parsed for each. */
 const maxImportedLength = 4 * 1024 * 1024;
-/** In the place of a version: the latest. */
+/** The version number that means "latest". */
 export const latestVersion = -1;
 
 export class SchemaParser {
   readonly #formats: ReadonlyMap<string, SchemaFormat>;
   readonly #storedFormats: ReadonlyMap<string, SchemaFormat>;
   readonly #state: Pick<RegistryState, 'version' | 'latest'>;
-  /** The last used is the last. */
+  /** The LRU cache of parsed schemas, with the most recently used last. */
   readonly #kept = new Map<SchemaVersion, ParsedSchema>();
   #keptCharacters = 0;
 
@@ -51,8 +51,8 @@ export class SchemaParser {
   }
 
   /**
-   * Throws a {@link RegistryError} when it is no schema, or refers to what is not there. A new one keeps all rules, and does not
-   * refer to what is deleted.
+   * Parses a schema. Throws a {@link RegistryError} if it is invalid or a reference is missing. A new schema is parsed
+   * strictly, and may not reference deleted versions.
    */
   parse({ subject, type, text, references }: SchemaSource, { isNew }: { readonly isNew: boolean }): ParsedSchema {
     const format = (isNew ? this.#formats : this.#storedFormats).get(type);
@@ -80,7 +80,10 @@ export class SchemaParser {
     return parsed;
   }
 
-  /** What clients ask for who cannot read the text: Protobuf's descriptor. The text itself where a format has nothing else. */
+  /**
+   * Returns a Protobuf schema's serialized descriptor, for clients that cannot parse source text. Other formats return their
+   * text.
+   */
   serialized(version: SchemaVersion): string {
     const schema: ParsedSchema & { readonly serialized?: () => string } = this.ofVersion(version);
     return schema.serialized?.() ?? version.content.text;
@@ -90,7 +93,7 @@ export class SchemaParser {
     if (this.#kept.delete(version)) this.#keptCharacters -= version.content.text.length;
   }
 
-  /** With numbers in the place of "latest". */
+  /** Replaces "latest" in references with the actual version numbers. */
   resolve(subject: string, references: readonly SchemaReference[]): SchemaReference[] {
     return references.map((reference) => {
       if (reference.version !== latestVersion) return reference;
@@ -99,7 +102,7 @@ export class SchemaParser {
     });
   }
 
-  /** The texts that a schema of `subject` refers to, directly or not, by name; each before those that need it. */
+  /** Returns the texts of a schema's transitive references by name, in dependency order. */
   importsOf(
     subject: string,
     references: readonly SchemaReference[],
@@ -121,7 +124,7 @@ export class SchemaParser {
           const remedy = 'refer to fewer or smaller schemas';
           throw registryErrors.invalidSchema(`The schema's references have more than ${maxImportedLength} characters; ${remedy}`);
         }
-        // What something refers to comes before it.
+        // Add a schema's dependencies before the schema itself.
         add(referred.subject, referred.content.references);
         imports.set(reference.name, referred.content.text);
       }

@@ -1,6 +1,6 @@
 /**
- * Compatibility levels and modes: of a subject, else of its context, else of all contexts. What a subject in the default context
- * inherits is the setting without a name.
+ * Compatibility levels and modes. A subject uses its own setting, or else its context's, or else the global context's. The
+ * default context's setting is the one stored without a subject.
  */
 import type { Decision } from './decision.ts';
 import { clearSubjectRecord, named, schemaKey, settingKey, type RegistryRecord, type Scope } from './records.ts';
@@ -18,31 +18,31 @@ export type Mode = (typeof modes)[number];
 
 export interface Config {
   readonly compatibilityLevel: CompatibilityLevel;
-  /** Whether schemas are stored in their normal form without being asked to. */
+  /** Whether schemas are normalized even if the request does not ask for it. */
   readonly normalize?: boolean;
 }
 
-/** Left out: stays as it is; null: back to what is inherited. */
+/** A config update. An omitted field is unchanged, and null clears the field. */
 export interface ConfigChange {
   readonly compatibility?: string | null;
   readonly normalize?: boolean | null;
 }
 
-/** As the records have them. */
+/** The order of properties in a CONFIG record. */
 const configOrder = [
   ...['alias', 'aliasForDeks', 'normalize', 'validateFields', 'validateNewSchemas', 'validateRules', 'compatibilityLevel'],
   ...['compatibilityPolicy', 'compatibilityGroup', 'defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet'],
 ];
 const globalScope = contextPrefix(globalContext);
 
-/** Null stands for the default context as well, whose name is empty. */
+/** Returns the canonical scope for a subject or context name. The default context maps to null. */
 export function scopeOf(subject: string | null): Scope {
   if (subject === null) return null;
   const { context, name } = parseSubject(subject);
   return `${contextPrefix(context)}${name}` || null;
 }
 
-/** What applies to a subject. */
+/** Returns a subject's effective config, including inherited settings. */
 export function configFor(state: RegistryState, subject: Scope): Config {
   const own = state.configs.get(subject);
   const config = configIn(own ?? inherited(state.configs, subject) ?? {});
@@ -50,7 +50,7 @@ export function configFor(state: RegistryState, subject: Scope): Config {
   return config.normalize === undefined && typeof general === 'boolean' ? { ...config, normalize: general } : config;
 }
 
-/** Null: it inherits its own. */
+/** Returns the config set on this scope, or null if the scope inherits it. */
 export function ownConfig(state: RegistryState, scope: Scope): Config | null {
   const fields = state.configs.get(scope);
   if (fields !== undefined) return configIn(fields);
@@ -70,7 +70,7 @@ export function expectNotReadOnly(state: RegistryState, scope: Scope): void {
   throw registryErrors.notPermitted(`${inContext(scope)} is in read-only mode`);
 }
 
-/** The way in which messages name a subject. */
+/** Formats a subject and its context for error messages. */
 export function inContext(subject: Scope): string {
   return `Subject ${subject} in context ${contextPrefix(parseSubject(subject ?? '').context)}`;
 }
@@ -90,7 +90,7 @@ export function setConfig(state: RegistryState, scope: Scope, change: ConfigChan
   return { records, answer: configIn(fields) };
 }
 
-/** Answers with what was set. */
+/** Deletes a scope's config. The result is the deleted config. */
 export function deleteConfig(state: RegistryState, scope: Scope): Decision<Config> {
   const answer = ownConfig(state, scope);
   if (answer === null) throw registryErrors.subjectNotFound(scope ?? '');
@@ -119,12 +119,15 @@ export function deleteMode(state: RegistryState, scope: Scope): Decision<Mode> {
   return { records: tombstoneOf(state, settingKey('MODE', scope)), answer };
 }
 
-/** Deletes a key in all its spellings. */
+/** Returns tombstones for a key and all of its alternative spellings. */
 export function tombstoneOf(state: RegistryState, key: string): RegistryRecord[] {
   return state.withStrayKeys({ key, value: null });
 }
 
-/** Ids and versions are given from outside from now on, so none may be left: what was deleted softly goes. */
+/**
+ * Returns the records that purge a scope's soft-deleted versions before an import, which supplies its own ids and versions.
+ * Throws if live versions remain.
+ */
 function emptied(state: RegistryState, scope: Scope): RegistryRecord[] {
   if (state.hasSubjects(scope, { withDeleted: false })) {
     throw registryErrors.notPermitted('Cannot import since found existing subjects');
@@ -141,7 +144,7 @@ function inherited<Value>(settings: ReadonlyMap<Scope, Value>, subject: Scope): 
   return settings.get(context === '' ? null : context) ?? settings.get(globalScope);
 }
 
-/** It has settings without a record. */
+/** Whether this is a top-level scope, which has default settings even without a record. */
 function isTop(scope: Scope): boolean {
   return scope === null || scope === globalScope;
 }

@@ -1,6 +1,6 @@
 /**
- * The keys of a map in order. They are sorted when somebody asks for the first time, which is after the topic was read, and stay
- * sorted from then on: a list after each new subject does not sort a hundred thousand.
+ * Maintains a map's keys in sorted order. They are first sorted on demand, after the topic has been loaded, and then updated
+ * incrementally, so that listing after each new subject does not re-sort a hundred thousand names.
  */
 export class SortedNames {
   readonly #names: ReadonlyMap<string, unknown>;
@@ -10,24 +10,24 @@ export class SortedNames {
     this.#names = names;
   }
 
-  /** Changes with the map. */
+  /** The sorted keys. The array is live and changes with the map. */
   get all(): readonly string[] {
     this.#sorted ??= [...this.#names.keys()].sort();
     return this.#sorted;
   }
 
-  /** The map has it now. */
+  /** Must be called after a key is added to the map. */
   onAdded(name: string): void {
     this.#sorted?.splice(placeIn(this.#sorted, name), 0, name);
   }
 
-  /** The map no longer has it. */
+  /** Must be called after a key is deleted from the map. */
   onDeleted(name: string): void {
     this.#sorted?.splice(placeIn(this.#sorted, name), 1);
   }
 }
 
-/** Of the first that is not before `name`. */
+/** Returns the index of the first element that is not less than `name`. */
 function placeIn(sorted: readonly string[], name: string): number {
   let low = 0;
   let high = sorted.length;

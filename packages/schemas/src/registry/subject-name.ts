@@ -1,19 +1,19 @@
 /**
- * Names of subjects. `:.sales:orders-value` is the subject `orders-value` in the context `.sales`; a name without a context is in
- * the default one. Ids, and what a schema refers to, belong to a context.
+ * Parses subject names. `:.sales:orders-value` is the subject `orders-value` in the context `.sales`, and an unqualified name
+ * is in the default context. Schema ids and references are scoped to a context.
  */
 import { registryErrors } from './registry-error.ts';
 
 export const defaultContext = '.';
-/** Where settings for all contexts stand; it has no subjects. */
+/** The context that holds the settings for all contexts. It has no subjects. */
 export const globalContext = '.__GLOBAL';
-/** Before a name or a prefix: in any context. */
+/** The wildcard prefix that matches a name in any context. */
 export const anyContext = ':*:';
 
 export interface SubjectName {
-  /** Begins with a dot. */
+  /** The context name, which starts with a dot. */
   readonly context: string;
-  /** Empty: the context itself. */
+  /** The unqualified subject name. Empty if the name denotes the context itself. */
   readonly name: string;
 }
 
@@ -24,7 +24,7 @@ export function parseSubject(subject: string): SubjectName {
   return { context: subject.slice(1, end), name: subject.slice(end + 1) };
 }
 
-/** What stands before the names in a context: nothing in the default one. */
+/** Returns the prefix of a context's subjects, which is empty for the default context. */
 export function contextPrefix(context: string): string {
   return context === defaultContext ? '' : `:${context}:`;
 }
@@ -33,33 +33,33 @@ export function subjectIn(context: string, name: string): string {
   return `${contextPrefix(context)}${name}`;
 }
 
-/** One text for each subject: `:.:orders` is `orders`. */
+/** Returns a subject's canonical name, such as `orders` for `:.:orders`. */
 export function normalSubject(subject: string): string {
   const { context, name } = parseSubject(subject);
   return subjectIn(context, name);
 }
 
-/** What a schema under `referrer` means by a subject: one of its own context, unless the name has a context. */
+/** Resolves a subject referenced from `referrer`. An unqualified name is in the referrer's context. */
 export function referredSubject(referrer: string, subject: string): string {
   const own = parseSubject(subject);
   return own.context === defaultContext ? subjectIn(parseSubject(referrer).context, own.name) : normalSubject(subject);
 }
 
-/** Whether `subject` is the one that `scope` names, or is in the context that it names; null: all are. */
+/** Whether `subject` is the scope's subject or belongs to the scope's context. A null scope includes all subjects. */
 export function isInScope(subject: string, scope: string | null): boolean {
   if (scope === null || scope === subject) return true;
   const { context, name } = parseSubject(scope);
   return name === '' && (context === globalContext || context === parseSubject(subject).context);
 }
 
-/** Throws when nothing can be registered under it. */
+/** Throws unless schemas can be registered under this subject name. */
 export function expectSubject(subject: string): void {
   const { context, name } = parseSubject(subject);
   const isReserved = name === '' || name === '__GLOBAL' || name === '__EMPTY' || context === globalContext;
   if (isReserved || hasControlCharacter(subject)) throw registryErrors.invalidSubject(subject);
 }
 
-/** Throws when it can have no settings: contexts can. */
+/** Throws unless the name is a valid scope for settings: a subject or a context. */
 export function expectScope(subject: string): void {
   const { name } = parseSubject(subject);
   if (name === '__GLOBAL' || name === '__EMPTY' || hasControlCharacter(subject)) throw registryErrors.invalidSubject(subject);

@@ -1,4 +1,4 @@
-/** Who can read whose data in Avro. `beside-java` asks Java the same about many more pairs. */
+/** Tests Avro reader and writer compatibility. `beside-java` compares many more pairs with Java's results. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { avroFormat, type ParsedSchema, type SchemaFormat } from '../../src/index.ts';
@@ -79,7 +79,7 @@ describe('data of one Avro schema read with another', () => {
       const schema = parsed(avroFormat, generator.schema());
       if (schema === null) continue;
       const found = schema.problemsReading(schema);
-      // An alias may stand for another field of the same record.
+      // Skip schemas in which an alias matches another field of the same record.
       if (found.some((problem) => problem.includes('aliases fit several'))) continue;
       assert.deepEqual(found, [], schema.text);
       assert.deepEqual(avroFormat.parse(schema.normalized(), new Map()).problemsReading(schema), [], schema.text);

@@ -1,4 +1,4 @@
-/** Small texts that describe endless work end with a sentence, after a bounded number of steps. */
+/** Tests that schemas crafted to cause unbounded work fail with a short error after a bounded number of steps. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { avroFormat, InvalidSchemaError } from '../../src/index.ts';
@@ -12,7 +12,7 @@ const record = (name: string, fields: readonly Field[]) => ({
   name,
   fields: fields.map(([field, type, defaultValue]) => ({ name: field, type, default: defaultValue })),
 });
-/** Records that refer to each other in a circle. */
+/** Builds a cycle of records that reference each other. */
 const ring = (length: number) =>
   JSON.stringify(numbers(length).map((index) => record(`R${index}`, [['next', `R${(index + 1) % length}`]])));
 

@@ -1,6 +1,6 @@
 /**
- * Random Avro schemas, as texts of JSON, and changes to them as people make them: most are valid, some are not, and about half of
- * the changes are compatible. A seed gives the same ones for ever.
+ * Generates random Avro schemas as JSON text, and realistic changes to them. Most schemas are valid, and about half of the
+ * changes are compatible. The output is deterministic for a given seed.
  */
 import { Prng } from '@jackdaw/base';
 
@@ -22,7 +22,7 @@ const logicalTypes: readonly NodeObject[] = [
 
 export class SchemaGenerator {
   readonly #random: Prng;
-  /** Of the schema that is being made. */
+  /** The names defined so far in the schema being generated. */
   #defined: string[] = [];
   #room = 0;
 
@@ -34,7 +34,7 @@ export class SchemaGenerator {
     return JSON.stringify(this.#root());
   }
 
-  /** A schema and another one: usually the same after some changes. */
+  /** Returns two schemas, of which the second is usually a modified copy of the first. */
   pair(): readonly [string, string] {
     const first = this.#root();
     if (this.#random.chance(0.1)) return [JSON.stringify(first), this.schema()];
@@ -102,7 +102,7 @@ export class SchemaGenerator {
     });
   }
 
-  /** The name is known to its own fields. */
+  /** Generates a record. Its name is defined first, so that its fields can refer to it. */
   #record(): NodeObject {
     const record = this.#named(this.#random.chance(0.03) ? 'error' : 'record', { fields: [] });
     const names = fieldNames.filter(() => this.#random.chance(0.5));
@@ -143,7 +143,7 @@ export class SchemaGenerator {
     return this.#pick(['', 'ÿ', 'ONE']);
   }
 
-  /** One change somewhere. Object properties are places; so are the items of lists. */
+  /** Applies one random change to a property anywhere in the schema. */
   #change(holder: NodeObject): void {
     const places: { readonly node: NodeObject; readonly name: string }[] = [];
     collect(holder, places);

@@ -1,4 +1,7 @@
-/** The text of Avro schemas, as Java writes it, and their normal form. `beside-java` compares many more of them with Java's. */
+/**
+ * Tests that Avro schemas are serialized as in Java, and their normal form. `beside-java` compares many more schemas with
+ * Java's output.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { avroFormat, storedAvroFormat } from '../../src/index.ts';

@@ -1,4 +1,4 @@
-/** Avro's data: its bytes, its JSON form, and what happens to wrong data and damaged bytes. */
+/** Tests the Avro data codec: the binary and JSON encodings, invalid values and corrupt bytes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Prng } from '@jackdaw/base';

@@ -1,4 +1,4 @@
-/** Random data for any Avro schema, in Avro's JSON form. */
+/** Generates random data for any Avro schema, in Avro's JSON encoding. */
 import type { Prng } from '@jackdaw/base';
 import type { AvroSchema } from '../../src/avro/schema.ts';
 import { labelOf } from '../../src/data/avro-encode.ts';
@@ -8,7 +8,7 @@ const longs = [...numbers, 2 ** 40, -(2 ** 40), 2 ** 53 - 1, 2n ** 53n + 1n, 2n 
 const texts = ['', 'a', 'é€😀', '__proto__', 'constructor', 'x'.repeat(300)];
 const byteTexts = ['', '\u0000\u00ff', 'plain', '\u0080'.repeat(130)];
 
-/** Null: the schema allows no data that ends. */
+/** Returns a random value, or null if no value of the schema is found within the depth limit. */
 export function avroValue(schema: AvroSchema, random: Prng, level = 0): { readonly value: unknown } | null {
   const pick = <T>(values: readonly T[]): T => values[random.below(values.length)] as T;
   if (level > 7) return null;

@@ -1,4 +1,4 @@
-/** Data of a JSON Schema: checked when it is written, in all drafts, and in bounded time. */
+/** Tests the JSON Schema data codec, which validates on encoding, for every draft and in bounded time. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { dataCodecOf, exactJsonText, InvalidDataError, parseExactJson } from '../../src/index.ts';

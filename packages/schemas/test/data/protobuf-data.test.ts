@@ -1,4 +1,4 @@
-/** Protobuf's records: which message they are, its JSON, and what happens to wrong data. */
+/** Tests the Protobuf data codec: message indexes, the JSON mapping and invalid data. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Prng } from '@jackdaw/base';

@@ -1,6 +1,6 @@
 /**
- * Every kind of difference between two JSON schemas, with an older and a newer schema that have it, and what Confluent's
- * registry says of it. A kind without an example fails a test.
+ * Tests every kind of JSON Schema difference with an example pair and its classification in Confluent's registry. A kind
+ * without an example fails the test.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -32,7 +32,7 @@ const partly = (rule: JsonObject, properties: JsonObject = {}, more: JsonObject 
 const items = (list: readonly Json[], more: JsonObject = {}): Json => ({ type: 'array', items: list, ...more });
 const reversed = ([older, newer]: Example): Example => [newer, older];
 
-/** A limit that is new, and one that gets higher. */
+/** Builds examples in which a limit is added and increased. */
 const limit = (type: string, keyword: string, more: JsonObject = {}): { added: Example; increased: Example } => ({
   added: [modern({ type, ...more }), modern({ type, ...more, [keyword]: 4 })],
   increased: [modern({ type, ...more, [keyword]: 4 }), modern({ type, ...more, [keyword]: 5 })],
@@ -53,7 +53,7 @@ const limits = {
   MIN_CONTAINS: limit('array', 'minContains'),
 };
 
-/** Not a test of its own: the limits in all their directions, allowed or not. */
+/** Generates the compatible or the incompatible examples for every kind of limit. */
 function limitExamples(isAllowed: boolean): [string, Example][] {
   return Object.entries(limits).flatMap(([name, { added, increased }]): [string, Example][] => {
     const isUpper = name.includes('MAX');

@@ -1,4 +1,4 @@
-/** JSON schemas are taken in all drafts, find what they refer to, and are compared in an end of time. */
+/** Tests JSON Schema parsing in all drafts, reference resolution, and the bounds on comparison time. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvalidSchemaError, jsonSchemaFormat, storedJsonSchemaFormat, type ParsedSchema } from '../../src/index.ts';

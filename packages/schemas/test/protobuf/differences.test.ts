@@ -1,6 +1,6 @@
 /**
- * Every kind of difference between two .proto files, with an older and a newer file that have it, and what Confluent's
- * registry says of it. A kind without an example fails a test.
+ * Tests every kind of Protobuf difference with an example pair and its classification in Confluent's registry. A kind without
+ * an example fails the test.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

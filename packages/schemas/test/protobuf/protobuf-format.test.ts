@@ -1,4 +1,4 @@
-/** .proto files are taken as text or as a descriptor, keep their text, and have one normal form and one descriptor. */
+/** Tests parsing .proto files from text and from descriptors, and their stored text, normal form and descriptor. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvalidSchemaError, protobufFormat, storedProtobufFormat, type ProtobufSchema } from '../../src/index.ts';
@@ -90,7 +90,7 @@ describe('the text of a .proto file', () => {
     const schema = parse(parse(order).serialized());
     assert.match(schema.text, /^syntax = "proto3";\npackage shop;/);
     assert.equal(schema.normalized(), normalOrder);
-    // Records say by its place which nested message they are.
+    // The order matters, because records identify a nested message by its index.
     const nested = (one: ProtobufSchema): unknown => descriptorOf(one).messageType[0]?.nestedType.map(({ name }) => name);
     assert.deepEqual(nested(schema), ['Line', 'ByNameEntry', 'Other']);
   });
@@ -122,7 +122,7 @@ describe('the descriptor of a .proto file', () => {
 
   it('has a name, without which Protobuf for Go refuses it', () => {
     const bytes = Buffer.from(parse(order).serialized(), 'base64');
-    // Field 1, of seven bytes.
+    // The descriptor starts with field 1 (the name), of length seven.
     assert.equal(bytes.toString('latin1', 0, 9), '\n\u0007default');
   });
 

@@ -1,4 +1,4 @@
-/** Deleting in two steps, what references hold, and settings with what they inherit. */
+/** Tests soft and permanent deletion, the protection of referenced schemas, and the inheritance of settings. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deleteSubject, deleteVersion } from '../../src/registry/delete.ts';

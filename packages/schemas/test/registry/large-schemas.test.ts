@@ -1,4 +1,4 @@
-/** Schemas and metadata that are large, but within the limits. */
+/** Tests schemas and metadata that are large but within the limits. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { avroFormat } from '../../src/avro/avro-format.ts';

@@ -1,4 +1,4 @@
-/** A registry with its topic in memory: decisions are written and replayed, and the topic can be compacted. */
+/** A test registry with an in-memory topic, which writes and replays decisions and can simulate compaction. */
 import type { Decision, Steps } from '../../src/registry/decision.ts';
 import type { RegistryRecord } from '../../src/registry/records.ts';
 import { register, type Registered, type SchemaRequest } from '../../src/registry/register.ts';
@@ -23,7 +23,7 @@ export class Ledger {
     return this.write(allSteps(register(this.state, schemaRequest(subject, text, more))));
   }
 
-  /** The state of a broker that reads the topic after it was compacted, and the deletions are gone. */
+  /** Returns the state of a broker that reads the topic after compaction has also removed the tombstones. */
   compacted(): RegistryState {
     const last = new Map<string, RegistryRecord>();
     for (const record of this.records) {
@@ -47,7 +47,7 @@ export function allSteps<Result>(steps: Steps<Result>): Result {
   return step.value;
 }
 
-/** Everything but the highest id. */
+/** Returns a comparable snapshot of the state, excluding the highest id. */
 export function shown(state: RegistryState): unknown {
   return {
     subjects: state.subjects.map((subject) => [

@@ -1,4 +1,4 @@
-/** Registering schemas: ids, versions, contexts, references, imports, and what is compatible under each level. */
+/** Tests schema registration: ids, versions, contexts, references, imports and each compatibility level. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lookUp, problemsOf } from '../../src/registry/register.ts';
@@ -34,7 +34,7 @@ test('a schema has one id in a context, and a version in each of its subjects', 
 });
 
 test('each level asks for its own kind of compatibility, the transitive ones with all versions', () => {
-  // Words in brackets need not be there: `a b` reads data of `a b c`, and not the other way round.
+  // In the test format, bracketed words are optional, and `a b` can read data of `a b c` but not the reverse.
   const cases = {
     'a b': { after: ['a b c'], isRefusedBy: ['FORWARD', 'FORWARD_TRANSITIVE', 'FULL', 'FULL_TRANSITIVE'] },
     'a b c': { after: ['a b'], isRefusedBy: ['BACKWARD', 'BACKWARD_TRANSITIVE', 'FULL', 'FULL_TRANSITIVE'] },

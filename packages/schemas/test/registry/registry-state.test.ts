@@ -1,4 +1,4 @@
-/** The records of `_schemas`: written as Confluent's registry does, and read from whoever wrote them. */
+/** Tests that `_schemas` records are written like Confluent's, and that records from other registries can be read. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';

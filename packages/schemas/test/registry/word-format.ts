@@ -1,7 +1,7 @@
 /**
- * A format for tests of the registry, with rules that are seen at a glance: a schema is a list of words, and reads data of
- * another one that has all its words but those in brackets. `@name` stands for the words of what it refers to. New schemas
- * have no words with dashes; old ones may.
+ * A toy schema format for registry tests. A schema is a list of words, and can read another schema's data if that has all of
+ * its words except the optional, bracketed ones. `@name` expands to the words of a reference. Only stored schemas may have
+ * words with dashes.
  */
 import { createHash } from 'node:crypto';
 import { InvalidSchemaError } from '../../src/invalid-schema-error.ts';
@@ -27,7 +27,7 @@ export function wordFormat(type: SchemaType, { isStored = false } = {}): SchemaF
       if (words.includes('!')) throw new InvalidSchemaError('! is no word');
       const dashed = words.find((word) => word.includes('-'));
       if (dashed !== undefined && !isStored) throw new InvalidSchemaError(`${dashed} has a dash`);
-      // What is imported is not written out.
+      // Replace inlined references with their `@name`, as Avro's serialization does.
       const padded = [...imports].reduce((all, [name, other]) => all.replace(` ${other} `, ` @${name} `), ` ${own.join(' ')} `);
       return {
         text: padded.trim(),

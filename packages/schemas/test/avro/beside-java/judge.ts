@@ -1,5 +1,6 @@
 /**
- * Runs Avro for Java (Judge.java), and fetches it by Maven, once, into the cache that the other tests use for Kafka's jars.
+ * Runs Java's Avro as the reference implementation (Judge.java). Maven downloads it once, into the cache that also holds
+ * Kafka's jars.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
@@ -13,13 +14,13 @@ const judgeTimeoutMs = 600_000;
 const maxAnswersBytes = 2 ** 30;
 const sources = fileURLToPath(new URL('../../../../test/avro/beside-java/', import.meta.url));
 
-/** Why there is no judge here, or null. */
+/** Downloads Avro if needed. Returns the reason why the Java reference is unavailable, or null if it is ready. */
 export function missingJudge(): string | null {
   if (spawnSync('javac', ['-version']).status !== 0) return 'there is no Java development kit';
   const directory = jarDirectory();
   if (existsSync(directory)) return null;
   mkdirSync(dirname(directory), { recursive: true });
-  // Into a directory of its own first: a fetch that is interrupted must not look like one that is done.
+  // Download into a temporary directory, so that an interrupted download does not look complete.
   const partial = mkdtempSync(`${directory}-`);
   const goal = ['dependency:copy-dependencies', `-Davro=${avroVersion}`, `-DoutputDirectory=${partial}`];
   const { status } = spawnSync('mvn', ['-q', '-B', '-f', join(sources, 'pom.xml'), ...goal], { timeout: fetchTimeoutMs });
@@ -28,7 +29,7 @@ export function missingJudge(): string | null {
   return status === 0 ? null : `Maven cannot fetch Avro ${avroVersion}`;
 }
 
-/** Lines for lines: see Judge.java. */
+/** Sends input lines to Judge.java and returns its output lines. */
 export function askJudge(lines: readonly string[]): string[] {
   const args = ['-Xmx512M', '-Xss4M', '-cp', join(jarDirectory(), '*'), join(sources, 'Judge.java')];
   const { status, stdout, stderr } = spawnSync('java', args, {

@@ -1,6 +1,6 @@
 /**
- * Compares Jackdaw's Avro with Avro for Java, on generated pairs of schemas: which texts are schemas, how they are written, and
- * who can read whose data. Ends with 1 after a difference.
+ * Compares Jackdaw's Avro implementation with Java's on generated pairs of schemas: their validity, serialized text and
+ * compatibility. Exits with code 1 if there is a difference.
  *
  *     node packages/schemas/dist/test/avro/beside-java/main.js [PAIRS] [SEED]
  */
@@ -19,8 +19,8 @@ const questions = [
 ];
 
 /**
- * With each schema Java copies the types anew that it refers to, and fails where one holds itself and a default fills it. It
- * takes the same text alone.
+ * A known Java failure that is not counted as a difference. Java copies referenced types for each schema, which fails for a
+ * recursive type that a default instantiates. It accepts the same text on its own.
  */
 const javaFault = { question: 4, answer: 'Schema fields not set yet' };
 
@@ -60,7 +60,7 @@ function compare(): void {
   if (counts.differences > 0) process.exitCode = 1;
 }
 
-/** Reasons differ in their words. */
+/** Whether two results agree. Any two errors count as equal, because their wording differs. */
 function isSame(answer: string, java: string): boolean {
   return answer === java || (answer.startsWith('!') && java.startsWith('!'));
 }
