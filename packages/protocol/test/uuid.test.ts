@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { ProtocolError } from '../src/protocol-error.ts';
 import { isUuid, metadataTopicUuid, uuidFromBytes, uuidOf, uuidToBytes, zeroUuid } from '../src/uuid.ts';
 
-test("the text form is Node's and Kafka's base64url", () => {
+test('ids round-trip and match the base64url encoding of Node', () => {
   for (let i = 0; i < 500; i++) {
     const bytes = new Uint8Array(randomBytes(16));
     const text = uuidOf(bytes);
@@ -27,7 +27,7 @@ test('the reserved ids are 0 and 1', () => {
   assert.equal(uuidOf(one), metadataTopicUuid);
 });
 
-test('text that is no id is refused', () => {
+test('malformed ids are rejected', () => {
   const into = new Uint8Array(16);
   for (const text of [
     '',

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { Reader } from '../src/reader.ts';
 import { referenceBytes, Writer } from '../src/writer.ts';
 
-test('what is written before the scratch buffer grows is still there afterwards', () => {
+test('written data survives buffer growth', () => {
   const writer = new Writer();
   for (let i = 0; i < 20_000; i++) writer.int32(i);
   const reader = new Reader(writer.toBytes());
@@ -14,7 +14,7 @@ test('what is written before the scratch buffer grows is still there afterwards'
   reader.expectEnd();
 });
 
-test('a byte field is kept by reference from the limit on, and copied below it', () => {
+test('byte fields are copied below the size threshold, and kept by reference from it on', () => {
   const writer = new Writer();
   const below = new Uint8Array(referenceBytes - 1).fill(1);
   const from = new Uint8Array(referenceBytes).fill(2);
@@ -33,7 +33,7 @@ test('a byte field is kept by reference from the limit on, and copied below it',
   assert.equal(writer.size, 0);
 });
 
-test('chunks that were handed out stay as they are while later messages are written', () => {
+test('returned chunks are not modified by later messages', () => {
   const writer = new Writer();
   const kept: { chunks: Uint8Array[]; text: string }[] = [];
   for (let i = 0; i < 3_000; i++) {
@@ -46,7 +46,7 @@ test('chunks that were handed out stay as they are while later messages are writ
   for (const { chunks, text } of kept) assert.equal(new Reader(new Uint8Array(Buffer.concat(chunks))).string(), text);
 });
 
-test('a tagged field that makes the message move to a larger slab is still whole', () => {
+test('a tagged field stays intact when the message moves to a larger slab', () => {
   for (const before of [65_000, 65_530, 65_533, 65_535]) {
     const writer = new Writer();
     writer.takeChunks();
@@ -60,7 +60,7 @@ test('a tagged field that makes the message move to a larger slab is still whole
   }
 });
 
-test('a writer that was reset starts from the beginning, also after a large message', () => {
+test('reset starts an empty message, even after a large one', () => {
   const writer = new Writer();
   writer.byteString(new Uint8Array(referenceBytes));
   for (let i = 0; i < 200; i++) writer.byteString(new Uint8Array(referenceBytes - 1));
@@ -70,7 +70,7 @@ test('a writer that was reset starts from the beginning, also after a large mess
   assert.deepEqual(writer.takeChunks(), [Uint8Array.of(5)]);
 });
 
-test('varints have the length of their value', () => {
+test('varints use the minimum number of bytes', () => {
   const lengths = [0, 127, 128, 16_383, 16_384, 2_097_151, 2_097_152, 268_435_455, 268_435_456, 0xffff_ffff].map((value) => {
     const writer = new Writer();
     writer.unsignedVarint(value);
@@ -80,7 +80,7 @@ test('varints have the length of their value', () => {
   assert.deepEqual(lengths, [1, 1, 2, 2, 3, 3, 4, 4, 5, 5]);
 });
 
-test('text of every length and kind is read back, in both encodings', () => {
+test('strings of any length and content round-trip in both encodings', () => {
   const texts = ['', 'a', 'x'.repeat(126), 'x'.repeat(127), 'x'.repeat(32_767), 'ž'.repeat(16_383), `${'x'.repeat(99)}𝄞`];
   for (const text of texts) {
     const writer = new Writer();

@@ -9,8 +9,8 @@ const problems = (reader: unknown, writer: unknown) => parse(reader).problemsRea
 const record = (name: string, ...fields: object[]) => ({ type: 'record', name, fields });
 const enumOf = (symbols: string[], rest = {}) => ({ type: 'enum', name: 'E', symbols, ...rest });
 
-describe('data of one Avro schema read with another', () => {
-  it('may have narrower numbers, and bytes for strings', () => {
+describe('Avro compatibility', () => {
+  it('allows numeric promotion and conversion between strings and bytes', () => {
     const wider = {
       int: ['long', 'float', 'double'],
       long: ['float', 'double'],
@@ -26,7 +26,7 @@ describe('data of one Avro schema read with another', () => {
     ]);
   });
 
-  it('may lack fields with a default, and have more of its own', () => {
+  it('ignores extra writer fields, and requires defaults for missing ones', () => {
     const short = record('R', { name: 'a', type: 'int' });
     const long = record('R', { name: 'a', type: 'int' }, { name: 'b', type: 'int' });
     assert.deepEqual(problems(short, long), []);
@@ -34,7 +34,7 @@ describe('data of one Avro schema read with another', () => {
     assert.deepEqual(problems(record('R', { name: 'b', type: 'int', default: 0 }), short), []);
   });
 
-  it('may have other names that the reader knows as aliases', () => {
+  it('matches renamed types and fields through reader aliases', () => {
     const writer = record('x.Old', { name: 'a', type: 'int' });
     assert.deepEqual(problems({ ...record('New', { name: 'b', type: 'int', aliases: ['a'] }), aliases: ['x.Old'] }, writer), []);
     assert.deepEqual(problems(record('y.Old'), writer), [], 'namespaces do not count');
@@ -44,14 +44,14 @@ describe('data of one Avro schema read with another', () => {
     assert.deepEqual(problems(both, twice), ['the field "a" and its aliases fit several fields of the writer']);
   });
 
-  it('may have symbols that the reader lacks, if it has a default', () => {
+  it('allows unknown enum symbols only if the reader has a default', () => {
     assert.deepEqual(problems(enumOf(['A'], { default: 'A' }), enumOf(['A', 'B'])), []);
     assert.deepEqual(problems(enumOf(['A']), enumOf(['A', 'B'])), [
       '/: the enum "E" has no default, and lacks 1 symbols of the writer: "B"',
     ]);
   });
 
-  it('fits a union when one of its types takes it, and says why the one that was meant does not', () => {
+  it('accepts a union if any branch matches, and otherwise explains the closest branch', () => {
     assert.deepEqual(problems(['null', 'long'], 'int'), []);
     assert.deepEqual(problems(['null', 'string'], ['null', 'int']), ['/: no type of the union can read int']);
     assert.deepEqual(problems('int', ['int', 'null']), ['/: int cannot read null']);
@@ -62,18 +62,18 @@ describe('data of one Avro schema read with another', () => {
     ]);
   });
 
-  it('may hold itself', () => {
+  it('handles recursive types', () => {
     const list = (type: string) => record('List', { name: 'value', type }, { name: 'next', type: ['null', 'List'] });
     assert.deepEqual(problems(list('long'), list('int')), []);
     assert.deepEqual(problems(list('int'), list('long')), ['/fields/0/type: int cannot read long']);
   });
 
-  it('is not of another format', () => {
+  it('rejects a schema of another format', () => {
     const other: ParsedSchema = { text: '', normalized: () => '', problemsReading: () => [] };
     assert.deepEqual(parse('int').problemsReading(other), ['the schemas have different formats']);
   });
 
-  it('can always be read with its own schema, and with its normal form', () => {
+  it('finds every schema compatible with itself and with its normal form', () => {
     const generator = new SchemaGenerator(3);
     for (let count = 0; count < 2_000; count++) {
       const schema = parsed(avroFormat, generator.schema());

@@ -46,9 +46,9 @@ const refused: Readonly<Record<string, string>> = {
   }),
 };
 
-describe('hostile Avro schemas', () => {
+describe('malicious Avro schemas', () => {
   for (const [what, text] of Object.entries(refused)) {
-    it(`are refused: ${what}`, () => {
+    it(`are rejected: ${what}`, () => {
       assert.throws(
         () => avroFormat.parse(text, none),
         (error) => error instanceof InvalidSchemaError && error.message.length < 300,
@@ -56,19 +56,19 @@ describe('hostile Avro schemas', () => {
     });
   }
 
-  it('are not compared for ever: circles of different lengths', () => {
+  it('hit the comparison depth limit with cycles of different lengths', () => {
     const inRing = (length: number) => avroFormat.parse('"R0"', new Map([['ring', ring(length)]]));
     assert.deepEqual(inRing(2).problemsReading(inRing(3)).length > 0, true, 'names differ');
     assert.match(inRing(97).problemsReading(inRing(101)).join(), /^the comparison goes deeper than \d+ levels$/);
   });
 
-  it('are not compared for ever: unions of thousands of types', () => {
+  it('hit the comparison step limit with unions of thousands of types', () => {
     const union = (prefix: string) =>
       avroFormat.parse(JSON.stringify(numbers(3_000).map((index) => record(prefix + index, []))), none);
     assert.match(union('A').problemsReading(union('B')).join(), /^the comparison takes more than \d+ steps$/);
   });
 
-  it('are told from large ones', () => {
+  it('are distinguished from legitimately large schemas', () => {
     const fields = numbers(10_000).map((index): Field => [`field${index}`, ['null', 'string'], null]);
     const large = avroFormat.parse(JSON.stringify(record('Large', fields)), none);
     assert.deepEqual(large.problemsReading(large), []);

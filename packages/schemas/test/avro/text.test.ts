@@ -12,19 +12,19 @@ const textOf = (text: string) => avroFormat.parse(text, none).text;
 const normalOf = (text: string) => avroFormat.parse(text, none).normalized();
 const record = (fields: string, rest = '') => `{"type":"record","name":"R"${rest},"fields":[${fields}]}`;
 
-describe('the text of an Avro schema', () => {
-  it('has types without properties in their short form', () => {
+describe('Avro schema serialization', () => {
+  it('uses the short form for types without properties', () => {
     assert.equal(textOf('{ "type": "string" }'), '"string"');
     assert.equal(textOf('{"type":"int","logicalType":"date"}'), '{"type":"int","logicalType":"date"}');
   });
 
-  it('has its properties in the order of Avro, and others after them as they came', () => {
+  it('writes standard properties in Avro order and custom ones in input order', () => {
     const text = '{"zone":1,"aliases":["Q"],"fields":[],"doc":"d","namespace":"a.b","name":"R","type":"record","area":2}';
     const expected = '{"type":"record","name":"R","namespace":"a.b","doc":"d","fields":[],"zone":1,"area":2,"aliases":["Q"]}';
     assert.equal(textOf(text), expected);
   });
 
-  it('keeps numbers and the order of names in defaults', () => {
+  it('preserves numbers and key order in defaults', () => {
     const field = '{"name":"f","type":{"type":"map","values":"long"},"default":{"2":9007199254740993,"1":0}}';
     assert.equal(textOf(record(field)), record(field));
     const double = (value: string) => record(`{"name":"f","type":"double","default":${value}}`);
@@ -39,13 +39,13 @@ describe('the text of an Avro schema', () => {
     for (const [value, expected] of Object.entries(written)) assert.equal(textOf(double(value)), double(expected));
   });
 
-  it('describes a type where it is first used, even if it stood later', () => {
+  it('defines a type at its first use, even if the input defined it later', () => {
     const fixed = '{"type":"fixed","name":"F","size":1}';
     const text = record(`{"name":"a","type":"F"},{"name":"b","type":${fixed}}`);
     assert.equal(textOf(text), record(`{"name":"a","type":${fixed}},{"name":"b","type":"F"}`));
   });
 
-  it('names the types of other schemas, and does not describe them', () => {
+  it('refers to imported types by name without defining them', () => {
     const imports = new Map([
       ['money', '{"type":"fixed","name":"shop.Money","size":8}'],
       ['item', '{"type":"record","name":"shop.Item","fields":[{"name":"price","type":"Money"}]}'],
@@ -55,7 +55,7 @@ describe('the text of an Avro schema', () => {
     assert.throws(() => avroFormat.parse(text, none), { name: 'InvalidSchemaError', message: 'there is no type "shop.Item"' });
   });
 
-  it('is the same when what it refers to is written out in it', () => {
+  it('gives the same text when an imported type is inlined', () => {
     const list = '{"type":"record","name":"List","namespace":"x","fields":[{"name":"next","type":["null","List"]}]}';
     const text = '{"type":"record","name":"Owner","namespace":"x","fields":[{"name":"list","type":"List"}]}';
     const imports = new Map([['list', list]]);
@@ -66,22 +66,22 @@ describe('the text of an Avro schema', () => {
     });
   });
 
-  it('has the logical type of a map first, as Confluent has it', () => {
+  it('puts the logical type of a map first, as Confluent does', () => {
     const items = '{"type":"record","name":"E","fields":[{"name":"key","type":"int"},{"name":"value","type":"int"}]}';
     const text = `{"type":"array","items":${items},"element-id":1,"logicalType":"map"}`;
     assert.equal(textOf(text), `{"type":"array","items":${items},"logicalType":"map","element-id":1}`);
   });
 
-  it('escapes what Java escapes, and has no half characters', () => {
+  it('escapes like Java and replaces lone surrogates', () => {
     assert.equal(
       textOf(String.raw`{"type":"int","x":"\u00e9\u001f\n\/\ud800\ud83d\ude00"}`),
       String.raw`{"type":"int","x":"é\u001F\n/?😀"}`,
     );
   });
 
-  it('passes over comments', () => assert.equal(textOf('/* a */ "int" // b'), '"int"'));
+  it('skips comments', () => assert.equal(textOf('/* a */ "int" // b'), '"int"'));
 
-  it('is that of a schema, and stays the same', () => {
+  it('is idempotent, as is normalization', () => {
     for (const text of validSchemas(2_000)) {
       const written = textOf(text);
       assert.equal(textOf(written), written);
@@ -93,14 +93,14 @@ describe('the text of an Avro schema', () => {
   });
 });
 
-describe('the normal form of an Avro schema', () => {
-  it('has properties and aliases by name, and the logical type first', () => {
+describe('Avro schema normalization', () => {
+  it('sorts properties and aliases, with the logical type first', () => {
     const text = '{"type":"long","connect.version":1,"logicalType":"timestamp-millis","a":{"y":1,"x":2}}';
     assert.equal(normalOf(text), '{"type":"long","logicalType":"timestamp-millis","a":{"x":2,"y":1},"connect.version":1}');
     assert.equal(normalOf(record('', ',"aliases":["Z","Y"]')), '{"type":"record","name":"R","fields":[],"aliases":["Y","Z"]}');
   });
 
-  it('has defaults as their type has them', () => {
+  it('formats defaults according to their type', () => {
     const field = (type: string, value: string) => record(`{"name":"f","type":${type},"default":${value}}`);
     assert.equal(normalOf(field('"double"', '1')), field('"double"', '1.0'));
     assert.equal(normalOf(field('"float"', '3.141592653589793')), field('"float"', '3.1415927'));
@@ -108,7 +108,7 @@ describe('the normal form of an Avro schema', () => {
   });
 });
 
-describe('a text that is no Avro schema', () => {
+describe('an invalid Avro schema', () => {
   const reasons = {
     '': 'not JSON: at character 0 the text ends, not a value',
     '{"type":"record"}': 'a type of the kind "record" has no name',
@@ -121,11 +121,11 @@ describe('a text that is no Avro schema', () => {
     [record('{"name":"f","type":"R","default":{"f":{}}}')]: 'the default of "R.f" would hold itself',
   };
   for (const [text, message] of Object.entries(reasons)) {
-    it(`is refused: ${message}`, () =>
+    it(`is rejected: ${message}`, () =>
       assert.throws(() => avroFormat.parse(text, none), { name: 'InvalidSchemaError', message }));
   }
 
-  it('may have been stored in former times', () => {
+  it('is accepted as a stored schema if older registries allowed it', () => {
     const text = '{"type":"record","name":"Größe","namespace":"a-b","fields":[{"name":"f","type":"int","default":null}]}';
     assert.throws(() => avroFormat.parse(text, none), { name: 'InvalidSchemaError' });
     assert.equal(storedAvroFormat.parse(text, none).text, text);

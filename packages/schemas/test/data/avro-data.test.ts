@@ -17,8 +17,8 @@ const record = (...fields: readonly (readonly [string, unknown])[]) => ({
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 const refused = (message: string) => ({ name: 'InvalidDataError', message });
 
-describe("Avro's data", () => {
-  it('has the bytes of the specification, behind the id of the schema', () => {
+describe('the Avro data codec', () => {
+  it('writes the schema id followed by the encoding from the specification', () => {
     const order = codec(
       record(['a', 'long'], ['b', 'string'], ['c', ['null', 'string']], ['d', { type: 'array', items: 'long' }], ['e', 'double']),
     );
@@ -28,17 +28,17 @@ describe("Avro's data", () => {
     assert.deepEqual(order.decode(bytes), { a: 27, b: 'foo', c: { string: 'a' }, d: [3, 27], e: 1.5 });
   });
 
-  it('has no length where the schema is bytes, as with Confluent', () => {
+  it('omits the length for a top-level bytes schema, as Confluent does', () => {
     assert.equal(hex(codec('bytes').encode('\u00ffa')), '0000000007ff61');
     assert.equal(codec('bytes').decode(Uint8Array.of(0, 0, 0, 0, 7, 255, 97)), '\u00ffa');
   });
 
-  it('takes logical types as the types below them', () => {
+  it('treats logical types as their underlying types', () => {
     const at = codec(record(['at', { type: 'long', logicalType: 'timestamp-millis' }]));
     assert.deepEqual(at.decode(at.encode({ at: 1_700_000_000_000 })), { at: 1_700_000_000_000 });
   });
 
-  it('takes the schemas that avsc refuses and Java does not', () => {
+  it('supports schemas that Java accepts but avsc rejects', () => {
     const named = (namespace: string) => ({ type: 'record', name: 'R', namespace, fields: [{ name: 'x', type: 'int' }] });
     const schemas: readonly [schema: unknown, value: unknown][] = [
       [[named('a'), named('b')], { 'b.R': { x: 1 } }],
@@ -49,14 +49,14 @@ describe("Avro's data", () => {
     for (const [schema, value] of schemas) assert.deepEqual(codec(schema).decode(codec(schema).encode(value)), value);
   });
 
-  it('uses the types of references', () => {
+  it('resolves types from references', () => {
     const user = codec(record(['item', 'shop.Item']), [
       { name: 'item', text: JSON.stringify({ ...record(['price', 'int']), name: 'shop.Item' }) },
     ]);
     assert.deepEqual(user.decode(user.encode({ item: { price: 3 } })), { item: { price: 3 } });
   });
 
-  it('names the field that is wrong', () => {
+  it('names the invalid field when encoding', () => {
     const order = codec(
       record(['items', { type: 'array', items: { ...record(['price', ['null', 'int']]), name: 'Item' } }], ['kind', 'string']),
     );
@@ -74,7 +74,7 @@ describe("Avro's data", () => {
     for (const [value, message] of wrong) assert.throws(() => order.encode(value), refused(message));
   });
 
-  it('says where the bytes are wrong', () => {
+  it('reports the location of invalid bytes when decoding', () => {
     const order = codec(record(['a', 'string'], ['b', { type: 'enum', name: 'E', symbols: ['X'] }]));
     const header = [0, 0, 0, 0, 7];
     assert.throws(() => order.decode(Uint8Array.of(...header, 8, 97)), refused('a: the data ends too early'));
@@ -86,7 +86,7 @@ describe("Avro's data", () => {
     assert.throws(() => order.decode(Uint8Array.of(1, 2)), refused('the data has no schema'));
   });
 
-  it('comes back as it was, for any schema, and damaged bytes end with the declared error', () => {
+  it('round-trips data of any schema, and throws only InvalidDataError for corrupt bytes', () => {
     const generator = new SchemaGenerator(41);
     const random = new Prng(41);
     let compared = 0;
@@ -108,7 +108,7 @@ describe("Avro's data", () => {
     assert.ok(compared > 1_000, `only ${compared} schemas had data`);
   });
 
-  it('does not grow from a few bytes', () => {
+  it('limits the size and depth that a small input can expand to', () => {
     const nothing = codec({ type: 'array', items: { type: 'array', items: 'null' } });
     const long = [254, 255, 255, 255, 15];
     const node = codec({ type: 'record', name: 'N', fields: [{ name: 'next', type: ['null', 'N'] }] });

@@ -7,7 +7,7 @@ const codec = (schema: object, references: readonly { name: string; text: string
   dataCodecOf({ id: 3, type: 'JSON', text: JSON.stringify(schema), references });
 const refused = (message: RegExp) => (error: unknown) => error instanceof InvalidDataError && message.test(error.message);
 
-describe('data of a JSON Schema', () => {
+describe('the JSON Schema data codec', () => {
   const order = codec({
     type: 'object',
     properties: {
@@ -20,20 +20,20 @@ describe('data of a JSON Schema', () => {
     definitions: { item: { type: 'object', properties: { price: { type: 'number', minimum: 0 } } } },
   });
 
-  it('is JSON behind the id, with all digits', () => {
+  it('writes the schema id followed by JSON with exact integers', () => {
     const bytes = order.encode({ id: 2n ** 60n + 1n, kind: { deep: [1] } });
     assert.equal(Buffer.from(bytes).toString('latin1'), '\0\0\0\0\u0003{"id":1152921504606846977,"kind":{"deep":[1]}}');
     assert.deepEqual(order.decode(bytes), { id: 2n ** 60n + 1n, kind: { deep: [1] } });
   });
 
-  it('names the field that is wrong', () => {
+  it('names the invalid field', () => {
     assert.throws(() => order.encode({ id: 1, items: [{}, { price: -1 }] }), refused(/^items\[1\]\.price: must be >= 0$/));
     assert.throws(() => order.encode({}), refused(/^the value: must have required property 'id'$/));
     assert.throws(() => order.encode({ id: 1, kind: { deep: [2] } }), refused(/^kind: must be one of the values/));
     assert.throws(() => order.encode({ id: 1, x: 1 }), refused(/additional properties/));
   });
 
-  it('is checked by the rules of the schema’s draft', () => {
+  it('validates by the rules of the draft that the schema declares', () => {
     const draft4 = codec({ $schema: 'http://json-schema.org/draft-04/schema#', id: 'a', maximum: 5, exclusiveMaximum: true });
     assert.throws(() => draft4.encode(5), refused(/must be < 5/));
     const draft7 = codec({
@@ -53,14 +53,14 @@ describe('data of a JSON Schema', () => {
     assert.throws(() => modern.encode(['a', 'b']), refused(/^\[1\]: must be integer/));
   });
 
-  it('is checked by what the schema refers to', () => {
+  it('validates against referenced schemas', () => {
     const item = { name: 'item.json', text: '{"type":"object","required":["price"]}' };
     const user = codec({ properties: { item: { $ref: 'item.json' }, next: { $ref: '#' } } }, [item]);
     user.encode({ next: { next: { item: { price: 1 } } } });
     assert.throws(() => user.encode({ next: { item: {} } }), refused(/^next\.item: must have required property 'price'/));
   });
 
-  it('is not checked for ever', () => {
+  it('bounds the validation time', () => {
     const deep = { properties: { a: { anyOf: [{ $ref: '#' }, { $ref: '#' }] } }, required: ['b'] };
     let value: object = {};
     for (let level = 0; level < 100; level++) value = { a: value, b: 1 };
@@ -69,7 +69,7 @@ describe('data of a JSON Schema', () => {
     assert.throws(() => words.encode(`${'a'.repeat(100_000)}b`), refused(/must match pattern/));
   });
 
-  it('ends damaged bytes with the declared error', () => {
+  it('throws InvalidDataError for corrupt bytes', () => {
     const bytes = (text: string) => Buffer.from(`\0\0\0\0\u0003${text}`, 'latin1');
     for (const text of ['', '{', '{"a":1', '\u00ff', '['.repeat(100_000), `${'['.repeat(100_000)}${']'.repeat(100_000)}`]) {
       assert.throws(() => order.decode(bytes(text)), refused(/./));
@@ -78,13 +78,13 @@ describe('data of a JSON Schema', () => {
 });
 
 describe('exact JSON', () => {
-  it('keeps every number, and the names that objects have anyway', () => {
+  it('preserves all numbers and keys such as __proto__', () => {
     const text = '{"a":[9007199254740993,1.5,1e999,-1e999,"9007199254740993"],"__proto__":{"x":null},"b":12345678901234567890}';
     assert.equal(exactJsonText(parseExactJson(text)), text);
     assert.equal(exactJsonText(parseExactJson('[-1,1e17,9071992547409931.5]')), '[-1,1e+17,9.071992547409932e+15]');
   });
 
-  it('refuses what is no JSON', () => {
+  it('rejects invalid JSON', () => {
     for (const text of ['', '{a:1}', '/* x */ 1234567890123456789', '[1,]']) {
       assert.throws(() => parseExactJson(text), refused(/^not JSON: /));
     }

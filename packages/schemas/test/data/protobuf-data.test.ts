@@ -41,23 +41,23 @@ const full = {
   place: { number: '18446744073709551615' },
 };
 
-describe("Protobuf's data", () => {
-  it('comes back as it was', () => {
+describe('the Protobuf data codec', () => {
+  it('round-trips a message', () => {
     assert.deepEqual(order.decode(order.encode(full)), full);
   });
 
-  it('names its message: the first by one zero byte', () => {
+  it('encodes the message index, with a single zero byte for the first message', () => {
     assert.deepEqual([...order.encode({ id: 1 })], [...header, 0, 8, 1]);
     assert.deepEqual(order.decode(Uint8Array.of(...header, 2, 2, 10, 1, 97)), { reason: 'a' });
     assert.deepEqual(order.decode(Uint8Array.of(...header, 4, 2, 0, 8, 3)), { cents: 3 });
   });
 
-  it('shows the defaults of fields that are always there', () => {
+  it('includes defaults for fields without explicit presence', () => {
     const empty = { id: '0', customerName: '', items: [], counts: {}, kind: 'PLAIN', stamp: '', total: 0 };
     assert.deepEqual(order.decode(Uint8Array.of(...header, 0)), empty);
   });
 
-  it('takes names as they are in the file, and whole numbers in every form', () => {
+  it('accepts original field names and integers in any form', () => {
     const decoded = order.decode(order.encode({ customer_name: 'a', id: 2n ** 60n + 1n, kind: 1 }));
     assert.deepEqual(decoded, {
       ...(order.decode(Uint8Array.of(...header, 0)) as object),
@@ -67,7 +67,7 @@ describe("Protobuf's data", () => {
     });
   });
 
-  it('names the field that is wrong', () => {
+  it('names the invalid field', () => {
     assert.throws(() => order.encode({ id: 1.5 }), { name: 'InvalidDataError', message: 'shop.Order.id: not an integer: 1.5' });
     assert.throws(() => order.encode({ items: [{ price: 'x' }] }), /^InvalidDataError: shop\.Item\.price: invalid integer: "x"$/);
     assert.throws(() => order.encode({ idd: 1 }), /^InvalidDataError: shop\.Order: unknown field: "idd"$/);
@@ -75,7 +75,7 @@ describe("Protobuf's data", () => {
     assert.throws(() => order.decode(Uint8Array.of(...header, 2, 4)), /the schema has no message type with the index 2/);
   });
 
-  it('ends damaged bytes with the declared error', () => {
+  it('throws only InvalidDataError for corrupt bytes', () => {
     const random = new Prng(5);
     const bytes = order.encode(full);
     for (let round = 0; round < 20_000; round++) {

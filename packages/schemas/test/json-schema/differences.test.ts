@@ -213,7 +213,7 @@ function problemsIn([older, newer]: Example): readonly string[] {
 
 describe('a difference between JSON schemas', () => {
   for (const [kind, example] of Object.entries<Example>(allowed)) {
-    it(`is allowed: ${kind}`, () => {
+    it(`is compatible: ${kind}`, () => {
       assert.ok(
         kindsIn(example).some((found) => found === kind),
         `found ${kindsIn(example).join(', ')}`,
@@ -223,7 +223,7 @@ describe('a difference between JSON schemas', () => {
   }
 
   for (const [kind, example] of Object.entries<Example>(refused)) {
-    it(`is refused: ${kind}`, () => {
+    it(`is incompatible: ${kind}`, () => {
       const problems = problemsIn(example);
       assert.ok(
         problems.some((problem) => problem.endsWith(`(${kind})`)),
@@ -232,7 +232,7 @@ describe('a difference between JSON schemas', () => {
     });
   }
 
-  it('has an example above, whatever its kind', () => {
+  it('has an example for every kind', () => {
     assert.deepEqual([...Object.keys(allowed), ...Object.keys(refused)].sort(), Object.keys(differenceKinds).sort());
   });
 });

@@ -12,7 +12,7 @@ const problems = (older: ParsedSchema, newer: ParsedSchema): readonly string[] =
 const draft = (name: string): string => `http${name.startsWith('draft-') ? '' : 's'}://json-schema.org/${name}/schema`;
 
 describe('the text of a JSON schema', () => {
-  it('loses its spaces and nothing else', () => {
+  it('is stored without whitespace but otherwise unchanged', () => {
     const text = '{\n "type" : "number", "maximum": 1.0, "description": "a \\u0041\\/ \\" b" , "enum":[ ] }'.replace(
       ', "enum":[ ]',
       '',
@@ -36,7 +36,7 @@ describe('the text of a JSON schema', () => {
   });
 });
 
-describe('a JSON schema is refused', () => {
+describe('a JSON schema is rejected', () => {
   const refuses = (schema: unknown, message: RegExp): void => {
     assert.throws(
       () => parse(schema),
@@ -44,13 +44,13 @@ describe('a JSON schema is refused', () => {
     );
   };
 
-  it('when it is no JSON, or no object', () => {
+  it('if it is not JSON or not an object', () => {
     refuses('{"type": ', /no JSON/);
     refuses('"string"', /not valid/);
     refuses('[]', /not valid/);
   });
 
-  it('when a keyword has a wrong value, by the rules of its draft', () => {
+  it('if a keyword has an invalid value for its draft', () => {
     refuses({ type: 'text' }, /#\/type must be equal to one of the allowed values/);
     refuses({ exclusiveMaximum: true, maximum: 5 }, /#\/exclusiveMaximum/);
     parse({ $schema: `${draft('draft-04')}#`, exclusiveMaximum: true, maximum: 5 });
@@ -59,11 +59,11 @@ describe('a JSON schema is refused', () => {
     refuses({ $schema: draft('draft/2019-09'), dependentRequired: [] }, /dependentRequired/);
   });
 
-  it('when it is nested without measure', () => {
+  it('if it is nested too deeply', () => {
     refuses(`${'{"not":'.repeat(50_000)}{}${'}'.repeat(50_000)}`, /nested more than/);
   });
 
-  it('when something that it refers to is missing', () => {
+  it('if a reference cannot be resolved', () => {
     refuses({ $ref: 'address.json' }, /refers to address\.json/);
     refuses({ properties: { a: { $ref: '#/definitions/a' } } }, /refers to #\/definitions\/a/);
     refuses({ $ref: '#/definitions/a', definitions: { a: { items: { $ref: '#/definitions/b' } } } }, /definitions\/b/);
@@ -73,12 +73,12 @@ describe('a JSON schema is refused', () => {
 describe('a stored JSON schema', () => {
   const stored = (schema: object): ParsedSchema => storedJsonSchemaFormat.parse(JSON.stringify(schema), new Map());
 
-  it('need not keep the rules of its draft', () => {
+  it('need not be valid for its draft', () => {
     const loose = { type: 'object', properties: { a: { type: 'string', maxLength: 'no number' } }, required: true };
     refusesNothing(loose);
   });
 
-  it('may refer to what is not there, which takes everything', () => {
+  it('may have unresolved references, which accept any value', () => {
     refusesNothing({ properties: { a: { $ref: 'http://a.example/a' } } });
     const older = parse({ properties: { a: { type: 'string' } } });
     assert.deepEqual(problems(older, stored({ properties: { a: { $ref: 'http://a.example/a' } } })), []);
@@ -100,20 +100,20 @@ describe('a reference in a JSON schema', () => {
   const properties = (reference: string): object => ({ properties: { a: { $ref: reference } } });
   const definitions = { b: { type: 'number' } };
 
-  it('finds a definition of the same document under both of its names', () => {
+  it('resolves a local definition under definitions or $defs', () => {
     isNumber(parse({ ...properties('#/definitions/b'), definitions }));
     isNumber(parse({ ...properties('#/$defs/b'), $defs: definitions }));
     isNumber(parse({ ...properties('#/$defs/b'), definitions }));
   });
 
-  it('finds a schema by its id or anchor, in every draft', () => {
+  it('resolves an id or anchor in every draft', () => {
     isNumber(parse({ ...properties('#b'), definitions: { b: { $id: '#b', type: 'number' } } }));
     isNumber(parse({ $schema: draft('draft-04'), ...properties('#b'), definitions: { b: { id: '#b', type: 'number' } } }));
     isNumber(parse({ $schema: draft('draft/2020-12'), ...properties('#b'), $defs: { b: { $anchor: 'b', type: 'number' } } }));
     isNumber(parse({ $id: 'http://a.example/x/y', ...properties('../b'), definitions: { b: { $id: '/b', type: 'number' } } }));
   });
 
-  it('finds another schema by the name that it was registered with', () => {
+  it('resolves a registered reference by name', () => {
     isNumber(parse(properties('b.json'), { 'b.json': { type: 'number' } }));
     isNumber(parse({ $id: 'http://a.example/x/y.json', ...properties('b.json') }, { 'b.json': { type: 'number' } }));
     isNumber(parse(properties('b.json#/definitions/b'), { 'b.json': { definitions } }));
@@ -122,17 +122,17 @@ describe('a reference in a JSON schema', () => {
     isNumber(parse(properties('http://a.example/b'), { 'b.json': { $id: 'http://a.example/b', type: 'number' } }));
   });
 
-  it('finds the schema of the schemas of a draft', () => {
+  it('resolves the meta-schema of every draft', () => {
     for (const name of ['draft-04', 'draft-06', 'draft-07', 'draft/2019-09', 'draft/2020-12']) parse(properties(draft(name)));
   });
 
-  it('says nothing if it refers to itself', () => {
+  it('accepts any value if it refers to itself', () => {
     const circle = parse(properties('#/properties/a'));
     assert.deepEqual(problems(number, circle), []);
   });
 });
 
-describe('two JSON schemas that refer to themselves', () => {
+describe('comparing recursive JSON schemas', () => {
   const tree = (leaf: object): ParsedSchema =>
     parse({
       $ref: '#/definitions/node',
@@ -142,12 +142,12 @@ describe('two JSON schemas that refer to themselves', () => {
       },
     });
 
-  it('fit if nothing in them differs', () => {
+  it('finds identical schemas compatible and changed ones incompatible', () => {
     assert.deepEqual(problems(tree({ type: 'string' }), tree({ type: 'string' })), []);
     assert.deepEqual(problems(tree({ type: 'string' }), tree({ type: 'number' })).length > 0, true);
   });
 
-  it('do not fit because a circle seemed to', () => {
+  it('does not hide an incompatibility behind a cycle', () => {
     const expression = (literal: string): ParsedSchema =>
       parse({
         oneOf: [{ $ref: '#/definitions/list' }, { $ref: '#/definitions/literal' }],
@@ -160,7 +160,7 @@ describe('two JSON schemas that refer to themselves', () => {
     assert.ok(problems(expression('string'), expression('number')).length > 0);
   });
 
-  it('are given up when comparing them has no end', () => {
+  it('gives up when the schemas are too complex', () => {
     const names = Array.from({ length: 180 }, (_, i) => `d${i}`);
     const choices = names.map((name) => ({ $ref: `#/definitions/${name}` }));
     const all = (type: string): ParsedSchema =>
@@ -175,7 +175,7 @@ describe('two JSON schemas that refer to themselves', () => {
     assert.deepEqual(others, []);
   });
 
-  it('tell of few differences when those double with each level', () => {
+  it('limits the number of differences when they double at each level', () => {
     const level = (i: number): object => ({
       properties: { a: { $ref: `#/definitions/d${i + 1}` }, b: { $ref: `#/definitions/d${i + 1}` } },
     });
@@ -185,8 +185,8 @@ describe('two JSON schemas that refer to themselves', () => {
   });
 });
 
-describe('patterns of property names', () => {
-  it('take linear time, whatever their author writes', () => {
+describe('patternProperties', () => {
+  it('are matched in linear time for any pattern', () => {
     const older = (pattern: string): ParsedSchema =>
       parse({ patternProperties: { [pattern]: { type: 'number' } }, additionalProperties: false });
     const newer = parse({ properties: { [`${'a'.repeat(5000)}b`]: { type: 'string' } } });

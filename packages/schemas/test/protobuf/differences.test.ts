@@ -72,14 +72,14 @@ function problemsIn([older, newer]: Example, imports: Readonly<Record<string, st
 
 describe('a difference between .proto files', () => {
   for (const [kind, example] of Object.entries(allowed)) {
-    it(`is allowed: ${kind}`, () => {
+    it(`is compatible: ${kind}`, () => {
       assert.ok(kindsIn(example).includes(kind), `found ${kindsIn(example).join(', ')}`);
       assert.deepEqual(problemsIn(example), []);
     });
   }
 
   for (const [kind, example] of Object.entries(refused)) {
-    it(`is refused: ${kind}`, () => {
+    it(`is incompatible: ${kind}`, () => {
       const problems = problemsIn(example);
       assert.ok(
         problems.some((problem) => problem.endsWith(`(${kind})`)),
@@ -88,7 +88,7 @@ describe('a difference between .proto files', () => {
     });
   }
 
-  it('has an example above, whatever its kind', () => {
+  it('has an example for every kind', () => {
     assert.deepEqual([...Object.keys(allowed), ...Object.keys(refused)].sort(), Object.keys(differenceKinds).sort());
   });
 });
@@ -97,7 +97,7 @@ describe('the type of a field', () => {
   const change = (older: string, newer: string): number =>
     problemsIn([`${message(`${older} a = 1;`)} enum E { X = 0; }`, `${message(`${newer} a = 1;`)} enum E { X = 0; }`]).length;
 
-  it('may become one that is written alike', () => {
+  it('may change only to a wire-compatible type', () => {
     const alike = [
       ['int32', 'int64', 'uint32', 'uint64', 'bool', 'E'],
       ['sint32', 'sint64'],
@@ -120,13 +120,13 @@ describe('the type of a field', () => {
     }
   });
 
-  it('is compared in the types of a map', () => {
+  it('is also checked for map values', () => {
     assert.equal(change('map<string, int32>', 'map<string, string>'), 1);
     assert.equal(change('map<string, A>', 'map<string, B>'), 1);
   });
 });
 
-describe('messages of imported files', () => {
+describe('imported messages', () => {
   const user = (name: string): string => proto3(`import "${name}"; message M { one.Money price = 1; }`);
   const money = (fields: string): string => proto3(`package one; message Money { ${fields} }`);
 
@@ -140,14 +140,14 @@ describe('messages of imported files', () => {
     assert.match(problemsIn(example, imports('string a = 1;')).join(' '), /^#\/Money\/1 .*FIELD_SCALAR_KIND_CHANGED/);
   });
 
-  it('may use themselves', () => {
+  it('may be recursive', () => {
     const imports = (type: string): Record<string, string> => ({ 'money.proto': money(`Money next = 1; ${type} a = 2;`) });
     const example = [user('money.proto'), user('money.proto')] as const;
     assert.equal(problemsIn(example, [imports('int32'), imports('int32')]).length, 0);
     assert.equal(problemsIn(example, [imports('int32'), imports('double')]).length, 1);
   });
 
-  it('may move into the file, and out of it, as long as their name stays', () => {
+  it('may move into the importing file if their name is unchanged', () => {
     const inside = proto3('message M { Money price = 1; } message Money { int32 a = 1; }');
     assert.deepEqual(problemsIn([user('money.proto'), inside], [{ 'money.proto': money('int32 a = 1;') }]), []);
     assert.match(problemsIn([user('money.proto'), inside], [{ 'money.proto': money('string a = 1;') }]).join(' '), /#\/Money\/1/);

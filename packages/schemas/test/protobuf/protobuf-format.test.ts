@@ -75,18 +75,18 @@ service Orders {
 `;
 
 describe('the text of a .proto file', () => {
-  it('stays as it came', () => {
+  it('is stored unchanged', () => {
     assert.equal(parse(order).text, order);
   });
 
-  it('has one normal form, which means the same', () => {
+  it('has a stable and compatible normal form', () => {
     const normal = parse(order).normalized();
     assert.equal(normal, normalOrder);
     assert.equal(parse(normal).normalized(), normal);
     assert.deepEqual(parse(normal).problemsReading(parse(order)), []);
   });
 
-  it('is written anew for a descriptor, which clients in Python send', () => {
+  it('is generated from a descriptor, as Python clients send', () => {
     const schema = parse(parse(order).serialized());
     assert.match(schema.text, /^syntax = "proto3";\npackage shop;/);
     assert.equal(schema.normalized(), normalOrder);
@@ -95,7 +95,7 @@ describe('the text of a .proto file', () => {
     assert.deepEqual(nested(schema), ['Line', 'ByNameEntry', 'Other']);
   });
 
-  it('keeps what only proto2 has', () => {
+  it('preserves proto2-only features', () => {
     const old = `
 message Old {
   required string id = 1;
@@ -120,13 +120,13 @@ message Old {
 describe('the descriptor of a .proto file', () => {
   const file = descriptorOf(parse(order), [knownFiles.get('confluent/meta.proto') ?? '']);
 
-  it('has a name, without which Protobuf for Go refuses it', () => {
+  it('has a file name, which the Go Protobuf library requires', () => {
     const bytes = Buffer.from(parse(order).serialized(), 'base64');
     // The descriptor starts with field 1 (the name), of length seven.
     assert.equal(bytes.toString('latin1', 0, 9), '\n\u0007default');
   });
 
-  it('has the imports, and types by their full names', () => {
+  it('lists the imports and uses fully qualified type names', () => {
     assert.deepEqual(file.dependency, ['google/protobuf/timestamp.proto', 'confluent/meta.proto']);
     const fields = file.messageType[0]?.field ?? [];
     const types = fields.map(({ name, type, typeName }) => `${name} ${type} ${typeName ?? ''}`.trim());
@@ -140,18 +140,18 @@ describe('the descriptor of a .proto file', () => {
     ]);
   });
 
-  it('has nested types and the entries of maps in the order of the text', () => {
+  it('keeps nested types and map entries in source order', () => {
     const nested = file.messageType[0]?.nestedType.map(({ name }) => name);
     assert.deepEqual(nested, ['Line', 'ByNameEntry', 'Other']);
   });
 
-  it('has options that other files declare', () => {
+  it('includes custom options declared in other files', () => {
     const id = file.messageType[0]?.field.find(({ name }) => name === 'id');
     assert.deepEqual(id?.options?.['.confluent.field_meta'], { tags: ['PII'], rules: [] });
   });
 });
 
-describe('a .proto file is refused', () => {
+describe('a .proto file is rejected', () => {
   const refuses = (text: string, message: RegExp, imports?: Readonly<Record<string, string>>): void => {
     assert.throws(
       () => parse(text, imports),
@@ -159,7 +159,7 @@ describe('a .proto file is refused', () => {
     );
   };
 
-  it('when it is none', () => {
+  it('if it is malformed', () => {
     refuses('{"type": "string"}', /not valid/);
     refuses('message A {', /not valid/);
     refuses('} message A {}', /} too much/);
@@ -167,13 +167,13 @@ describe('a .proto file is refused', () => {
     refuses('c29tZXRoaW5nIGVsc2U=', /neither the text .* nor a FileDescriptorProto/);
   });
 
-  it('when it uses a type that is not there', () => {
+  it('if it uses an unknown type', () => {
     refuses('syntax = "proto3"; package a; message B { C c = 1; }', /a\.B\.c has the type C, which is neither/);
     refuses('syntax = "proto3"; import "c.proto"; message B { C c = 1; }', /has the type C/);
     refuses('syntax = "proto3"; import "c.proto";', /the reference c\.proto cannot be used/, { 'c.proto': 'message' });
   });
 
-  it('when it would take too long to read', () => {
+  it('if it would take too long to parse', () => {
     const fields = Array.from({ length: 10_000 }, (_, i) => `int32 f${i} = ${i + 1};`).join('');
     refuses(`syntax = "proto3"; message A { ${fields} }`, /too many fields or options/);
     refuses(`syntax = "proto3"; ${'option (a).b = 1; '.repeat(10_000)}`, /too many fields or options/);
@@ -182,7 +182,7 @@ describe('a .proto file is refused', () => {
 });
 
 describe('a stored .proto file', () => {
-  it('may use types that are not there', () => {
+  it('may use unknown types', () => {
     const stored = (type: string): ProtobufSchema =>
       storedProtobufFormat.parse(
         `extend google.protobuf.FieldOptions { optional int32 size = 50001; } message A { optional ${type} b = 1 [(size) = 5]; }`,
@@ -196,14 +196,14 @@ describe('a stored .proto file', () => {
   });
 });
 
-describe('the imports of a .proto file', () => {
-  it('may be the files that every client has', () => {
+describe('name resolution in a .proto file', () => {
+  it('finds the built-in well-known files', () => {
     for (const name of knownFiles.keys()) parse(`syntax = "proto3"; import "${name}";`);
     parse('syntax = "proto3"; import "google/type/money.proto"; message A { google.type.Money price = 1; }');
     parse('syntax = "proto3"; import "confluent/type/decimal.proto"; message A { confluent.type.Decimal price = 1; }');
   });
 
-  it('may be registered schemas, and import others', () => {
+  it('finds registered references and their transitive imports', () => {
     const imports = {
       'b.proto': 'syntax = "proto3"; package b; import public "c.proto"; message B { c.C c = 1; }',
       'c.proto': 'syntax = "proto3"; package c; message C {}',
@@ -212,7 +212,7 @@ describe('the imports of a .proto file', () => {
     assert.match(schema.normalized(), /\.c\.C c = 2;/);
   });
 
-  it('are the innermost ones of that name', () => {
+  it('prefers the innermost declaration of a name', () => {
     const schema = parse(
       'syntax = "proto3"; package a.b; message C {} message A { message C {} C x = 1; b.C y = 2; .a.b.C z = 3; }',
     );

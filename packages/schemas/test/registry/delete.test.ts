@@ -18,7 +18,7 @@ function codeOf(act: () => unknown): number | null {
   return null;
 }
 
-test('versions and subjects are deleted softly first, then for good', () => {
+test('versions and subjects must be soft-deleted before permanent deletion', () => {
   const ledger = new Ledger();
   const { state } = ledger;
   ledger.register('s', 'a');
@@ -47,7 +47,7 @@ test('versions and subjects are deleted softly first, then for good', () => {
   assert.equal(ledger.register('s', 'c').id, 3, 'ids are not given twice');
 });
 
-test('what others refer to stays; for good, deleted ones count as well', () => {
+test('referenced schemas cannot be deleted, and soft-deleted referrers block permanent deletion', () => {
   const ledger = new Ledger();
   const { state } = ledger;
   ledger.register('part', 'p');
@@ -64,7 +64,7 @@ test('what others refer to stays; for good, deleted ones count as well', () => {
   assert.equal(part(forGood), null);
 });
 
-test('the settings of a subject go with its last version', () => {
+test('the settings of a subject are deleted with its last version', () => {
   const ledger = new Ledger();
   ledger.register('s', 'a');
   ledger.write(setConfig(ledger.state, 's', { compatibility: 'FULL' }));
@@ -74,7 +74,7 @@ test('the settings of a subject go with its last version', () => {
   assert.equal(ownConfig(ledger.state, 's'), null);
 });
 
-test('a subject inherits from its context, then from all', () => {
+test('a subject inherits settings from its context, then from the global context', () => {
   const ledger = new Ledger();
   const { state } = ledger;
   const levels = (): string[] => ['s', ':.c:s', ':.d:s'].map((subject) => configFor(state, subject).compatibilityLevel);
@@ -97,7 +97,7 @@ test('a subject inherits from its context, then from all', () => {
   );
 });
 
-test('a read-only subject takes no schema, no deletion and no configuration, until its mode changes', () => {
+test('a read-only subject rejects registration, deletion and config changes until its mode changes', () => {
   const ledger = new Ledger();
   const { state } = ledger;
   ledger.register('s', 'a');
@@ -128,7 +128,7 @@ test('a read-only subject takes no schema, no deletion and no configuration, unt
   assert.equal(modeFor(state, 's'), 'READONLY');
 });
 
-test('an import begins with nothing, or by force', () => {
+test('import mode requires a scope without live versions, unless forced', () => {
   const ledger = new Ledger();
   const { state } = ledger;
   ledger.register('s', 'a');

@@ -13,7 +13,7 @@ function isCompatible(format: SchemaFormat, older: object, newer: object): boole
   return parse(newer).problemsReading(parse(older)).length === 0;
 }
 
-test('a change of documentation is compatible in an Avro schema that is too complex to compare', () => {
+test('a doc-only change is compatible in an Avro schema that is too complex to compare', () => {
   const events = (type: string) =>
     times(600, (i) => ({ type: 'record', name: `E${i}`, fields: times(20, (j) => ({ name: `c${j}`, type })) }));
   const union = (type: string) => ({ type: 'record', name: 'U', fields: [{ name: 'e', type: events(type) }] });
@@ -21,7 +21,7 @@ test('a change of documentation is compatible in an Avro schema that is too comp
   assert.equal(isCompatible(avroFormat, union('long'), { ...union('int'), doc: 'v2' }), false);
 });
 
-test('the same holds for a JSON Schema, but not for a description within data', () => {
+test('a description-only change is compatible in a complex JSON Schema, except inside const data', () => {
   const link = (i: number) => ({ $ref: `#/definitions/D${i % 400}` });
   const definitions = Object.fromEntries(times(400, (i) => [`D${i}`, { type: 'object', properties: { next: link(i + 1) } }]));
   const chain = { definitions, properties: { first: link(0) } };
@@ -30,7 +30,7 @@ test('the same holds for a JSON Schema, but not for a description within data', 
   assert.equal(isCompatible(jsonSchemaFormat, withConstant('a'), withConstant('b')), false);
 });
 
-test('metadata with very many properties and tags is hashed', () => {
+test('a GUID can be computed for metadata with very many properties', () => {
   const names = times(190_000, (i) => `k${i}`);
   const metadata = { properties: Object.fromEntries(names.map((name) => [name, ''])), sensitive: names };
   const fields = { type: 'AVRO', text: '"int"', references: [], metadata, ruleSet: null };

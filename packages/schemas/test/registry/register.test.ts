@@ -17,7 +17,7 @@ function refusal(code: number, message?: RegExp): (error: unknown) => boolean {
   };
 }
 
-test('a schema has one id in a context, and a version in each of its subjects', () => {
+test('a schema has one id per context and one version per subject', () => {
   const ledger = new Ledger();
   const numbers = (subject: string, text: string): unknown => {
     const { id, version } = ledger.register(subject, text);
@@ -33,7 +33,7 @@ test('a schema has one id in a context, and a version in each of its subjects', 
   assert.equal(ledger.state.contents.size, 2, 'texts are there once');
 });
 
-test('each level asks for its own kind of compatibility, the transitive ones with all versions', () => {
+test('each compatibility level checks its direction, and transitive levels check all versions', () => {
   // In the test format, bracketed words are optional, and `a b` can read data of `a b c` but not the reverse.
   const cases = {
     'a b': { after: ['a b c'], isRefusedBy: ['FORWARD', 'FORWARD_TRANSITIVE', 'FULL', 'FULL_TRANSITIVE'] },
@@ -57,7 +57,7 @@ test('each level asks for its own kind of compatibility, the transitive ones wit
   }
 });
 
-test('what is not compatible is refused with the reasons, and is no problem beside deleted versions', () => {
+test('an incompatible schema is rejected with reasons, and deleted versions are not checked', () => {
   const ledger = new Ledger();
   ledger.register('s', 'a');
   const message = /^Schema being registered is incompatible with an earlier schema for subject "s", details: \[b is missing, /;
@@ -67,7 +67,7 @@ test('what is not compatible is refused with the reasons, and is no problem besi
   assert.equal(ledger.register('s', 'b').version, 2);
 });
 
-test('a deleted schema comes back with its id as a new version, in the place of the old one', () => {
+test('re-registering a soft-deleted schema keeps its id and replaces the old version', () => {
   const ledger = new Ledger();
   ledger.register('s', 'a');
   ledger.register('s', 'a [b]');
@@ -80,7 +80,7 @@ test('a deleted schema comes back with its id as a new version, in the place of 
   );
 });
 
-test('references are looked up in the context of who refers, and "latest" becomes a number', () => {
+test('references are resolved in the context of the referrer, and "latest" is pinned to a version', () => {
   const ledger = new Ledger();
   ledger.register(':.c:part', 'p');
   const references = [{ name: 'part', subject: 'part', version: -1 }];
@@ -93,7 +93,7 @@ test('references are looked up in the context of who refers, and "latest" become
   assert.equal(ledger.register('outer', '@whole', { references: outer }).version, 1, 'and what that refers to is there');
 });
 
-test('who writes out what a version refers to finds that version', () => {
+test('a schema with its references inlined matches the version that has those references', () => {
   const ledger = new Ledger();
   ledger.register('part', 'p q');
   const references = [{ name: 'part', subject: 'part', version: 1 }];
@@ -102,7 +102,7 @@ test('who writes out what a version refers to finds that version', () => {
   assert.equal(ledger.register('whole', 'a p').version, 2);
 });
 
-test('what is registered is found by old rules, in whatever mode', () => {
+test('a stored schema is found under the lenient rules, even in read-only mode', () => {
   const ledger = new Ledger();
   const value = JSON.stringify({ subject: 's', version: 1, id: 1, schema: 'old-name', deleted: false });
   ledger.append({ key: '{"keytype":"SCHEMA","subject":"s","version":1,"magic":1}', value });
@@ -112,7 +112,7 @@ test('what is registered is found by old rules, in whatever mode', () => {
   assert.throws(() => ledger.register('t', 'old-name'), refusal(42201, /old-name has a dash/));
 });
 
-test('a schema in its normal form is found again by whoever asks for that form', () => {
+test('a normalized schema is found by a lookup that also normalizes', () => {
   const ledger = new Ledger();
   assert.equal(ledger.register('s', 'b a', { isNormalized: true }).content.text, 'a b');
   const find = (isNormalized: boolean): number | undefined =>
@@ -122,7 +122,7 @@ test('a schema in its normal form is found again by whoever asks for that form',
   assert.equal(find(false), 1, 'the configuration asks for it');
 });
 
-test('rules for clients go on to the next version, and are not needed to find a schema', () => {
+test('rules are inherited by the next version, and may be omitted in a lookup', () => {
   const ledger = new Ledger();
   const ruleSet = { domainRules: [{ name: 'encrypt', kind: 'TRANSFORM', type: 'ENCRYPT', mode: 'WRITEREAD' }] };
   ledger.register('s', 'a', { ruleSet });
@@ -131,7 +131,7 @@ test('rules for clients go on to the next version, and are not needed to find a 
   assert.equal(ledger.register('s', 'a [b]', { ruleSet: { domainRules: [] } }).version, 3);
 });
 
-test('ids and versions are taken from outside only while the subject is imported', () => {
+test('explicit ids and arbitrary versions are accepted only in import mode', () => {
   const ledger = new Ledger();
   assert.throws(() => ledger.register('s', 'a', { id: 7, version: 3 }), refusal(42205, /is not in import mode/));
   ledger.write(setMode(ledger.state, null, { mode: 'import', isForced: false }));
@@ -151,7 +151,7 @@ test('ids and versions are taken from outside only while the subject is imported
   assert.throws(() => ledger.register('t', 'new [x]', { version: 9 }), refusal(42201, /not one more/));
 });
 
-test('what is no schema, has no known type or no good name is refused', () => {
+test('an invalid schema, an unknown type and an invalid subject name are rejected', () => {
   const ledger = new Ledger();
   assert.throws(() => ledger.register('s', '!'), refusal(42201, /^Invalid schema of type AVRO, details: ! is no word$/));
   assert.throws(() => ledger.register('s', ' '), refusal(42201, /^Empty schema$/));

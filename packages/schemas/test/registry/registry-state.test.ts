@@ -10,7 +10,7 @@ import { Ledger, shown } from './ledger.ts';
 const softly = { isPermanent: false };
 const forGood = { isPermanent: true };
 
-test('records have the properties of a Confluent registry in its order, without spaces', () => {
+test('records match the Confluent format, including property order and spacing', () => {
   const ledger = new Ledger();
   const references = [{ name: 'n', subject: 's', version: 1 }];
   ledger.register('s', 'a');
@@ -43,7 +43,7 @@ test('records have the properties of a Confluent registry in its order, without 
   );
 });
 
-test('what other registries wrote under other bytes goes when it is written again, or deleted', () => {
+test('keys that other registries spelled differently are tombstoned on update or delete', () => {
   const ledger = new Ledger();
   const key = '{"magic": 1, "keytype": "SCHEMA", "subject": "s", "version": 1}';
   const config = '{"keytype":"CONFIG","subject":null,"magic":0}';
@@ -58,7 +58,7 @@ test('what other registries wrote under other bytes goes when it is written agai
   assert.deepEqual([ledger.state.subjects, ledger.state.configs.size], [[], 0]);
 });
 
-test('a key of our own is the only one of its version, whatever characters the subject has', () => {
+test('canonical keys are not treated as stray, whatever characters the subject has', () => {
   for (const subject of ['plain-value', 'a"b', 'a\\b', 'größe', '[]~ !#']) {
     const { state } = new Ledger();
     const key = JSON.stringify({ keytype: 'SCHEMA', subject, version: 12, magic: 1 });
@@ -72,7 +72,7 @@ test('a key of our own is the only one of its version, whatever characters the s
   assert.equal(state.withStrayKeys({ key: keyOf('a'), value: null }).length, 2, 'another spelling of the subject');
 });
 
-test('records that say nothing known, and ids that were given twice, change nothing', () => {
+test('unknown records and conflicting schema ids are ignored', () => {
   const { state } = new Ledger();
   const schema = (version: number, id: number, text: string): boolean => {
     const value = JSON.stringify({ subject: 's', version, id, schema: text, deleted: false });
@@ -86,7 +86,7 @@ test('records that say nothing known, and ids that were given twice, change noth
   assert.equal(state.versions('s').length, 1);
 });
 
-test('rules of any form are read, or left alone', () => {
+test('malformed or deeply nested rules do not make replay throw', () => {
   const { state } = new Ledger();
   const record = (version: number, rules: string): boolean => {
     const value = `{"id":${version},"schema":"a${version}","metadata":${rules},"ruleSet":${rules}}`;
@@ -104,7 +104,7 @@ test('rules of any form are read, or left alone', () => {
   assert.equal(state.latest('s')?.version, 3);
 });
 
-test('a GUID is the hash that Confluent registries compute, and leads to the id in each context', () => {
+test('a GUID matches the Confluent hash and resolves to the id in each context', () => {
   const ledger = new Ledger();
   assert.equal(ledger.register('s', 'a').content.guid, '0cc175b9-c0f1-b6a8-31c3-99e269772661');
   ledger.register('t', 'x');
@@ -117,7 +117,7 @@ test('a GUID is the hash that Confluent registries compute, and leads to the id 
   assert.deepEqual(idsOfGuid(ledger.state, 'none'), { content: null, ids: [] });
 });
 
-test('ids and prefixes belong to a context; a subject that only another context has is found there', () => {
+test('ids and prefixes are scoped to a context, and a subject is also found in other contexts', () => {
   const ledger = new Ledger();
   ledger.register('orders', 'a');
   ledger.register(':.c:orders', 'b');
@@ -133,7 +133,7 @@ test('ids and prefixes belong to a context; a subject that only another context 
   assert.deepEqual(list(':*:o'), [':.c:orders', 'orders']);
 });
 
-test('after any changes, the compacted topic leads to the same state', () => {
+test('after random operations, replaying the compacted topic gives the same state', () => {
   for (let seed = 1; seed <= 60; seed++) {
     const prng = new Prng(seed);
     const ledger = new Ledger();
