@@ -1,7 +1,6 @@
 /**
- * The house rules as tests (docs/style.md says them in words). One test for each rule; it lists every place that breaks
- * it, with what to write instead. The rules are in tidy/rules.ts and tidy/graph.ts, their numbers and words in
- * tidy/tables.ts.
+ * Enforces the rules of docs/style.md, with one test per rule. A failure lists every violation and how to fix it. The rules are
+ * in tidy/rules.ts and tidy/graph.ts, and their limits and patterns in tidy/tables.ts.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,8 +1,8 @@
 /**
- * Apache Kafka's jars and the commands that run them: brokers of the peer, and the tools that load both sides.
+ * Installs Apache Kafka's jars and builds the commands that run its brokers and tools.
  *
- * The jars come by Maven, once, into the cache that the client tests use too (test/clients/java). CLIENTS_KAFKA_LIBS names
- * a directory that has them already.
+ * Maven downloads the jars once, into the cache shared with the client tests (test/clients/java). CLIENTS_KAFKA_LIBS can name a
+ * directory that already has them.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { MissingProgramError } from './missing-program.ts';
 
 export const kafkaVersion = '4.4.0';
 
-/** What bin/kafka-run-class.sh of Kafka gives every JVM that it starts. */
+/** The JVM flags that Kafka's bin/kafka-run-class.sh sets. */
 export const performanceFlags = [
   '-server',
   '-XX:+UseG1GC',
@@ -22,17 +22,17 @@ export const performanceFlags = [
   '-XX:+ExplicitGCInvokesConcurrent',
   '-Djava.awt.headless=true',
 ];
-/** What bin/kafka-server-start.sh and the scripts of the tools have as KAFKA_HEAP_OPTS. */
+/** The KAFKA_HEAP_OPTS defaults of bin/kafka-server-start.sh and of the tool scripts. */
 const heapFlags = { broker: ['-Xmx1G', '-Xms1G'], tool: ['-Xmx512M'] };
 const fetchTimeoutMs = 600_000;
 const pom = fileURLToPath(new URL('../../../test/clients/java/pom.xml', import.meta.url));
 
-/** The arguments of `java` that run a class of Kafka's with the heap that Kafka's own script gives it. */
+/** Returns the `java` arguments that run a Kafka class with the same heap and flags as Kafka's scripts. */
 export function javaArguments(kind: 'broker' | 'tool', className: string, args: readonly string[]): string[] {
   return [...heapFlags[kind], ...performanceFlags, '-cp', kafkaLibraries(), className, ...args];
 }
 
-/** Throws when there is no Java, or no way to get the jars. */
+/** Downloads Kafka's jars unless they are cached. Throws if Java is missing or the download fails. */
 export function installJava(version = kafkaVersion): void {
   javaVersion();
   const directory = libraryDirectory(version);
@@ -40,7 +40,7 @@ export function installJava(version = kafkaVersion): void {
   fetchJars(directory, version);
 }
 
-/** Whether Java and the jars are here already. */
+/** Whether Java and Kafka's jars are already installed. */
 export function hasKafka(): boolean {
   const jar = join(libraryDirectory(kafkaVersion), `kafka-tools-${kafkaVersion}.jar`);
   return spawnSync('java', ['-version']).status === 0 && existsSync(jar);
@@ -55,7 +55,7 @@ export function javaVersion(): string {
   return /version "([^"]+)"/.exec(stderr)?.[1] ?? 'unknown';
 }
 
-/** The class path of Kafka's jars. */
+/** Returns the class path of Kafka's jars. */
 export function kafkaLibraries(version = kafkaVersion): string {
   return join(libraryDirectory(version), '*');
 }
@@ -66,7 +66,7 @@ function libraryDirectory(version: string): string {
   return chosen ?? join(cache, 'jackdaw', `kafka-${version}`);
 }
 
-/** Into a directory of its own first: a fetch that is interrupted must not look like one that is done. */
+/** Downloads the jars into a temporary directory and then renames it, so that an interrupted download does not look complete. */
 function fetchJars(directory: string, version: string): void {
   mkdirSync(dirname(directory), { recursive: true });
   const partial = mkdtempSync(`${directory}-`);
@@ -78,7 +78,7 @@ function fetchJars(directory: string, version: string): void {
     const hint = `install Maven, or let CLIENTS_KAFKA_LIBS name a directory with the jars of Kafka ${version}`;
     throw new MissingProgramError(`Maven cannot fetch Kafka ${version}: ${error?.message ?? said}`, hint);
   }
-  // One binding of slf4j only; the brokers stay silent but for what the JVM itself prints.
+  // Keep only one slf4j binding, so that the brokers print nothing beyond the JVM's own output.
   const others = readdirSync(partial).filter((name) => /^(log4j-slf4j|slf4j-(log4j|reload4j))/.test(name));
   for (const name of others) rmSync(join(partial, name));
   rmSync(directory, { recursive: true, force: true });

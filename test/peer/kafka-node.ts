@@ -1,13 +1,16 @@
 /**
- * A broker of Apache Kafka, combined broker and controller (KRaft), with the heap and the settings that it ships with.
+ * Configures an Apache Kafka node as a combined broker and controller (KRaft), with its default heap and settings.
  *
- * What is set beside addresses and directories is what any cluster of its size sets: replication of the internal topics.
+ * Apart from addresses and directories, it sets only the replication of the internal topics, as any cluster of this size would.
  */
 import { javaArguments } from './java.ts';
 
 export const clusterId = '4L6g3nShT-eMCtK--X86sw';
 
-/** Its properties file: `settings` ("key=value", without Jackdaw's own) behind what every cluster of so many brokers has. */
+/**
+ * Returns a node's properties file: the defaults for a cluster of this size, followed by `settings` without Jackdaw-specific
+ * keys.
+ */
 export function kafkaProperties(brokers: number, settings: readonly string[]): string {
   const replicas = Math.min(3, brokers);
   const minIsr = Math.max(1, replicas - 1);
@@ -26,12 +29,12 @@ export function kafkaProperties(brokers: number, settings: readonly string[]): s
   return `${lines.join('\n')}\n`;
 }
 
-/** Arguments of `java` that format the data directory of a properties file. */
+/** Returns the `java` arguments that format the data directory named in a properties file. */
 export function kafkaFormatArguments(propertiesFile: string): string[] {
   return javaArguments('tool', 'kafka.tools.StorageTool', ['format', '-t', clusterId, '-c', propertiesFile]);
 }
 
-/** Arguments of `java` that run the broker of a properties file. */
+/** Returns the `java` arguments that run a broker with a properties file. */
 export function kafkaBrokerArguments(propertiesFile: string): string[] {
   return javaArguments('broker', 'kafka.Kafka', [propertiesFile]);
 }

@@ -1,10 +1,10 @@
 /**
- * A program or a library that this machine lacks, said to a person: what is missing, and where to get it.
+ * A user-facing error for a program or library that is not installed, with a hint on how to get it.
  */
 
 export class MissingProgramError extends Error {
   override readonly name = 'MissingProgramError';
-  /** What the reader can do. */
+  /** How to install what is missing. */
   readonly hint: string;
 
   constructor(message: string, hint: string) {

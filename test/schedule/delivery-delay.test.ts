@@ -1,4 +1,4 @@
-/** `jackdaw.delivery.delay.ms`: consumers get records when they are old enough, in order, and never earlier. */
+/** Tests `jackdaw.delivery.delay.ms`: consumers get records in order once the delay has passed, and never earlier. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { alterConfigs, Consumer, listOffsets, type Cluster } from '@jackdaw/client';
@@ -16,7 +16,7 @@ async function delayedTopic(context: TestContext, brokers: 1 | 3) {
 const endOf = async (client: Cluster): Promise<number> =>
   (await listOffsets(client, [{ topic: 'retries', partition: 0, at: 'latest' }]))[0]?.offset ?? -1;
 
-/** The next records, each with how late it came. */
+/** Reads the next records, and measures how long after its due time each one arrived. */
 async function read(consumer: Consumer, count: number): Promise<{ value: string; lateMs: number }[]> {
   const records: { value: string; lateMs: number }[] = [];
   while (records.length < count) {

@@ -1,5 +1,5 @@
 /**
- * What may go wrong between the moment in which a record is written to a schedule topic and the one in which it is due.
+ * Tests what can go wrong between writing a record to a schedule topic and delivering it.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -22,7 +22,7 @@ const later = (delay: string, more: Record<string, string> = {}) =>
     value: Buffer.from(value),
   }));
 
-/** With a topic `later` for schedules to `orders`, and one for what cannot be delivered. */
+/** Starts a cluster with the schedule topic `later`, its target `orders`, and a dead-letter topic. */
 async function cluster(context: TestContext, config: Record<string, string> = {}, configs: Record<string, string> = {}) {
   const jackdaw = await startCluster({ config });
   context.after(() => jackdaw.stop());

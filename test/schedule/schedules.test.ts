@@ -1,5 +1,5 @@
 /**
- * Records that wait in a topic until they are due, in a real cluster: sent once and never early, also while brokers die.
+ * Tests scheduled delivery in a real cluster: records are delivered once and never early, even when brokers are killed.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -46,7 +46,7 @@ test('records that are due at once leave the oldest first, wherever they are in 
   await jackdaw.createTopic('later', isScheduled);
   const count = 1_200;
   const pastMs = Date.now() - 3_600_000;
-  // They are scheduled in one moment, by the commit. Neighbours in time are far apart in the log.
+  // The commit schedules all records at once. Records with adjacent due times are far apart in the log.
   const producer = await TransactionalProducer.open(await jackdaw.client(), { transactionalId: 'all', compression: 'gzip' });
   producer.begin();
   const ranks = Array.from({ length: count }, (_, index) => (index * 491) % count);
@@ -93,7 +93,7 @@ test('a record is sent back after each delay, and then to the dead letters', asy
       returned?.headers.map(({ key, value }) => [key, text(value)]),
       [['retry-attempt', String(attempt)]],
     );
-    // The consumer fails again, and writes the record as it has come.
+    // The consumer fails again and writes the record back unchanged.
     await jackdaw.produce('orders.retry', [{ key: 'k', value: 'payment', headers: [...(returned?.headers ?? [])] }]);
   }
   const [letter] = await jackdaw.messages('dlq.orders', { count: 1 });

@@ -1,5 +1,5 @@
 /**
- * What operators do with records that wait: see them, deliver them now, drop them. Also while leaders die.
+ * Tests listing, delivering and dropping pending records, including during leader failures.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -24,14 +24,14 @@ async function waiting(client: Cluster, topic = 'later'): Promise<ScheduledRecor
   return listScheduledRecords(client, { topic, limit: 100 });
 }
 
-/** What became of each: its error, or undefined. */
+/** Delivers or drops records. Returns each one's error message, or undefined if it succeeded. */
 async function alter(client: Cluster, action: 'deliver' | 'drop', ...offsets: number[]): Promise<(string | undefined)[]> {
   const records = offsets.map((offset) => ({ partition: 0, offset }));
   const outcomes = await alterScheduledRecords(client, { action, topic: 'later', records });
   return outcomes.map(({ error }) => error?.message);
 }
 
-/** The command, as a user calls it. */
+/** Runs the `jackdaw` CLI as a child process. */
 function jackdaw(bootstrapServers: string, words: string): Promise<{ code: number; stdout: string; stderr: string }> {
   const bin = fileURLToPath(new URL('../../../packages/cli/bin/jackdaw.js', import.meta.url));
   return new Promise((resolve) => {
@@ -145,7 +145,7 @@ test('who may not write to the topic changes nothing, and who may not describe i
     const [outcome] = await createAcls(client, [{ ...entry, resourceName, operation, permission }]);
     assert.equal(outcome?.error, undefined);
   };
-  // With an entry about the topic, everything else is forbidden.
+  // Once the topic has any ACL, all other operations on it are denied.
   await addEntry('orders', 'READ', 'ALLOW');
   assert.deepEqual(await alter(client, 'deliver', record.offset), [undefined]);
   const isDue = async (): Promise<boolean> => ((await waiting(client))[0]?.dueMs ?? Infinity) <= Date.now();

@@ -1,4 +1,4 @@
-/** Who may use the schema registry of a cluster with users: by login, and by the access control lists of topics. */
+/** Tests authentication in the schema registry, and its authorization through topic ACLs. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createAcls, setPassword, type Acl } from '@jackdaw/client';
@@ -31,7 +31,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-/** The status, or the registry's own code. */
+/** Sends a request as the user. Returns the registry's error code if there is one, and otherwise the HTTP status. */
 async function as(user: string, what: readonly [string, string], options: RegistryRequest = {}): Promise<number> {
   const headers = user === '' ? {} : basic(`${user}:${user}-secret`);
   const { status, body } = await ask(cluster, what, { ...options, headers });

@@ -1,4 +1,4 @@
-/** The schema registry of three brokers: any of them answers, and it goes on without the one that led. */
+/** Tests the schema registry on three brokers: every broker serves requests, and the registry survives a leader failure. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { alterConfigs, deleteTopics, describeConfigs, listTopics } from '@jackdaw/client';

@@ -1,4 +1,7 @@
-/** A `_schemas` that somebody else has filled, and that is long enough for followers to read it from their own replicas. */
+/**
+ * Tests a `_schemas` topic that another producer has filled, and that is long enough for followers to load it from their local
+ * replicas.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startCluster } from '@jackdaw/testing';

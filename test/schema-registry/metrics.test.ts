@@ -1,4 +1,4 @@
-/** The metrics of the API port: requests, schemas, event streams and consumers, as Prometheus reads them. */
+/** Tests the API port's Prometheus metrics for requests, schemas, event streams and consumers. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
@@ -13,7 +13,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-/** Values by name and labels. */
+/** Returns a broker's metric values, keyed by name and labels. */
 async function scrape(broker: number): Promise<Map<string, number>> {
   const response = await fetch(`http://127.0.0.1:${cluster.broker(broker).broker?.adminPort}/metrics`);
   const lines = (await response.text()).matchAll(/^(jackdaw_(?:http|registry|gateway)_\S+) (\d+)$/gm);

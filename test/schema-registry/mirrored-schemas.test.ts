@@ -1,4 +1,4 @@
-/** While a mirror copies the schemas of another cluster, nobody can register more of them here. */
+/** Tests that the registry rejects new schemas while `_schemas` is mirrored from another cluster. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';

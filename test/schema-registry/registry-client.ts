@@ -1,5 +1,5 @@
 /**
- * The schema registry of a test cluster, asked as any program would: each broker has one.
+ * A minimal HTTP client for the schema registry, which runs on every broker of a test cluster.
  */
 import type { TestCluster } from '@jackdaw/testing';
 
@@ -9,7 +9,7 @@ export interface RegistryAnswer {
 }
 
 export interface RegistryRequest {
-  /** Default 1. */
+  /** The id of the broker to send the request to. Defaults to 1. */
   readonly broker?: number;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
@@ -38,7 +38,7 @@ export function basic(login: string): Record<string, string> {
   return { authorization: `Basic ${Buffer.from(login).toString('base64')}` };
 }
 
-/** A record in Avro with so many optional fields: each is compatible with the one before. */
+/** Returns an Avro record schema with this many optional fields. Each is compatible with the one that has one field fewer. */
 export function recordWith(fields: number, name = 'Order'): { readonly schema: string } {
   const all = Array.from({ length: fields }, (_, i) => ({ name: `f${i}`, type: 'int', default: 0 }));
   return { schema: JSON.stringify({ type: 'record', name, fields: all }) };

@@ -1,4 +1,4 @@
-/** Topics that take only records with registered schemas (`confluent.value.schema.validation`). */
+/** Tests topics that accept only records with registered schemas (`confluent.value.schema.validation`). */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';

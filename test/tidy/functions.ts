@@ -1,20 +1,20 @@
 /**
- * Finds the functions of a file in its tokens: declarations, methods, arrows; with their length and how many
- * parameters they take. A heuristic, not a parser: it relies on code that compiles and is formatted by oxfmt.
+ * Finds the declarations, methods and arrow functions in a file's tokens, with their lengths and parameter counts. It is a
+ * heuristic rather than a parser, and assumes code that compiles and is formatted by oxfmt.
  */
 import type { Token } from './tokens.ts';
 
 export interface FunctionShape {
-  /** The name, or `(anonymous)`. */
+  /** The function's name, or `(anonymous)`. */
   readonly name: string;
   readonly line: number;
-  /** Lines from the head to the closing brace; 0 for an arrow whose body is an expression, and for a type. */
+  /** The number of lines from the signature to the closing brace. 0 for a function type or an arrow with an expression body. */
   readonly lines: number;
-  /** Positional ones: a last one that is an options object, or the rest of an argument list, is not counted. */
+  /** The number of positional parameters, excluding a trailing options object or rest parameter. */
   readonly parameters: number;
-  /** An arrow in an argument list: who calls it says what it takes. */
+  /** Whether this is an arrow function passed as an argument, whose parameters are dictated by its caller. */
   readonly isCallback: boolean;
-  /** The call that a callback is an argument of, such as `describe`; empty otherwise. */
+  /** For a callback, the name of the function that it is passed to, such as `describe`. Otherwise empty. */
   readonly argumentOf: string;
 }
 
@@ -25,10 +25,10 @@ const opening: ReadonlyMap<string, string> = new Map([
   ['{', '}'],
   ['${', '}'],
 ]);
-/** After one of these a `{` opens an object type; after anything else it opens a body. */
+/** After one of these tokens, `{` opens an object type. After any other, it opens a function body. */
 const typeContinues: ReadonlySet<string> = new Set(': | & < , ( [ => ? is extends keyof readonly asserts'.split(' '));
 
-/** `tokens` without comments. */
+/** Finds all functions. `tokens` must not include comments. */
 export function functionsOf(tokens: readonly Token[]): FunctionShape[] {
   const partners = matchBrackets(tokens);
   const functions: FunctionShape[] = [];
@@ -46,7 +46,9 @@ interface Parentheses {
   readonly partners: ReadonlyMap<number, number>;
 }
 
-/** The function whose parameters are in these parentheses; null when they are of a call, a condition or a group. */
+/**
+ * Returns the function whose parameters are in these parentheses, or null if they belong to a call, a condition or a grouping.
+ */
 function shapeOf(tokens: readonly Token[], parentheses: Parentheses): FunctionShape | null {
   const { open, close, partners } = parentheses;
   const name = nameBefore(tokens, open);
@@ -74,7 +76,7 @@ function textAt(tokens: readonly Token[], index: number): string {
   return tokens[index]?.text ?? '';
 }
 
-/** The word before the parentheses, behind type parameters if there are any. */
+/** Returns the identifier before the parentheses, skipping any type parameters. */
 function nameBefore(tokens: readonly Token[], open: number): string {
   let at = open - 1;
   if (textAt(tokens, at) === '>') {
@@ -89,7 +91,7 @@ function nameBefore(tokens: readonly Token[], open: number): string {
   return token?.kind === 'word' ? token.text : '';
 }
 
-/** For `name('a sentence', async () => …`: `name`. */
+/** Returns `name` for a callback in a call like `name('a sentence', async () => …)`. */
 function calleeOf(tokens: readonly Token[], open: number): string {
   const before = isAsync(tokens, open) ? open - 2 : open - 1;
   if (textAt(tokens, before) !== ',' || tokens[before - 1]?.kind !== 'string') return '';
@@ -100,7 +102,7 @@ function isAsync(tokens: readonly Token[], open: number): boolean {
   return textAt(tokens, open - 1) === 'async';
 }
 
-/** Index of the token behind a return type: `{` of a body or `=>` of an arrow. null when this is no return type. */
+/** Skips a return type, and returns the index of the `{` or `=>` after it. Returns null if this is not a return type. */
 function skipType(tokens: readonly Token[], start: number, partners: ReadonlyMap<number, number>): number | null {
   let depth = 0;
   for (let at = start; at < tokens.length; at += 1) {
@@ -123,7 +125,7 @@ interface ArrowPlace {
   readonly partners: ReadonlyMap<number, number>;
 }
 
-/** In `(a): (b) => c => …` the first arrow belongs to the return type: parentheses that begin it. */
+/** Whether an arrow is part of the return type, like the first one in `(a): (b) => c => …`. */
 function isFunctionType(tokens: readonly Token[], { at, start, partners }: ArrowPlace): boolean {
   return textAt(tokens, start) === '(' && partners.get(start) === at - 1;
 }
@@ -146,7 +148,7 @@ function countParameters(tokens: readonly Token[], { open, close, partners }: Pa
   return ['options', '{', '...'].includes(textAt(tokens, lastStart)) ? count - 1 : count;
 }
 
-/** Opening bracket → closing bracket, by index. */
+/** Maps the index of each opening bracket to that of its closing bracket. */
 function matchBrackets(tokens: readonly Token[]): Map<number, number> {
   const partners = new Map<number, number>();
   const open: number[] = [];

@@ -1,6 +1,6 @@
 /**
- * Rules about the whole tree: who imports whom, which files nothing reaches, and whether every package.json says what
- * its package uses. npm workspaces let an undeclared sibling import through, so these tables are what keeps the edges.
+ * Repository-wide rules: allowed imports, unreachable files, and the dependencies in each package.json. npm workspaces allow
+ * undeclared imports of sibling packages, so only these rules enforce the dependency graph.
  */
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
@@ -10,7 +10,7 @@ import { stringValue } from './tokens.ts';
 
 const scope = '@jackdaw/';
 
-/** `@scope/name/deep` → `@scope/name`. */
+/** Returns the package name of an import specifier, such as `@scope/name` for `@scope/name/deep`. */
 function packageName(specifier: string): string {
   return specifier
     .split('/')
@@ -18,7 +18,7 @@ function packageName(specifier: string): string {
     .join('/');
 }
 
-/** A source of a package imports only what its row of the tables allows. */
+/** Returns the file's imports that the dependency tables do not allow. */
 export function forbiddenEdges(file: SourceFile): Violation[] {
   if (file.package === '') return [];
   return file.imports.flatMap(({ specifier, line }) => {
@@ -47,15 +47,15 @@ function leavesPackage(file: SourceFile, specifier: string): boolean {
   return !posix.join(posix.dirname(file.path), specifier).startsWith(`packages/${file.package}/`);
 }
 
-/** Every package in the table is there, and the other way round. */
+/** Returns the packages that are missing from the dependency table. */
 export function unknownPackages(files: readonly SourceFile[]): string[] {
   const present = new Set(files.map((file) => file.package).filter((name) => name !== ''));
   return [...present].filter((name) => !packageEdges.has(name));
 }
 
 /**
- * Files that nothing reaches: sources from the package's index or program, tests from a test. A string that names a
- * file beside it (a worker, a child process) counts as an import, and so does a program that a script starts.
+ * Returns the unreachable files. Sources must be reachable from a package's index or a program, and test helpers from a test. A
+ * string with a relative path to a file, such as a worker, counts as an import. So does a program that a script starts.
  */
 export function deadFiles(files: readonly SourceFile[], texts: readonly TextFile[]): Violation[] {
   const byPath = new Map(files.map((file) => [file.path, file]));
@@ -67,7 +67,7 @@ export function deadFiles(files: readonly SourceFile[], texts: readonly TextFile
     reached.add(file.path);
     for (const path of reachedFrom(file)) {
       const next = byPath.get(path);
-      // What only a test uses is dead in the product.
+      // A source file that only tests use counts as dead code.
       if (next !== undefined && !(file.part === 'test' && next.part === 'src')) queue.push(next);
     }
   }
@@ -84,7 +84,7 @@ function reachedFrom(file: SourceFile): string[] {
     .map((text) => posix.join(posix.dirname(file.path), text.replace(/\.js$/, '.ts')));
 }
 
-/** Compiled programs that package.json, a script or a document names, as the paths of their sources. */
+/** Returns the source paths of the compiled programs that a package.json or a script refers to. */
 function startedPrograms(texts: readonly TextFile[]): ReadonlySet<string> {
   const started = new Set<string>();
   for (const { path, text } of texts) {
@@ -102,7 +102,7 @@ interface Manifest {
   readonly devDependencies?: Readonly<Record<string, string>>;
 }
 
-/** What is imported is declared, what is declared is used, and every version is exact. */
+/** Checks that every import is declared, every declared dependency is used, and every version is exact. */
 export function manifestFaults(files: readonly SourceFile[], texts: readonly TextFile[]): Violation[] {
   const manifests = texts.filter(({ path }) => /^(packages\/[a-z]+\/)?package\.json$/.test(path));
   const top = manifests.find(({ path }) => path === 'package.json');
@@ -130,7 +130,7 @@ function undeclared(
   );
 }
 
-/** Tests may use the tools of the whole repository, and siblings that the table names. */
+/** Whether tests may import this package: a root dev dependency, or a sibling listed in `testOnlyEdges`. */
 function isForTests(name: string, file: SourceFile, shared: ReadonlySet<string>): boolean {
   return shared.has(name) || (testOnlyEdges.get(file.package) ?? []).includes(name.slice(scope.length));
 }
@@ -154,5 +154,5 @@ function at({ path }: TextFile, message: string): Violation {
   return { path, line: 1, message };
 }
 
-/** Where the tree is, for messages of a test that finds no files at all. */
+/** The repository root, for the error message when no files are found. */
 export const treeRoot = root;

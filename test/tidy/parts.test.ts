@@ -1,5 +1,5 @@
 /**
- * Tests of the rule about the parts of a package: one that sees nothing passes for ever.
+ * Tests the layering rule for the parts of a package. A rule that detected nothing would always pass.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

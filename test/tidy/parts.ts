@@ -1,6 +1,6 @@
 /**
- * The parts of a package, and which of them may import which (`partEdges`): one-way, so that a part can be read, tested and
- * changed without those that use it. A part is a folder of `src`, or a file at its top.
+ * Checks imports between the parts of a package against `partEdges`. Dependencies go one way, so that a part can be read,
+ * tested and changed independently of its users. A part is a folder or a top-level file in `src`.
  */
 import { posix } from 'node:path';
 import type { SourceFile, Violation } from './source-tree.ts';
@@ -17,17 +17,17 @@ interface PartImport {
   readonly to: string;
 }
 
-/** The package's index hands on what the others have: it may import them all, and none of them imports it. */
+/** A package's index re-exports the other parts. It may import any of them, and none may import it. */
 const index = 'index';
 
-/** Imports between parts that the package's row does not allow. Packages without a row are free. */
+/** Returns the imports between parts that the table does not allow. Packages that are not in the table are unrestricted. */
 export function forbiddenPartEdges(files: readonly SourceFile[], { edges, exceptions }: PartRules): Violation[] {
   return importsBetweenParts(files, edges)
     .filter((found) => !isAllowed(found, edges) && !exceptions.has(keyOf(found)))
     .map(({ file, line, from, to }) => ({ path: file.path, line, message: `${from} → ${to}: not an edge of ${file.package}` }));
 }
 
-/** What is wrong with the table itself: it only tells the truth when it names every part, and only goes one way. */
+/** Checks the table itself: it must list every part, have no cycles and have no unused exceptions. */
 export function partTableFaults(files: readonly SourceFile[], { edges, exceptions }: PartRules): string[] {
   const faults: string[] = [];
   for (const [name, parts] of edges) {
@@ -68,7 +68,10 @@ function targetOf(file: SourceFile, specifier: string): Pick<SourceFile, 'path'>
   return { path: posix.join(posix.dirname(file.path), specifier) };
 }
 
-/** `packages/log/src/segment/segment.ts` → `segment`; `packages/log/src/log-config.ts` → `log-config`. */
+/**
+ * Returns a file's part: `segment` for `packages/log/src/segment/segment.ts`, or `log-config` for
+ * `packages/log/src/log-config.ts`.
+ */
 function partOf({ path }: Pick<SourceFile, 'path'>): string {
   return (path.split('/')[3] ?? '').replace(/\.ts$/, '');
 }

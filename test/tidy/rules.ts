@@ -1,5 +1,5 @@
 /**
- * Rules about one file at a time. Each takes a file and returns what is wrong with it; tidy.test.ts runs them all.
+ * The per-file style rules. Each takes a file and returns its violations. tidy.test.ts runs them all.
  */
 import type { SourceFile, TextFile, Violation } from './source-tree.ts';
 import { violationsOf } from './source-tree.ts';
@@ -17,7 +17,7 @@ import {
   unfinishedPattern,
 } from './tables.ts';
 
-/** Callbacks that only hold other functions: they are as long as what they hold. */
+/** Functions whose callbacks only group other functions, and are therefore exempt from the length limit. */
 const holders: ReadonlySet<string> = new Set(['describe', 'suite']);
 
 export function longFunctions(file: SourceFile): Violation[] {
@@ -47,7 +47,7 @@ export function longLines(file: TextFile): Violation[] {
   });
 }
 
-/** A file says at its top what it is for. */
+/** Every file must start with a header comment of limited length. */
 export function missingHeader(file: SourceFile): Violation[] {
   const first = file.tokens[0];
   if (first === undefined) return [fault(file, 1, 'an empty file: remove it')];
@@ -71,12 +71,12 @@ export function bannedCode(file: SourceFile): Violation[] {
   });
 }
 
-/** `this.process.x` or `{ process: … }` is a name of our own, not the global one. */
+/** Whether the token is a property, as in `this.process.x`, rather than the global of the same name. */
 function isMember(file: SourceFile, index: number, words: readonly string[]): boolean {
   return words[0] !== '.' && ['.', '?.'].includes(file.code[index - 1]?.text ?? '');
 }
 
-/** Composition, not inheritance; errors are the exception. */
+/** Only error classes may use inheritance. Other classes use composition. */
 export function inheritance(file: SourceFile): Violation[] {
   return violationsOf(file, (token, index) => {
     if (token.text !== 'extends' || file.code[index - 2]?.text !== 'class') return null;
@@ -85,14 +85,14 @@ export function inheritance(file: SourceFile): Violation[] {
   });
 }
 
-/** Relative imports name the file that is there. */
+/** A relative import must use the source file's extension. */
 export function importEndings(file: SourceFile): Violation[] {
   return file.imports
     .filter(({ specifier }) => specifier.startsWith('.') && !/\.tsx?$/.test(specifier))
     .map(({ specifier, line }) => fault(file, line, `${specifier}: a relative import ends in .ts or .tsx`));
 }
 
-/** A test that is left out says so at run time and loudly; one that runs alone hides the others. */
+/** Forbids `only`, which hides the other tests, and `todo`. A test that cannot run must skip at run time with a reason. */
 export function lonelyTests(file: SourceFile): Violation[] {
   return violationsOf(file, (token, index) => {
     const isTest = ['test', 'it', 'suite', 'describe'].includes(token.text) && file.code[index + 1]?.text === '.';
@@ -122,7 +122,10 @@ export function machinePaths(file: TextFile): Violation[] {
   });
 }
 
-/** Playwright's names also fit longer ones, and the first page that shows two of them fails a test that passed for months. */
+/**
+ * Requires exact names in `getByRole`. Playwright matches substrings by default, so a new control with a longer name can break
+ * an old test.
+ */
 export function looseNames(file: TextFile): Violation[] {
   return eachLine(file, (line) => {
     const name = /getByRole\([^)]*\{ name: ['`][^/}]*\}/.exec(line)?.[0];

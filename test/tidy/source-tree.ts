@@ -1,28 +1,28 @@
 /**
- * The files of this repository as the style tests see them: read once, tokenized once, with the package and the part
- * (src, test, bin) that each belongs to.
+ * Reads and tokenizes the repository's files once for the style tests, and determines each one's package and part (src, test or
+ * bin).
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { functionsOf, type FunctionShape } from './functions.ts';
 import { stringValue, tokenize, type Token } from './tokens.ts';
 
-/** Top of the tree: this file runs from dist/test/tidy. */
+/** The repository root. This file runs from dist/test/tidy. */
 export const root = fileURLToPath(new URL('../../../', import.meta.url));
 
 export interface TextFile {
-  /** From the top of the tree, with slashes. */
+  /** The path relative to the repository root, with forward slashes. */
   readonly path: string;
   readonly text: string;
 }
 
 export interface SourceFile extends TextFile {
-  /** Name of the package's directory; empty outside of packages/. */
+  /** The name of the package's directory, or an empty string outside packages/. */
   readonly package: string;
-  /** `src`, `test`, `bin`; outside of packages/ the top directory. */
+  /** `src`, `test` or `bin` within a package, and otherwise the top-level directory. */
   readonly part: string;
   readonly tokens: readonly Token[];
-  /** Tokens without comments. */
+  /** The tokens, excluding comments. */
   readonly code: readonly Token[];
   readonly functions: readonly FunctionShape[];
   readonly imports: readonly Import[];
@@ -69,7 +69,7 @@ export function sourceFileOf({ path, text }: TextFile): SourceFile {
   };
 }
 
-/** One violation for each token of the code that the callback names a fault of. */
+/** Returns a violation for each code token for which the callback returns a message. */
 export function violationsOf(file: SourceFile, faultOf: (token: Token, index: number) => string | null): Violation[] {
   return file.code.flatMap((token, index) => {
     const message = faultOf(token, index);
@@ -77,7 +77,7 @@ export function violationsOf(file: SourceFile, faultOf: (token: Token, index: nu
   });
 }
 
-/** Static and dynamic imports and re-exports. */
+/** Finds the static imports, dynamic imports and re-exports. */
 function importsOf(code: readonly Token[]): Import[] {
   const imports: Import[] = [];
   for (const [index, token] of code.entries()) {

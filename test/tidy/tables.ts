@@ -1,11 +1,11 @@
 /**
- * What the style tests hold the code to: limits, words, and who may import whom. A change of the architecture changes
- * a line here, with its reason in the commit.
+ * The data behind the style tests: limits, banned patterns and allowed dependencies. An architectural change edits this file,
+ * and explains why in its commit message.
  */
 
 export const limits = { functionLines: 70, fileLines: 600, parameters: 3, columns: 130, headerLines: 30 };
 
-/** Functions that may take more parameters, with the reason. */
+/** The functions that may exceed the parameter limit, each with the reason. */
 export const parameterExceptions: ReadonlyMap<string, string> = new Map([
   ['packages/protocol/src/crc32c.ts crc32c', 'called for every batch: an object would be garbage on the hottest path'],
   ['packages/protocol/src/compile.ts emit', 'writes code, one call for each field: its arguments read as the line they make'],
@@ -22,15 +22,15 @@ export const parameterExceptions: ReadonlyMap<string, string> = new Map([
   ['packages/metadata/src/image.ts #replayFencing', 'the same'],
 ]);
 
-/** Packages that are programs: the others are embedded, and leave the process alone. */
+/** The packages that are standalone programs. All others are libraries, and must not exit the process or handle signals. */
 export const commandPackages: ReadonlySet<string> = new Set(['cli', 'sim']);
 
-/** Packages without I/O: they see no clock, no timer, no randomness and no Node. */
+/** The packages without I/O. They may not use clocks, timers, randomness or Node APIs. */
 export const purePackages: ReadonlySet<string> = new Set([
   ...['base', 'protocol', 'raft', 'metadata', 'replication', 'share', 'schedule', 'schemas', 'coordinator'],
 ]);
 
-/** package → the siblings that its sources may import. */
+/** For each package, the sibling packages that its sources may import. */
 export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['base', []],
   ['protocol', ['base']],
@@ -61,8 +61,8 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /**
- * package → its parts, from the ground up → the parts that each may import. A part is a folder of `src`, or a file at its top;
- * `index.ts` imports them all. A package without a row here is free inside.
+ * For each package, its parts from the lowest layer up, and the parts that each may import. A part is a folder or a top-level
+ * file in `src`, and `index.ts` may import them all. Packages that are not listed are unrestricted.
  */
 export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[]>> = new Map([
   [
@@ -110,28 +110,28 @@ export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[
   ],
 ]);
 
-/** Each part may import all that stand before it. */
+/** Builds a layering in which each part may import all parts listed before it. */
 function layers(parts: readonly string[]): ReadonlyMap<string, readonly string[]> {
   return new Map(parts.map((part, i) => [part, parts.slice(0, i)]));
 }
 
 /**
- * Imports that `partEdges` forbids and that are there all the same: the importing file and the part → why. The list only ever
- * gets shorter; an entry that nothing needs any more fails a test.
+ * Tolerated violations of `partEdges`, keyed by the importing file and the imported part, with the reason. The list may only
+ * shrink, and an unused entry fails a test.
  */
 export const partExceptions: ReadonlyMap<string, string> = new Map();
 
-/** Doors of a package beside its top, with the reason. */
+/** The subpath exports that may be imported, each with the reason. */
 export const subpathExports: ReadonlyMap<string, string> = new Map([
   ['@jackdaw/broker/codecs', 'commands that read records need the codecs without the whole broker'],
   ['@jackdaw/client/security', 'the broker needs keys, certificates and SCRAM, and not the client'],
   ['@jackdaw/log/system-files', 'commands for development clusters and tests need these few functions without the whole log'],
 ]);
 
-/** Siblings that only the tests of a package import. */
+/** For each package, the sibling packages that only its tests may import. */
 export const testOnlyEdges: ReadonlyMap<string, readonly string[]> = new Map([['broker', ['testing']]]);
 
-/** npm package → the only workspace packages whose sources may import it. */
+/** For each third-party package, the workspace packages whose sources may import it. */
 export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['@grpc/grpc-js', ['broker']],
   ['@grpc/proto-loader', ['broker']],
@@ -152,21 +152,21 @@ export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['yaml', ['broker', 'cli']],
 ]);
 
-/** Sequences of tokens that no source file has, and what to write in their place. */
+/** Token sequences that are banned in all files, each with its replacement. */
 export const bannedEverywhere: readonly (readonly [string, string])[] = [
   ['new Buffer (', 'Buffer.alloc or Buffer.from'],
   ['. substr (', 'slice'],
   ['as any', 'the type, or unknown with a check'],
 ];
 
-/** The same, of packages that other programs embed: only the command may end its process. */
+/** Token sequences that are banned in libraries. Only a standalone program may control its process. */
 export const bannedInLibraries: readonly (readonly [string, string])[] = [
   ['JSON . parse ( JSON . stringify', 'structuredClone, or a function that copies what is meant'],
   ['process . exit (', 'an error that reaches whoever started this'],
   ['process . on (', 'a callback; signals belong to the command'],
 ];
 
-/** The same, of pure packages. */
+/** Token sequences that are banned in pure packages, each with its replacement. */
 export const bannedInPure: readonly (readonly [string, string])[] = [
   ['Date . now', 'the injected Clock'],
   ['new Date', 'the injected Clock; milliseconds are numbers'],
@@ -181,22 +181,22 @@ export const bannedInPure: readonly (readonly [string, string])[] = [
   ['new Promise', 'an effect; the driver waits'],
 ];
 
-/** Names of classes that a class may extend: only errors have parents here. */
+/** Matches the names of the classes that may be extended, which are only errors. */
 export const parentPattern = /Error$/;
 
-/** File names that say nothing about what is inside. */
+/** Matches generic file names that do not describe the contents. */
 export const emptyNamePattern = /(^|[-/])(utils?|helpers?|misc|common|stuff)\.[a-z]+$/;
 
-/** Words that stand for unfinished work: an issue's number belongs in their place. */
+/** Matches markers of unfinished work, which must be replaced by an issue number. */
 export const unfinishedPattern = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X', 'HA' + 'CK'].join('|')})\\b`);
 
-/** Directives that switch a check off. */
+/** Matches directives that suppress a type or lint check. */
 export const switchedOffPattern = new RegExp(`${'@ts-'}(ignore|nocheck|expect-error)|(oxlint|eslint|biome)-(disable|ignore)`);
 
-/** Places that exist on one machine only. */
+/** Matches paths that are specific to one machine. */
 export const machinePathPattern = new RegExp(['/wo' + 'rk/', '/ro' + 'ot/', '/ho' + 'me/[a-z]', '\\.lib' + 'rary\\b'].join('|'));
 
-/** Programs that are started by a person or a script, and doors of packages: no file beside them imports them. */
+/** The entry points: programs and package exports, which no other file needs to import. */
 export const programs: readonly RegExp[] = [
   /^packages\/[a-z]+\/src\/index\.ts$/,
   /^packages\/client\/src\/security\/exports\.ts$/,
@@ -205,7 +205,7 @@ export const programs: readonly RegExp[] = [
   /^packages\/sim\/src\/(main|batch\/worker-main|sweep\/main)\.ts$/,
   /^packages\/sim\/test\/batch\/fake-worker\.ts$/,
   /^packages\/broker\/src\/config\/docs-main\.ts$/,
-  // Their bundler knows who imports whom, also from .tsx files; test/console/bundle.test.ts looks for what it leaves out.
+  // The bundler resolves the console's imports, and test/console/bundle.test.ts checks for unused files.
   /^packages\/console\/pages\/.+\.tsx?$/,
   /^test\/install\/types\.ts$/,
   /^test\/peer\/golden\/main\.ts$/,

@@ -1,5 +1,5 @@
 /**
- * Tests of the style tests' own tokenizer and of what it finds functions in: a rule that sees nothing passes for ever.
+ * Tests the tokenizer, the function finder and the rules of the style tests. A rule that detected nothing would always pass.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,17 +1,17 @@
 /**
- * A small tokenizer of TypeScript for the style tests: knows strings, templates, comments and regular expressions, so
- * that a rule about code never reads text. It knows no grammar; functions.ts finds functions in what it gives.
+ * A small TypeScript tokenizer for the style tests. It recognizes strings, templates, comments and regular expressions, so that
+ * rules about code do not match text. It has no grammar; functions.ts finds functions in its output.
  */
 
 export type TokenKind = 'word' | 'number' | 'string' | 'template' | 'regex' | 'comment' | 'punctuator';
 
 export interface Token {
   readonly kind: TokenKind;
-  /** As written, quotes and comment marks included. Of a template, a literal part without its expressions. */
+  /** The source text, including quotes and comment markers. For a template, one literal part between its expressions. */
   readonly text: string;
-  /** Line of the first character, from 1. */
+  /** The 1-based line of the first character. */
   readonly line: number;
-  /** Line of the last character. */
+  /** The 1-based line of the last character. */
   readonly endLine: number;
 }
 
@@ -26,17 +26,17 @@ const patterns: readonly (readonly [TokenKind, RegExp])[] = [
 const regexPattern = /\/(?:[^/\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/[a-z]*/y;
 const templatePartPattern = /(?:[^`\\$]|\\[^]|\$(?!\{))*/y;
 const blankPattern = /\s+/y;
-/** After these words an expression begins, so that a slash begins a regular expression. */
+/** These keywords are followed by an expression, so a slash after them starts a regular expression. */
 const operatorWords: ReadonlySet<string> = new Set(
   'return typeof instanceof in of new delete void throw case do else yield await'.split(' '),
 );
 
-/** All tokens of `source` in order, comments too. */
+/** Returns all tokens of `source` in order, including comments. */
 export function tokenize(source: string): Token[] {
   return new Tokenizer(source).run();
 }
 
-/** The value of a string token without escapes: enough for module names. */
+/** Strips the quotes from a string token. Escapes are not processed, which is enough for module names. */
 export function stringValue(token: Token): string {
   return token.text.slice(1, -1);
 }
@@ -47,7 +47,7 @@ class Tokenizer {
   #position: number;
   #line = 1;
   #lastCode: Token | null = null;
-  /** One entry for each open template expression: how many braces are open inside it. */
+  /** A stack with the brace depth of each open template expression. */
   readonly #templates: number[] = [];
 
   constructor(source: string) {
@@ -88,7 +88,7 @@ class Tokenizer {
       if (kind === 'punctuator') this.#onBrace(text);
       return;
     }
-    // A quote that nothing closes, in a file that does not compile: go on behind it.
+    // Skip an unterminated quote, which can occur only in a file that does not compile.
     this.#push('punctuator', this.#source[this.#position] ?? '');
   }
 
@@ -104,7 +104,7 @@ class Tokenizer {
     this.#templatePart();
   }
 
-  /** The literal text up to the next expression or the end of the template. */
+  /** Consumes a template's literal text, up to the next expression or the closing backtick. */
   #templatePart(): void {
     const text = this.#match(templatePartPattern) ?? '';
     if (text !== '') this.#push('template', text);

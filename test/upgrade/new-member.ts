@@ -1,10 +1,10 @@
 /**
- * A consumer of the new protocol (KIP-848) joins a group, says what it is given, and leaves. `run.sh` tries it before and after
- * the levels of the cluster are raised.
+ * Joins a KIP-848 consumer group, prints the assignment and leaves. `run.sh` runs it before and after raising the cluster's
+ * feature levels.
  *
  *     node dist/test/upgrade/new-member.js GROUP TOPIC      prints the partitions, as in "0 1 2"
  *
- * JACKDAW_BOOTSTRAP_SERVER names the brokers. Exit code 1: it was refused, and the name of the error is printed.
+ * JACKDAW_BOOTSTRAP_SERVER names the brokers. If the join is rejected, it prints the error's name and exits with code 1.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apis, Cluster, KafkaError } from '@jackdaw/client';
@@ -25,7 +25,7 @@ try {
   await cluster.close();
 }
 
-/** It joins again and again: that changes nothing, and is answered with all that it has. */
+/** Rejoins until it has an assignment. Rejoining is harmless, and always returns the full assignment. */
 async function joinUntilAssigned(): Promise<readonly number[]> {
   const deadline = performance.now() + patienceMs;
   for (;;) {

@@ -1,5 +1,5 @@
 /**
- * One `jackdaw dev` cluster on a machine of the scenario, with a client of it in this process, and a look at its files.
+ * Manages a `jackdaw dev` cluster on the machine under test, with an in-process client and access to its files.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { jackdaw, type Machine } from './machine.ts';
 
 export const brokerIds = [1, 2, 3];
 
-/** Files go soon, and the cleaner looks again and again. */
+/** Settings that delete files quickly and run the log cleaner often. */
 const settings = [
   'log.segment.delete.delay.ms=200',
   'log.retention.check.interval.ms=300',
@@ -17,7 +17,7 @@ const settings = [
 ];
 const firstPort = 20_000;
 const lastPort = 31_000;
-/** Somebody else may take a port in the last moment. */
+/** Startup is retried, because another process may take a port first. */
 const maxTries = 5;
 
 export class DevCluster {
@@ -29,7 +29,7 @@ export class DevCluster {
     this.#machine = machine;
   }
 
-  /** A command of `jackdaw dev`, with its options. */
+  /** Runs a `jackdaw dev` subcommand on this cluster's directory. */
   dev(...words: string[]): Promise<string> {
     return jackdaw(this.#machine, ['dev', ...words, '--data-dir', `${this.#machine.there}/cluster`]);
   }
@@ -47,7 +47,7 @@ export class DevCluster {
     }
   }
 
-  /** Any other command, about this cluster. */
+  /** Runs any other `jackdaw` command against this cluster. */
   jackdaw(words: readonly string[], input?: string): Promise<string> {
     return jackdaw(this.#machine, [...words, '-b', this.#bootstrap], input);
   }
@@ -66,7 +66,7 @@ export class DevCluster {
     return brokerIds.map((_id, index) => `127.0.0.1:${this.#port + index}`).join(',');
   }
 
-  /** Names in a directory of the cluster; none when it is not there. */
+  /** Lists a directory under the cluster's data directory. Empty if it does not exist. */
   list(path = '.'): string[] {
     const directory = join(this.#machine.here, 'cluster', path);
     return existsSync(directory) ? readdirSync(directory) : [];

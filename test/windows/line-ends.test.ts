@@ -1,4 +1,4 @@
-/** What a clone gets that git makes under Windows, where it changes line ends unless it is told not to. */
+/** Tests the line endings of a clone made on Windows, where git converts them to CRLF by default. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -1,5 +1,5 @@
 /**
- * Where the scenario runs: on this machine with the rules of NTFS, or wherever a given command starts `jackdaw`.
+ * Describes where the Windows scenario runs: on this machine with emulated NTFS rules, or through a given command such as Wine.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,17 +9,17 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export interface Machine {
-  /** Program and words that those of `jackdaw` follow. */
+  /** The program and initial arguments that run `jackdaw`. */
   readonly command: readonly string[];
   readonly env: NodeJS.ProcessEnv;
-  /** Matches the lines that whatever runs Node there prints by itself. */
+  /** Matches output lines from the runtime, such as Wine, that should be ignored. */
   readonly noise?: RegExp;
-  /** An empty directory, as this process knows it and as commands on the machine do. */
+  /** An empty directory. `here` is its path for this process, and `there` its path on the machine under test. */
   readonly here: string;
   readonly there: string;
 }
 
-/** The names of people are in the paths of their files. */
+/** Emulates NTFS on Linux. The directory name has spaces and non-ASCII letters, as Windows user directories often do. */
 export function linuxWithRules(): Machine {
   const here = mkdtempSync(join(tmpdir(), 'jackdaw of Jürgen Müller '));
   const rules = new URL('ntfs-rules.js', import.meta.url).href;
@@ -28,11 +28,11 @@ export function linuxWithRules(): Machine {
   return { command: [process.execPath, program], env, here, there: here };
 }
 
-/** Resolves with what `jackdaw` prints; rejects with that when it fails. */
+/** Runs `jackdaw` and returns its output. Rejects with the output if it fails. */
 export async function jackdaw(machine: Machine, words: readonly string[], input = ''): Promise<string> {
   const withoutNoise = (text: string): string => (machine.noise === undefined ? text : text.replaceAll(machine.noise, ''));
   let { code, output } = await run(machine, words, input);
-  // `jackdaw` never fails without a word. Had it done something all the same, a second start would show that.
+  // `jackdaw` never fails silently, so Node must have failed to start. If the command did run, the retry would reveal that.
   if (code !== 0 && machine.noise !== undefined && withoutNoise(output) === '') {
     console.log(`note  Node did not start for "jackdaw ${words.join(' ')}", and is started once more\n${output}`);
     ({ code, output } = await run(machine, words, input));
@@ -43,7 +43,7 @@ export async function jackdaw(machine: Machine, words: readonly string[], input 
 
 async function run(machine: Machine, words: readonly string[], input: string): Promise<{ code: number | null; output: string }> {
   const [program = '', ...rest] = machine.command;
-  // Node under Wine cannot use pipes as its own input and output.
+  // Node under Wine cannot use pipes for its standard streams.
   const io = mkdtempSync(join(tmpdir(), 'jackdaw-io-'));
   const [inputFile, outputFile] = [join(io, 'in'), join(io, 'out')];
   writeFileSync(inputFile, input);

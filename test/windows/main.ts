@@ -1,8 +1,9 @@
 /**
- * A cluster for development as under Windows: `node dist/test/windows/main.js` runs it here, with the rules of NTFS.
+ * Tests a development cluster under Windows file semantics. `node dist/test/windows/main.js` runs it locally with emulated NTFS
+ * rules.
  *
- * `main.js HERE THERE COMMAND…` runs it where COMMAND starts `jackdaw`, with its files in an empty directory that this process
- * calls HERE and that command THERE: test/windows/wine.sh does so.
+ * `main.js HERE THERE COMMAND…` runs `jackdaw` through COMMAND, as test/windows/wine.sh does. The files go in an empty
+ * directory whose path is HERE for this process and THERE for the command.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
@@ -37,7 +38,10 @@ try {
   await cluster.dev('down').catch(() => undefined);
 }
 
-/** By what was tried. Without any, nothing has been shown. */
+/**
+ * Counts the operations that the NTFS emulation denied, by kind. Throws if no directory rename was denied, because the run then
+ * proves nothing.
+ */
 function refusals(): string {
   const counts = new Map<string, number>();
   for (const [, what = ''] of readFileSync(join(machine.here, 'refusals'), 'utf8').matchAll(/not permitted, ([a-z ]+) '/gi)) {

@@ -1,12 +1,13 @@
 /**
- * Makes Linux guard files as Windows does, and Node say that it runs there: `node --import …/dist/test/windows/ntfs-rules.js`.
+ * Emulates Windows file semantics on Linux, and makes Node report the win32 platform: `node --import
+ * …/dist/test/windows/ntfs-rules.js`.
  *
- * What the Win32 API refuses, and POSIX does not: to replace a file or to move a directory while a file is open there; to sync
- * what was opened for reading; signals other than to kill; two names that differ by case only. A file that is removed while it is
- * open keeps its name until it is closed. And behind whoever writes a file comes a virus scanner, which has it open for a
- * moment. Files that other processes have open are not known here, but for those that a process has to itself.
+ * Like Win32 and unlike POSIX, it denies replacing an open file, moving a directory that has an open file, syncing a read-only
+ * descriptor, signals that do not kill, and names that differ only in case. A file that is deleted while open keeps its name
+ * until it is closed. A simulated virus scanner briefly opens each file after it is written. Other processes' open files are
+ * not tracked, except for exclusive locks.
  *
- * NTFS_RULES_LOG names a file that gets a line for each refusal.
+ * If NTFS_RULES_LOG names a file, each denied operation is logged to it.
  */
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -20,20 +21,20 @@ type Callback = (error: Error | null, value?: unknown) => void;
 interface OpenFile {
   path: string;
   readonly isWritable: boolean;
-  /** Nobody else can open it, and it goes when it is closed. */
+  /** Whether the file is locked exclusively and is deleted on close. */
   readonly isHeld: boolean;
 }
 
-/** UV_FS_O_EXLOCK; what asks for it wants UV_FS_O_TEMPORARY as well. */
+/** The value of UV_FS_O_EXLOCK. Its callers also set UV_FS_O_TEMPORARY. */
 const exclusive = 0x1000_0000;
 const scannerMs = 20;
 const { O_RDWR, O_WRONLY } = fs.constants;
 
 const real = { ...fs };
 const open = new Map<number, OpenFile>();
-/** Until when the scanner has them. */
+/** The files that the simulated virus scanner has open, with the time at which it closes each. */
 const scanned = new Map<string, number>();
-/** Removed while they were open. */
+/** The files that were deleted while open. */
 const removed = new Set<string>();
 
 function refuse(code: string, call: string, path: string): never {
@@ -43,7 +44,7 @@ function refuse(code: string, call: string, path: string): never {
   throw error;
 }
 
-/** The name that is there, which may be written in other letters. */
+/** Resolves a path case-insensitively to the name that exists on disk. */
 function actual(path: unknown): string {
   const wanted = resolve(path instanceof URL ? fileURLToPath(path) : String(path));
   const parent = dirname(wanted);
@@ -80,7 +81,7 @@ function openSync(path: unknown, flags: number | string = 'r', mode?: fs.Mode): 
   return descriptor;
 }
 
-/** The lock ends when nobody has the descriptor any more, of those that have inherited it either. */
+/** Takes an exclusive lock, which is released when all copies of the descriptor are closed, including inherited ones. */
 function lock(descriptor: number): boolean {
   const stdio = ['ignore', 'ignore', 'ignore', descriptor] as const;
   return spawnSync('flock', ['--exclusive', '--nonblock', '3'], { stdio: [...stdio] }).status === 0;
@@ -129,7 +130,7 @@ function unlinkSync(path: unknown): void {
   else real.unlinkSync(at);
 }
 
-/** As Node 24 does it, up to 24.13. */
+/** Reproduces a bug in Node 24 up to 24.13: paths with non-ASCII characters are silently not removed. */
 function rmSync(path: unknown, options?: fs.RmOptions): void {
   const at = actual(path);
   if (/^[\0-\x7f]*$/.test(at)) real.rmSync(at, options);
@@ -143,7 +144,7 @@ function syncing(name: 'fsyncSync' | 'fdatasyncSync'): (descriptor: number) => v
   };
 }
 
-/** The call with a callback, of one without. */
+/** Wraps a synchronous function as one that takes a callback. */
 function later(call: Call): Call {
   return (...values) => {
     const callback = values.pop() as Callback;
@@ -160,7 +161,7 @@ function later(call: Call): Call {
   };
 }
 
-/** Syncs wait for the disk elsewhere than on the event loop. */
+/** Returns an asynchronous fsync that uses the real one where permitted, so that it does not block the event loop. */
 function syncingLater(name: 'fsync' | 'fdatasync'): (descriptor: number, callback: Callback) => void {
   return (descriptor, callback) => {
     if (open.get(descriptor)?.isWritable === false) later(syncing(`${name}Sync`) as Call)(descriptor, callback);
@@ -183,7 +184,7 @@ function kill(pid: number, signal: string | number = 'SIGTERM'): true {
 
 const killForReal = process.kill.bind(process);
 
-// Binaries are those of the system that this is: they are chosen before it claims to be another.
+// Load native binaries for the real platform before pretending to be Windows.
 process.env['npm_config_platform'] = process.platform;
 createRequire(import.meta.url)('@node-rs/crc32');
 Object.defineProperty(process, 'platform', { value: 'win32' });

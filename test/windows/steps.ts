@@ -1,6 +1,6 @@
 /**
- * What a cluster for development goes through: topics that roll, are compacted, cut, deleted while they are read and made again;
- * brokers that are killed, started and stopped. Each step waits for what it is to bring about.
+ * The steps of the Windows scenario. Topics are rolled, compacted, truncated, deleted while being read and recreated; brokers
+ * are killed, started and stopped. Each step waits for its own effect.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -23,12 +23,12 @@ export interface Step {
 }
 
 const limitMs = 60_000;
-/** Kafka allows no smaller segments. */
+/** The smallest segment size that Kafka allows. */
 const segmentBytes = 1 << 20;
 const recordBytes = 16_000;
-/** Of `state`, which is compacted. */
+/** The number of distinct keys in the compacted topic `state`. */
 const keys = 20;
-/** Fill more than two segments. */
+/** Enough records to fill more than two segments. */
 const records = 200;
 
 export const steps: readonly Step[] = [
@@ -129,7 +129,7 @@ async function removeAll(cluster: DevCluster): Promise<void> {
   assert.deepEqual(cluster.list(), []);
 }
 
-/** Writes to both topics; afterwards each key of `state` has the value of this round. */
+/** Produces to both topics. Afterwards, every key of `state` has this round's value. */
 async function fill(cluster: DevCluster, round: number): Promise<void> {
   const producer = new Producer(await cluster.client());
   const value = String(round).repeat(recordBytes);
@@ -151,7 +151,7 @@ async function expectState(cluster: DevCluster, round: number): Promise<void> {
   assert.deepEqual([...values.values()], Array(keys).fill(String(round)));
 }
 
-/** The first letter of the newest value of each key, and how many records there are. */
+/** Returns the first character of each key's latest value, and the total number of records. */
 async function readState(cluster: DevCluster): Promise<{ values: Map<string, string>; count: number }> {
   const client = await cluster.client();
   const [end] = await listOffsets(client, [{ topic: 'state', partition: 0, at: 'latest' }]);
@@ -191,7 +191,7 @@ async function whileRead(cluster: DevCluster, topics: readonly string[], work: (
   }
 }
 
-/** Read everything from the start on, again and again, so that files are open when something is to be done with them. */
+/** Repeatedly consumes the topics from the start, so that segment files are open when they are deleted or replaced. */
 class Readers {
   readonly #running: Promise<void>;
   #isStopped = false;
@@ -210,7 +210,7 @@ class Readers {
     while (!this.#isStopped) {
       const consumer = new Consumer(client, { autoOffsetReset: 'earliest', maxPartitionBytes: recordBytes });
       consumer.assign(topics.flatMap((topic) => [0, 1].map((partition) => ({ topic, partition, start: 'earliest' as const }))));
-      // A topic that is gone is no failure of its readers.
+      // Ignore poll errors, because the topic may have been deleted.
       for (let polls = 0; polls < 20 && !this.#isStopped; polls++) await consumer.poll(50).catch(() => sleep(50));
       await consumer.close();
     }

@@ -1,15 +1,15 @@
-/** What is printed of the differences, and whether they are the ones that are known. */
+/** Prints the differences between the clusters, and checks them against the list of known ones. */
 import type { Comparison, Found } from './comparison.ts';
 import { knownDifferences, type KnownDifference } from './known-differences.ts';
 
 export interface ReportOptions {
   readonly kafkaVersion: string;
-  /** Everything was asked: what is expected must have been met. */
+  /** Whether all requests were sent, in which case every expected difference must have occurred. */
   readonly isWhole: boolean;
   readonly expected?: readonly KnownDifference[];
 }
 
-/** Prints what nobody expects and what is expected in vain. Returns whether there was any. */
+/** Prints unexpected differences, and expected ones that did not occur. Returns whether there were any. */
 export function report(
   { found, answers }: Pick<Comparison, 'found' | 'answers'>,
   { kafkaVersion, isWhole, expected = knownDifferences }: ReportOptions,

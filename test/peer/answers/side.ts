@@ -1,10 +1,10 @@
 /**
- * One of the two clusters that are asked the same: its brokers by number, and what is called differently there.
+ * One of the two clusters being compared: connections to its brokers, and its cluster-specific ids.
  */
 import { ApiKey, apiDefinitions, encodeRequestFrame, zeroUuid, type MessageSchema } from '@jackdaw/protocol';
 import { RawConnection } from '../../hardening/raw-connection.ts';
 
-/** An id that no topic has. */
+/** A topic id that does not exist. */
 export const unknownId = 'unknownUnknownUnknownA';
 const chosenIds: ReadonlySet<string> = new Set([unknownId, zeroUuid, '']);
 
@@ -20,12 +20,12 @@ export interface Asked {
 export class Side {
   readonly title: string;
   readonly clusterId: string;
-  /** Of broker 1, 2 and so on. */
+  /** The brokers' ports, ordered by broker id starting at 1. */
   readonly ports: readonly number[];
   readonly logDirs: readonly string[];
-  /** Ids by name. */
+  /** Topic ids, keyed by topic name. */
   readonly topicIds = new Map<string, string>();
-  /** The broker that coordinates all groups, and the one for transactions. */
+  /** The broker that coordinates all groups. */
   coordinator = 1;
   transactionCoordinator = 1;
   readonly #connections = new Map<number, RawConnection>();
@@ -38,7 +38,7 @@ export class Side {
     this.logDirs = cluster.logDirs;
   }
 
-  /** The same cluster, as a client at another address has it. */
+  /** Returns a view of the same cluster whose connections come from another source address. */
   from(address: string): Side {
     const side = new Side(this.title, this);
     for (const [name, id] of this.topicIds) side.topicIds.set(name, id);
@@ -53,7 +53,7 @@ export class Side {
     this.#connections.clear();
   }
 
-  /** Whether an id means something: it is one of a topic, or was chosen by a question. */
+  /** Whether this is the id of a known topic, or one of the fixed ids that the test requests use. */
   knows(id: string): boolean {
     return chosenIds.has(id) || [...this.topicIds.values()].includes(id);
   }
@@ -64,25 +64,25 @@ export class Side {
     return id;
   }
 
-  /** The decoded answer of a broker, or that it has closed the connection or says nothing. */
+  /** Sends a request to a broker. Returns the decoded response, or a marker if the connection closes or times out. */
   async ask(brokerId: number, { request, version, body }: Asked): Promise<unknown> {
     const definition = apiDefinitions.get(request.key ?? -1);
     if (definition === undefined) throw new Error(`${request.name} is no request to a broker`);
     const connection = await this.#connectionTo(brokerId);
     const header = { apiKey: definition.key, apiVersion: version, correlationId: version, clientId: 'answers' };
     const { versions } = request;
-    // A version that nobody has yet is written like the newest.
+    // Encode an unsupported future version like the newest one.
     const schema = { ...request, versions: [versions[0], Math.max(versions[1], version)] as const };
     connection.send(...encodeRequestFrame({ schema, header, body }));
     const frame = await connection.nextFrame().catch(() => undefined);
     if (frame === undefined) {
-      // The end of this one is heard later: the next question must not find it.
+      // The close event comes later, so remove the connection now to keep the next request from using it.
       connection.close();
       this.#connections.delete(brokerId);
       return silent;
     }
     if (frame === null) return closed;
-    // ApiVersions in a version to come is answered in version 0, every other API with the end of the connection.
+    // ApiVersions responds to an unsupported version in version 0. All other APIs close the connection.
     const answered = definition.key === ApiKey.ApiVersions && version > versions[1] ? 0 : version;
     return connection.decode(frame, { response: definition.response, version: answered, correlationId: version });
   }

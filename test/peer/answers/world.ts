@@ -1,6 +1,6 @@
 /**
- * What both clusters hold before they are asked: topics with leaders in known places, records, a group with a member and one
- * without. All of it is made by requests, the same for both.
+ * Sets up the state that both clusters start with: topics with fixed leaders, records, a group with a member and one without.
+ * Both get the same requests.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -28,13 +28,13 @@ import {
 import type { Side } from './side.ts';
 
 export const producerId = 7_777;
-/** A share group. */
+/** The id of the share group. */
 export const queue = 'queue';
 export const firstTimestamp = 1_000_000_000_000;
 const patienceMs = 60_000;
 const groupResource = 32;
 
-/** Replicas of each partition; the first one leads. */
+/** The replica assignment of each topic's partitions. The first replica is the leader. */
 const topics: Readonly<Record<string, readonly (readonly number[])[]>> = {
   led: [
     [1, 2, 3],
@@ -77,7 +77,7 @@ export async function prepare(side: Side): Promise<void> {
   await startQueue(side);
 }
 
-/** Waits until broker 1 tells clients that a broker is gone. */
+/** Waits until broker 1 reports the given broker as offline and out of the ISR. */
 export async function whenGone(side: Side, brokerId: number): Promise<void> {
   await until(`broker ${brokerId} is gone`, async () => {
     const request = { version: 9, body: { topics: [{ name: 'led' }] } };
@@ -89,7 +89,7 @@ export async function whenGone(side: Side, brokerId: number): Promise<void> {
   });
 }
 
-/** Three records of an idempotent producer, of which the first has this number. */
+/** Returns an idempotent batch of three records that starts at this sequence number. */
 export function batch(baseSequence: number): Uint8Array {
   const records = [0, 1, 2].map((i) => {
     return { key: Buffer.from(`k${i}`), value: Buffer.from('value'), timestamp: firstTimestamp + 1_000 * (baseSequence + i) };
@@ -154,7 +154,7 @@ async function joinBusyGroup(side: Side): Promise<void> {
   await ask(side, syncGroupRequest, { version: 2, body, to: side.coordinator });
 }
 
-/** It is to have the records that are there. */
+/** Configures the share group to start at the earliest offset, so that it gets the existing records. */
 async function startQueue(side: Side): Promise<void> {
   const configs = [{ name: 'share.auto.offset.reset', configOperation: 0, value: 'earliest' }];
   const resources = [{ resourceType: groupResource, resourceName: queue, configs }];

@@ -1,8 +1,8 @@
 /**
- * Kafka's own assignors and ours give random groups the same partitions.
+ * Checks that Jackdaw's assignors and Kafka's produce the same assignments for random groups.
  *
- * Needs Java and the jars of Kafka, which test/clients/java fetches; ASSIGNOR_GROUPS and ASSIGNOR_SEED ask for more groups, and
- * for others.
+ * Needs Java and Kafka's jars, which test/clients/java downloads. ASSIGNOR_GROUPS sets the number of groups, and ASSIGNOR_SEED
+ * the random seed.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -55,7 +55,7 @@ function lineOf({ assignor, input }: Question): string {
   return JSON.stringify({ assignor, members, topics });
 }
 
-/** Kafka's `uniform` takes members in the order of a hash table, which is any; here it gets them in ours. */
+/** Orders members as Jackdaw does. Kafka's `uniform` assignor would otherwise iterate over them in arbitrary hash order. */
 function byIdentity(
   [oneId, one]: readonly [string, AssignorMember],
   [otherId, other]: readonly [string, AssignorMember],

@@ -1,6 +1,6 @@
 /**
- * Random consumer groups that live for a while: members come, leave, restart and change their subscriptions, topics grow and
- * go. Each step is a question to an assignor, and its answer is where the next step begins.
+ * Generates random consumer group histories, in which members join, leave, restart and change subscriptions, and topics grow or
+ * are deleted. Each step is an input to an assignor, and its result is the starting point of the next step.
  */
 import type { Prng } from '@jackdaw/base';
 import { assignors, type AssignorInput, type AssignorMember, type Partitions } from '@jackdaw/coordinator';
@@ -15,7 +15,7 @@ export interface Question {
 
 interface World {
   readonly random: Prng;
-  /** Partitions by topic id. */
+  /** The partition counts, keyed by topic id. */
   readonly topics: Map<string, number>;
   readonly members: Members;
   /** Whether all members subscribe to the same topics. */
@@ -24,7 +24,7 @@ interface World {
 
 const racks = ['r0', 'r1', 'r2'];
 
-/** The life of one group: some ten questions. */
+/** Generates the history of one group, as up to ten assignor inputs. */
 export function lifeOfGroup(random: Prng): Question[] {
   const isHomogeneous = random.float() < 0.5;
   const assignor = pick(random, ['uniform', 'uniform', 'range']);
@@ -47,8 +47,8 @@ export function lifeOfGroup(random: Prng): Question[] {
 }
 
 /**
- * Kafka goes over the topics of a group with one subscription in the order of a hash table. With the small ids of homogeneous
- * groups that is the order of the ids, as here; with random ones it is any.
+ * Whether Kafka's result is predictable. If all members have the same subscription, Kafka iterates over the topics in hash
+ * order. That matches Jackdaw's id order for the small ids of homogeneous groups, but not for random ids.
  */
 function isDeterministic({ isHomogeneous, members }: World, assignor: string): boolean {
   const subscriptions = new Set(Array.from(members.values(), ({ topicIds }) => [...topicIds].toSorted().join()));
@@ -71,7 +71,7 @@ function change(world: World): void {
   else if (kind === 2 && members.size > 1) members.delete(memberId);
   else if (kind === 3) grow(world);
   else if (kind === 4) {
-    // A restart: the same member, or what it was, under a new id.
+    // Simulate a restart under a new member id. Only a static member keeps its assignment.
     members.delete(memberId);
     members.set(newMemberId(random), member.instanceId === null ? { ...member, assignment: new Map() } : member);
   } else {
@@ -113,7 +113,7 @@ function pick<T>(random: Prng, values: readonly T[]): T {
   return values[random.below(values.length)] as T;
 }
 
-/** Topic ids and partitions in ascending order, without what is empty. */
+/** Returns the non-empty entries of an assignment, sorted by topic id and partition. */
 export function sorted(assignment: Partitions): [string, number[]][] {
   return [...assignment]
     .filter(([, partitions]) => partitions.size > 0)

@@ -1,10 +1,10 @@
 /**
- * Adds to packages/protocol/test/testdata/golden-messages.json what is missing there: each message that has a table, in its
- * oldest, first flexible and newest version, as Kafka's own classes write it.
+ * Adds the missing messages to packages/protocol/test/testdata/golden-messages.json. Each is encoded by Kafka's own classes in
+ * its oldest, first flexible and newest version.
  *
- *   node dist/test/peer/golden/main.js        after a new table; needs a JDK 17 and Maven
+ *   node dist/test/peer/golden/main.js        after adding a message schema; needs JDK 17 and Maven
  *
- * Values that Kafka prints are compared with those that the table reads before a line is added.
+ * Before a line is added, the values that Kafka prints are compared with those that Jackdaw decodes.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -20,7 +20,7 @@ interface Written {
   readonly json: unknown;
 }
 
-/** Keys from here on are Jackdaw's own: Kafka has no such messages. */
+/** API keys from this value upward are Jackdaw-specific, so Kafka cannot encode them. */
 const firstOwnKey = 20_000;
 const path = `${root}packages/protocol/test/testdata/golden-messages.json`;
 const source = `${root}test/peer/golden/GoldenMessages.java`;
@@ -71,7 +71,7 @@ function goldenLine({ name, version, hex, json }: Written): string {
   return JSON.stringify({ name, version, hex, body });
 }
 
-/** A body as JSON carries it: bytes become text. */
+/** Converts a body to JSON-compatible values, with bytes as base64 strings. */
 function printable(body: unknown): unknown {
   const text = JSON.stringify(body, (_, value: unknown) =>
     value instanceof Uint8Array ? `base64:${Buffer.from(value).toString('base64')}` : value,
@@ -79,7 +79,7 @@ function printable(body: unknown): unknown {
   return JSON.parse(text);
 }
 
-/** Kafka leaves out what is as it is by default. */
+/** Compares the fields that Kafka printed. It omits those that have default values. */
 function expectSame(kafka: unknown, ours: unknown, where: string): void {
   if (typeof kafka !== 'object' || kafka === null) {
     const isBytes = typeof ours === 'string' && ours.startsWith('base64:');

@@ -1,6 +1,6 @@
 /**
- * Whether the copy has what the source has: as clients fetch it, and as Kafka's dump-log reads it from the files of both.
- * Each comparison returns the differences.
+ * Compares mirrored topics with their source, both as clients fetch them and as Kafka's dump-log reads their files. Each
+ * comparison returns a list of differences.
  */
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -15,10 +15,10 @@ export interface TextRecord {
   readonly value: string | null;
 }
 
-/** One argument of a program has at most 128 KiB. */
+/** Keeps the file list below the limit of 128 KiB for a single command-line argument. */
 const maxFilesAtOnce = 1_000;
 
-/** Every batch of the source, at its offset and with its bytes. Only the markers that end the copy are here besides. */
+/** Checks that every source batch exists in the mirror with the same offset and bytes. Only control batches may be extra. */
 export async function compareBatches({ from, to }: Stage, topic: string): Promise<string[]> {
   const problems: string[] = [];
   const { partitions } = await from.topic(topic, { isFresh: true });
@@ -38,7 +38,10 @@ export async function compareBatches({ from, to }: Stage, topic: string): Promis
   return batches === 0 ? [`${topic} is empty at the source`] : problems;
 }
 
-/** Each side compacts for itself: offset and value of the newest record of each key are the same. */
+/**
+ * Compares the offset and value of each key's latest record. Other records may differ, because each side compacts
+ * independently.
+ */
 export async function compareNewest({ from, to }: Stage, topic: string): Promise<string[]> {
   const newestOf = async (cluster: Cluster): Promise<Map<string, string>> => {
     const newest = new Map<string, string>();
@@ -67,7 +70,7 @@ export async function compareOffsets({ from, to }: Stage, group: string): Promis
   ];
 }
 
-/** The lines that dump-log prints of the leaders' segments, without the leader's epoch and the place in the file. */
+/** Compares dump-log's output for the leaders' segments, ignoring leader epochs and file positions. */
 export async function compareDumps(stage: Stage, topics: readonly string[]): Promise<string[]> {
   const ownDirectories = stage.jackdaw.brokers.map(({ dataDir }) => dataDir);
   const [there, here] = await Promise.all([
@@ -81,7 +84,7 @@ export async function compareDumps(stage: Stage, topics: readonly string[]): Pro
   return [...missing.map((line) => `dump-log, only there: ${line}`), ...extra.map((line) => `dump-log, only here: ${line}`)];
 }
 
-/** The committed records of partition 0. */
+/** Reads the committed records of partition 0. */
 export async function recordsOf(cluster: Cluster, topic: string): Promise<TextRecord[]> {
   const [end] = await listOffsets(cluster, [{ topic, partition: 0, at: 'latest' }]);
   const consumer = new Consumer(cluster, { isolationLevel: 'read_committed' });

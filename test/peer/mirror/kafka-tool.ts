@@ -1,5 +1,5 @@
 /**
- * One of Kafka's own tools as a process, whose lines are read as they come.
+ * Runs one of Kafka's tools as a child process and streams its output lines.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,16 +14,16 @@ export interface ToolCall {
 }
 
 export interface RunningTool {
-  /** Rejects when the tool fails. */
+  /** Resolves when the tool exits, and rejects if it fails. */
   readonly ended: Promise<void>;
-  /** With SIGTERM, as an operator does. */
+  /** Stops the tool with SIGTERM. */
   readonly stop: () => Promise<void>;
 }
 
 const keptErrorCharacters = 1_500;
 
 export function startTool({ running }: Stage, { className, args, onLine }: ToolCall): RunningTool {
-  // Nobody measures it: it starts sooner without the second compiler.
+  // The tool is not benchmarked, and it starts faster without the C2 compiler.
   const child = spawn('java', ['-XX:TieredStopAtLevel=1', ...javaArguments('tool', className, args)], { stdio: 'pipe' });
   let errors = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (errors = (errors + text).slice(-keptErrorCharacters)));

@@ -1,12 +1,12 @@
 /**
- * Moves from a running Apache Kafka to Jackdaw with the commands of docs/coming-from-kafka.md, as they stand there. A mirror
- * copies while producers, transactions and a consumer are at work and a broker of each cluster is stopped. Then the programs
- * stop, the mirror is promoted, and they go on at the new address. All batches of the source must be here at their offsets, byte
- * by byte but for the leader's epoch. Exit codes: 0 all is there, 1 it is not, 77 skipped, with a line that says why.
+ * Migrates from a running Apache Kafka to Jackdaw with the exact commands from docs/coming-from-kafka.md. A mirror replicates
+ * while producers, transactions and a consumer are active, and one broker of each cluster is stopped. Then the clients stop,
+ * the mirror is promoted, and they resume on Jackdaw. Every source batch must be present at its offset, byte for byte except
+ * for the leader epoch. Exits with 0 on success, with 1 on failure and with 77 if skipped.
  *
  *     node dist/test/peer/mirror/main.js [--kafka 3.9.1] [--partitions 1000] [--kill] [--compacted] [--recreated] [--unclean]
  *
- * The newest Kafka has three brokers, an older one has one. The other options add what troubles.ts describes.
+ * The newest Kafka runs with three brokers, and older versions with one. The remaining options add the faults in troubles.ts.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -48,7 +48,7 @@ if (!/^[1-9]\d*$/.test(values.partitions)) throw new RangeError(`--partitions ${
 const hasKills = values.kill || values.unclean;
 if (hasKills && version !== kafkaVersion)
   throw new RangeError(`--kill and --unclean need the three brokers of Kafka ${kafkaVersion}`);
-/** KRaft keeps users from 3.5 on, and brokers list their transactions from 3.0 on. */
+/** KRaft supports SCRAM users since Kafka 3.5, and ListTransactions exists since 3.0. */
 const [hasUsers, hasCopier] = [isAtLeast(version, 3, 5), isAtLeast(version, 3, 0)];
 const workMs = Number(process.env['MIRROR_WORK_MS'] ?? 20_000);
 

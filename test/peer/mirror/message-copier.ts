@@ -1,6 +1,6 @@
 /**
- * Kafka's TransactionalMessageCopier, moved in the middle of its work. It copies numbered records from one topic to another, and
- * commits its position in the same transactions, of which it aborts some. No number may be missing, or come twice.
+ * Migrates Kafka's TransactionalMessageCopier while it is running. It copies numbered records between two topics and commits
+ * its offsets in the same transactions, some of which it aborts. No number may be lost or duplicated.
  */
 import { fetchOffsets, listTransactions, Producer } from '@jackdaw/client';
 import { recordsOf } from './compare.ts';
@@ -10,9 +10,9 @@ import { createAtSource, until, type Stage } from './stage.ts';
 export const copierGroup = 'copier';
 export const copierTopics = ['numbers', 'copied-numbers'] as const;
 const [input, output] = copierTopics;
-/** More than it copies before the move, a few at a time. */
+/** The number of input records. It is more than the copier can process before the migration. */
 const records = 60_000;
-/** It copies at least so many at the new address. */
+/** The minimum number of records to copy after the migration. */
 const recordsAfter = 1_000;
 
 export async function writeNumbers(stage: Stage): Promise<void> {
@@ -31,17 +31,17 @@ export async function whenCopying({ from }: Stage, copier: RunningTool): Promise
   await Promise.race([copier.ended, until('a transaction of the copier', hasCommitted)]);
 }
 
-/** Resolves when Kafka has written the markers of a commit that it has accepted. */
+/** Stops the copier, and waits until Kafka has written the markers of all completed transactions. */
 export async function stopCopier({ from }: Stage, copier: RunningTool): Promise<void> {
   await copier.stop();
   await until('the markers', async () => (await listTransactions(from)).every(({ state }) => !state.startsWith('Prepare')));
 }
 
-/** Starts it at the new address, and returns what is wrong once it is done. */
+/** Restarts the copier against Jackdaw, waits for it to finish, and returns any problems in its output. */
 export async function finishCopying(stage: Stage): Promise<string[]> {
   const before = (await recordsOf(stage.to, output)).length;
   await copy(stage, stage.jackdawAddress, ['--transaction-size', '200', '--max-messages', `${recordsAfter}`]).ended;
-  // The marker of the last transaction follows its commit.
+  // The last transaction's marker is written after its commit returns.
   await until('the last number', async () => (await recordsOf(stage.to, output)).length >= before + recordsAfter);
   const values = (await recordsOf(stage.to, output)).map(({ value }) => value);
   console.log(`TransactionalMessageCopier: ${before} records at Kafka, ${values.length - before} more here`);
@@ -53,7 +53,8 @@ export async function finishCopying(stage: Stage): Promise<string[]> {
 function copy(stage: Stage, address: string, more: readonly string[]): RunningTool {
   const topics = ['--input-topic', input, '--input-partition', '0', '--output-topic', output];
   const names = ['--transactional-id', 'copier', '--consumer-group', copierGroup];
-  // It is stopped within a transaction, as a rule. That stays open at the source, and the promotion has to abort it here.
+  // The copier is usually stopped mid-transaction. A long timeout keeps that open at the source, so the promotion must abort
+  // it.
   const timeout = ['--transaction-timeout', '900000'];
   const args = ['--broker-list', address, ...topics, ...names, ...timeout, ...more];
   return startTool(stage, { className: 'org.apache.kafka.tools.TransactionalMessageCopier', args });

@@ -1,5 +1,5 @@
 /**
- * One broker of an older Apache Kafka, as a source to move from. Before 3.3 its metadata is in ZooKeeper.
+ * Runs a single broker of an older Apache Kafka as a migration source. Versions before 3.3 use ZooKeeper.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,7 +11,7 @@ import { whenListening, type KafkaBrokers, type RunningSide } from '../answers/c
 import { installJava, kafkaLibraries } from '../java.ts';
 import { clusterId, kafkaProperties } from '../kafka-node.ts';
 
-/** Nobody measures this broker: it starts in half the time without the second compiler. */
+/** This broker is not benchmarked, and disabling the C2 compiler halves its startup time. */
 const flags = ['-Xmx512M', '-XX:TieredStopAtLevel=1', '-Dzookeeper.admin.enableServer=false'];
 const settings = [
   'auto.create.topics.enable=false',
@@ -23,7 +23,7 @@ const settings = [
   'transaction.state.log.min.isr=1',
 ];
 
-/** Whoever stops what is in `running` stops this one too. It is the only broker: it is never stopped before. */
+/** Starts the broker and adds it to `running` for cleanup. As the only broker, it is never stopped during the test. */
 export async function startOlderKafka(
   running: RunningSide[],
   version: string,

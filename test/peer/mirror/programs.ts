@@ -1,11 +1,12 @@
 /**
- * What is at work on the source until the move: a producer, transactions of which some are aborted, and a group that reads both.
+ * The clients that run on the source until the migration: a plain producer, a transactional one that aborts some transactions,
+ * and a consumer group that reads both.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GroupConsumer, Producer, TransactionalProducer, type Cluster } from '@jackdaw/client';
 
 export const group = 'billing';
-/** They take turns. */
+/** The compression codecs, which are used in rotation. */
 const compressions = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 
 export class Programs {

@@ -1,6 +1,6 @@
 /**
- * The two clusters of a move, with a client for each, and the operator who types commands. Jackdaw's brokers are processes, so
- * that they can be killed.
+ * Sets up the two clusters of a migration with a client for each, and runs the operator's commands. Jackdaw's brokers are
+ * separate processes, so that they can be killed.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,26 +22,26 @@ export interface Stage {
   readonly jackdaw: FaultCluster;
   readonly kafkaAddress: string;
   readonly jackdawAddress: string;
-  /** Of a listener of Jackdaw at which clients log in. */
+  /** The address of a Jackdaw listener that requires SASL. */
   readonly loginAddress: string;
   readonly from: Cluster;
   readonly to: Cluster;
-  /** Of topics at the source. */
+  /** The replication factor for topics at the source. */
   readonly replicationFactor: number;
-  /** Where the operator types; it has `kafka.properties`. */
+  /** The working directory for commands, which contains `kafka.properties`. */
   readonly directory: string;
-  /** What is to be stopped at the end. */
+  /** Everything that must be stopped at the end. */
   readonly running: RunningSide[];
 }
 
 export interface StageOptions {
   readonly version: string;
-  /** Brokers of the source will be killed, and must be missed soon. */
+  /** Whether source brokers will be killed, which needs a shorter session timeout. */
   readonly hasKills: boolean;
 }
 
 const program = fileURLToPath(new URL('../../../../packages/cli/bin/jackdaw.js', import.meta.url));
-/** Only what has gone wrong takes so long, also on a busy machine. */
+/** A timeout that only a failure can reach, even on a busy machine. */
 const patienceMs = 300_000;
 const ofSource = { 'log.cleaner.backoff.ms': '500', 'metadata.log.max.snapshot.interval.ms': '5000' };
 
@@ -54,7 +54,7 @@ export async function setStage(running: RunningSide[], { version, hasKills }: St
       : await startOlderKafka(running, version, ofSource);
   const loginPorts = await freePorts(3);
   const jackdaw = await FaultCluster.start({
-    // A copy has as many replicas as its source, or more where that is the default.
+    // A mirrored topic gets its source's replication factor, or the default one if that is higher.
     settings: ['default.replication.factor=3', 'offsets.topic.num.partitions=1', 'transaction.state.log.num.partitions=1'],
     launch: ({ nodeId }, command) => {
       const login = `SASL_PLAINTEXT://127.0.0.1:${loginPorts[nodeId - 1]}`;
@@ -86,7 +86,7 @@ export function stopWith(running: RunningSide[], stop: () => Promise<void>): voi
   running.push({ stop, stopBroker: async () => undefined });
 }
 
-/** Runs a command line that begins with `jackdaw`, shows what it prints, and returns that. Throws when it fails. */
+/** Runs a `jackdaw` command line, and echoes and returns its output. Throws if it fails. */
 export async function type({ directory, jackdawAddress }: Stage, line: string): Promise<string> {
   console.log(`$ ${line}`);
   const child = spawn(process.execPath, [program, ...line.split(' ').slice(1)], {
@@ -111,6 +111,6 @@ export async function until(what: string, isTrue: () => Promise<boolean>): Promi
 
 export async function createAtSource({ from, replicationFactor }: Stage, topic: NewTopic): Promise<void> {
   const [created] = await createTopics(from, [topic.assignments === undefined ? { replicationFactor, ...topic } : topic]);
-  // On a busy machine the client asks twice.
+  // On a busy machine, the client may retry a request that has already succeeded.
   if (created?.error !== undefined && created.error.codeName !== 'TOPIC_ALREADY_EXISTS') throw created.error;
 }

@@ -1,6 +1,6 @@
 /**
- * What can happen to a source while it is copied, each with what the manual tells the operator to do then
- * (docs/coming-from-kafka.md, "When something goes wrong"). Each throws when the mirror does not behave as that page says.
+ * Faults at the source during mirroring, each followed by the recovery steps from docs/coming-from-kafka.md ("When something
+ * goes wrong"). Each throws if the mirror does not behave as documented.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,7 +16,10 @@ import {
 import { recordsOf } from './compare.ts';
 import { createAtSource, type, until, type Stage } from './stage.ts';
 
-/** Before the mirror begins: a log with gaps, where Kafka's cleaner has removed records, tombstones and aborted transactions. */
+/**
+ * Prepares a log with offset gaps before mirroring starts, by having Kafka compact away records, tombstones and aborted
+ * transactions.
+ */
 export async function compactAtSource(stage: Stage, topic: string): Promise<void> {
   const { from } = stage;
   const eager = { 'segment.ms': '200', 'min.cleanable.dirty.ratio': '0.01', 'delete.retention.ms': '1000' };
@@ -31,7 +34,7 @@ export async function compactAtSource(stage: Stage, topic: string): Promise<void
     const changes = Array.from({ length: 20 }, (_, i) => ({ key: `${i}`, value: round > 20 && i < 5 ? null : `${round}` }));
     await write([...changes, { key: `once-${round}`, value: 'stays' }], round % 3 !== 1);
   }
-  // Only a record closes the segment before it.
+  // A segment is rolled, and so becomes cleanable, only when another record is written.
   await until(`the compaction of ${topic}`, async () => {
     await write([{ key: 'last', value: 'written' }]);
     await sleep(200);
@@ -41,7 +44,7 @@ export async function compactAtSource(stage: Stage, topic: string): Promise<void
   console.log(`${topic}: Kafka has left ${(await recordsOf(from, topic)).length} records in ${await endOf(from, topic)} offsets`);
 }
 
-/** The topic is deleted at the source, and another one gets its name and more records than it had. */
+/** Deletes the topic at the source, and recreates it with more records than it had. */
 export async function createAgain(stage: Stage, topic: string): Promise<void> {
   const { from } = stage;
   await createAtSource(stage, { name: topic, partitions: 1 });
@@ -54,7 +57,7 @@ export async function createAgain(stage: Stage, topic: string): Promise<void> {
   await expectStopAndCopyAgain(stage, topic, { problem: /created another one|another batch/, copied: 10 });
 }
 
-/** The only replica in sync is killed, and one that lacks copied records becomes the leader and writes others. */
+/** Kills the only in-sync replica, so that a replica without the mirrored records becomes leader and writes different ones. */
 export async function electUncleanly(stage: Stage, topic: string): Promise<void> {
   const { from, kafka } = stage;
   const configs = { 'unclean.leader.election.enable': 'true', 'min.insync.replicas': '1' };
@@ -78,7 +81,7 @@ export async function electUncleanly(stage: Stage, topic: string): Promise<void>
   await whenInSync(from);
 }
 
-/** One broker of each cluster gets SIGKILL, and is started again. */
+/** Kills one broker of each cluster with SIGKILL and restarts it. */
 export async function killOnBothSides({ kafka, jackdaw, from, to }: Stage, brokerId: number): Promise<void> {
   await Promise.all([kafka.killBroker(brokerId), jackdaw.kill(brokerId)]);
   console.log(`broker ${brokerId} of both clusters is killed`);

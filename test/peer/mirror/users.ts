@@ -1,5 +1,5 @@
 /**
- * Users that are made at Kafka log in here with the same passwords, once they are imported from Kafka's own metadata files.
+ * Checks that SCRAM users imported from Kafka's metadata files can authenticate to Jackdaw with the same passwords.
  */
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,11 +9,11 @@ import { type, until, type Stage } from './stage.ts';
 
 const metadata = '__cluster_metadata-0';
 
-/** Early, so that a snapshot has them. Kafka's own tool hashes the password of alice. */
+/** Creates the users early, so that they are in a metadata snapshot. Kafka's own tool hashes alice's password. */
 export async function makeUsers(stage: Stage): Promise<void> {
   const user = ['--entity-type', 'users', '--entity-name', 'alice', '--add-config', 'SCRAM-SHA-512=[password=hers]'];
   const args = ['--bootstrap-server', stage.kafkaAddress, '--alter', ...user];
-  // The tool gives up after a minute, which a busy machine may need.
+  // Retry, because the tool times out after a minute, which may be too short on a busy machine.
   await until('the user alice', () =>
     startTool(stage, { className: 'org.apache.kafka.tools.ConfigCommand', args }).ended.then(() => true),
   );
@@ -22,7 +22,7 @@ export async function makeUsers(stage: Stage): Promise<void> {
   }
 }
 
-/** `commands` are those of the manual. Returns what is wrong. */
+/** Imports the users with the manual's `commands`, and returns any problems. */
 export async function moveUsers(stage: Stage, commands: readonly string[]): Promise<string[]> {
   const { from, kafka, directory } = stage;
   const original = join(kafka.logDirs[0] ?? '', metadata);
@@ -33,7 +33,7 @@ export async function moveUsers(stage: Stage, commands: readonly string[]): Prom
   const names = await type(stage, `jackdaw user import ${newestSnapshot()} --dry-run -o name`);
   if (names !== 'alice\nbob\ngone\n') problems.push(`the users of the snapshot are: ${names}`);
 
-  // The log behind the snapshot has these changes.
+  // These changes are only in the log after the snapshot.
   await setPassword(from, 'bob', { password: 'his', mechanisms: scramMechanismNames, iterations: 8_192 });
   for (const user of await listUsers(from, ['gone'])) await deleteUser(from, user);
   await until('the changes at node 1', async () => {

@@ -1,4 +1,7 @@
-/** Groups: one with a member, one that only stores offsets, and unknown ones; at the coordinator and elsewhere. */
+/**
+ * Test requests for groups: one with a member, one with only committed offsets, and unknown ones. They go to both the
+ * coordinator and other brokers.
+ */
 import {
   consumerGroupDescribeRequest,
   consumerGroupHeartbeatRequest,
@@ -62,7 +65,7 @@ const stored = (groupId: string, isAll = false) => {
   };
 };
 
-/** Of a member that joins a group of its own. */
+/** The heartbeat of a member that joins a new KIP-848 group. */
 const beat = (fields: object = {}) => ({
   groupId: 'assigned',
   memberId: 'one',

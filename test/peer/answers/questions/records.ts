@@ -1,4 +1,7 @@
-/** Produce, Fetch and what finds offsets: at a leader, at a follower, where no replica is, and with values that cannot be. */
+/**
+ * Test requests for Produce, Fetch and offset lookups. They go to a leader, a follower and a broker without a replica, and
+ * include invalid values.
+ */
 import { nodeCodecs } from '@jackdaw/broker';
 import {
   codecZstd,

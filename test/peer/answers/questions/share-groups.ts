@@ -1,6 +1,6 @@
 /**
- * Share groups (KIP-932), in the order in which a queue lives: workers join, take records, say what became of them, and leave;
- * offsets are looked at, moved and deleted. The next question finds what the one before has left, in both clusters.
+ * Test requests for share groups (KIP-932), following a queue's lifecycle. Members join, fetch and acknowledge records, and
+ * leave; then offsets are described, altered and deleted. Each request depends on the state that the previous one left.
  */
 import {
   alterShareGroupOffsetsRequest,
@@ -36,7 +36,7 @@ function beat(label: string, fields: Partial<ShareGroupHeartbeatRequestDraft>, o
 const untilAssigned: QuestionOptions = {
   ...atCoordinator,
   until: (answer) => ((answer as Body<typeof shareGroupHeartbeatResponse>).assignment?.topicPartitions.length ?? 0) > 0,
-  // Kafka gives the group another epoch for each partition whose state begins.
+  // Kafka bumps the group epoch for each partition whose state it initializes.
   without: ['memberEpoch'],
 };
 const described = (label: string, ...groupIds: string[]): Question =>
@@ -87,7 +87,7 @@ const untilAcquired: QuestionOptions = {
   },
 };
 
-/** Epoch 0 opens a session. */
+/** Builds a ShareFetch request. The default session epoch of 0 opens a new session. */
 function fetch(label: string, fields: Partial<ShareFetchRequestDraft> & Place, options = newest): Question {
   const { topic, partition, words, ...rest } = fields;
   const limits = { maxWaitMs: 200, minBytes: 1, maxBytes: 1 << 20, maxRecords: 2, batchSize: 2, shareAcquireMode: 1 };
@@ -183,7 +183,7 @@ const deleted = (label: string, groupId: string, ...names: string[]): Question =
 
 const offsetQuestions = [
   offsetsOf('some', queue, { led: [0] }),
-  // Of a partition that a topic does not have, Kafka asks its share coordinator for half a minute.
+  // An unknown partition of an existing topic is not tested, because Kafka retries its share coordinator for half a minute.
   offsetsOf('unknown topic', queue, { nosuch: [0] }),
   offsetsOf('a topic that it does not read', queue, { stamped: [0] }),
   offsetsOf('of an unknown group', 'nosuch', null),

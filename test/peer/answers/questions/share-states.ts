@@ -1,6 +1,6 @@
 /**
- * What share coordinators are told by other brokers, as far as every broker answers it alike: requests about nothing, and without
- * a group. What they answer otherwise stands in the tests of `coordinator/test/share-state`.
+ * Test requests for the share coordinator's APIs. They cover only the cases that every broker handles alike: no topics, and no
+ * group id. The other cases are tested in `coordinator/test/share-state`.
  */
 import {
   deleteShareGroupStateRequest,

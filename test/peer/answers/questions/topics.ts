@@ -1,4 +1,4 @@
-/** Metadata and the administration of topics; nothing is changed. */
+/** Test requests for metadata and topic administration. None of them changes the cluster. */
 import {
   alterPartitionReassignmentsRequest,
   createPartitionsRequest,
@@ -32,7 +32,7 @@ const move = (replicas: number[] | null, name = 'led', partitionIndex = 0) => ({
   topics: [{ name, partitions: [{ partitionIndex, replicas }] }],
 });
 
-/** Once broker 3 is gone. */
+/** The requests that are sent after broker 3 has stopped. */
 export const missingBrokerQuestions = [
   question(metadataRequest, ['a replica is gone', { topics: [{ name: 'led' }, { name: 'elsewhere' }] }]),
   question(describeTopicPartitionsRequest, ['a replica is gone', { topics: [{ name: 'led' }], cursor: null }]),
