@@ -16,7 +16,7 @@ function expectNone(violations: readonly Violation[]): void {
   assert.equal(violations.length, 0, `\n${lines.join('\n')}\n`);
 }
 
-test('the tree is found', () => {
+test('the source tree is found and has only known packages', () => {
   assert.ok(sourceFiles.length > 100, `only ${sourceFiles.length} source files under ${graph.treeRoot}`);
   assert.deepEqual(graph.unknownPackages(sourceFiles), [], 'packages that the table of edges does not know');
 });
@@ -41,41 +41,41 @@ test(`a line of code has at most ${limits.columns} columns`, () => {
   expectNone(textFiles.filter(({ path }) => /\.(tsx?|mjs|js|proto|sh|py|c)$/.test(path)).flatMap(rules.longLines));
 });
 
-test('a file begins with what it is for', () => expectNone(sourceFiles.flatMap(rules.missingHeader)));
+test('every file starts with a header comment', () => expectNone(sourceFiles.flatMap(rules.missingHeader)));
 
-test('a file is named after what it holds', () => {
+test('no file has a generic name such as utils', () => {
   const empty = textFiles.filter(({ path }) => emptyNamePattern.test(path));
   expectNone(empty.map(({ path }) => ({ path, line: 1, message: 'say what is in it' })));
 });
 
-test('calls that the architecture forbids are not made', () => expectNone(sourceFiles.flatMap(rules.bannedCode)));
+test('no banned calls are used', () => expectNone(sourceFiles.flatMap(rules.bannedCode)));
 
-test('only errors inherit', () => expectNone(sourceFiles.flatMap(rules.inheritance)));
+test('only error classes use inheritance', () => expectNone(sourceFiles.flatMap(rules.inheritance)));
 
 test('relative imports end in .ts', () => expectNone(sourceFiles.flatMap(rules.importEndings)));
 
-test('packages import along the edges of the architecture', () => expectNone(sourceFiles.flatMap(graph.forbiddenEdges)));
+test('packages import only their allowed dependencies', () => expectNone(sourceFiles.flatMap(graph.forbiddenEdges)));
 
-test('the parts of a package import along its own edges, one way', () => {
+test('imports between the parts of a package follow its layering', () => {
   const partRules = { edges: partEdges, exceptions: partExceptions };
   expectNone(forbiddenPartEdges(sourceFiles, partRules));
   assert.deepEqual(partTableFaults(sourceFiles, partRules), []);
 });
 
-test('a package.json declares what its package uses, exactly and nothing else', () => {
+test('each package.json declares exactly the dependencies that it uses, with exact versions', () => {
   expectNone(graph.manifestFaults(sourceFiles, textFiles));
 });
 
-test('no file is dead', () => expectNone(graph.deadFiles(sourceFiles, textFiles)));
+test('no file is unused', () => expectNone(graph.deadFiles(sourceFiles, textFiles)));
 
-test('no test is left to run alone or to be written', () => expectNone(sourceFiles.flatMap(rules.lonelyTests)));
+test('no test is marked only or todo', () => expectNone(sourceFiles.flatMap(rules.lonelyTests)));
 
-test('nothing is left for later without an issue', () => expectNone(textFiles.flatMap(rules.unfinished)));
+test('no marker of unfinished work is left in place of an issue number', () => expectNone(textFiles.flatMap(rules.unfinished)));
 
-test('no check is switched off', () => expectNone(textFiles.flatMap(rules.switchedOff)));
+test('no type or lint check is suppressed', () => expectNone(textFiles.flatMap(rules.switchedOff)));
 
-test('no path of one machine is written down', () => expectNone(textFiles.flatMap(rules.machinePaths)));
+test('no file contains a machine-specific path', () => expectNone(textFiles.flatMap(rules.machinePaths)));
 
-test('a browser test finds a control by its whole name', () => {
+test('browser tests find controls by their exact name', () => {
   expectNone(textFiles.filter(({ path }) => path.startsWith('test/console/')).flatMap(rules.looseNames));
 });

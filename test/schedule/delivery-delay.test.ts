@@ -27,7 +27,7 @@ async function read(consumer: Consumer, count: number): Promise<{ value: string;
   return records;
 }
 
-test('a record is delivered once it is old enough, to a consumer that waits, and counts for nobody before', async (context) => {
+test('a record reaches a waiting consumer after the delay, and is hidden from the latest offset until then', async (context) => {
   const { cluster, client } = await delayedTopic(context, 1);
   const consumer = new Consumer(client, { maxWaitMs: 5_000 });
   context.after(() => consumer.close());
@@ -45,7 +45,7 @@ test('a record is delivered once it is old enough, to a consumer that waits, and
   assert.equal(await endOf(client), 2);
 });
 
-test('nothing comes early or is lost when the leader dies while records wait', async (context) => {
+test('no record is early or lost when the leader is killed while records are pending', async (context) => {
   const { cluster, client } = await delayedTopic(context, 3);
   await cluster.produce('retries', ['one', 'two', 'three']);
   const leader = await client.leaderOf('retries', 0);
@@ -61,7 +61,7 @@ test('nothing comes early or is lost when the leader dies while records wait', a
   for (const { lateMs } of records) assert.ok(lateMs >= 0, `${-lateMs} ms early`);
 });
 
-test('a topic that gets a delay keeps what could be read, and one that loses it shows all at once', async (context) => {
+test('adding a delay keeps readable records visible, and removing it reveals all records', async (context) => {
   const cluster = await startCluster({ topics: ['retries'] });
   context.after(() => cluster.stop());
   const client = await cluster.client();

@@ -38,7 +38,7 @@ async function whyDead(jackdaw: Awaited<ReturnType<typeof cluster>>): Promise<st
   return text(letter?.headers.find(({ key }) => key === '__dlq.errors.message')?.value);
 }
 
-test('whoever has lost the right to write to the target by then delivers nothing', async (context) => {
+test('a record is dead-lettered if its producer has lost write permission on the target', async (context) => {
   const jackdaw = await cluster(context, {
     'authorizer.class.name': 'StandardAuthorizer',
     'allow.everyone.if.no.acl.found': 'true',
@@ -56,7 +56,7 @@ test('whoever has lost the right to write to the target by then delivers nothing
   );
 });
 
-test('the writer is noted beside the records, where no consumer sees it and no header changes it', async (context) => {
+test('the principal of the producer is hidden from consumers and cannot be forged by a header', async (context) => {
   const jackdaw = await cluster(context, {
     'authorizer.class.name': 'StandardAuthorizer',
     'allow.everyone.if.no.acl.found': 'true',
@@ -72,7 +72,7 @@ test('the writer is noted beside the records, where no consumer sees it and no h
   assert.match(await whyDead(jackdaw), /User:ANONYMOUS may not write to it$/);
 });
 
-test('a target that takes only registered schemas takes nothing else from a schedule', async (context) => {
+test('schema validation on the target topic also applies to scheduled records', async (context) => {
   const jackdaw = await cluster(context, { 'schema.registry.port': '0' });
   const changes = [{ key: 'confluent.value.schema.validation', value: 'true', operation: 'set' as const }];
   await alterConfigs(await jackdaw.client(), { type: 'topic', name: 'orders' }, changes);
@@ -84,7 +84,7 @@ test('a target that takes only registered schemas takes nothing else from a sche
   assert.deepEqual(await jackdaw.values('orders'), []);
 });
 
-test('a transaction delivers what it has committed', async (context) => {
+test('only records of committed transactions are delivered', async (context) => {
   const jackdaw = await cluster(context);
   const producer = await TransactionalProducer.open(await jackdaw.client(), { transactionalId: 'billing' });
   for (const value of ['dropped', 'kept']) {
@@ -96,7 +96,7 @@ test('a transaction delivers what it has committed', async (context) => {
   assert.deepEqual(new Set(await jackdaw.values('orders', { count: 2 })), new Set(['kept', 'last']));
 });
 
-test('a newer record with the same id takes the place of the older, and one without a value cancels it', async (context) => {
+test('a record replaces an older one with the same deliver-id, and a tombstone cancels it', async (context) => {
   const jackdaw = await cluster(context);
   await jackdaw.produce('later', [
     { value: 'a1', headers: later('300ms', { 'deliver-id': 'a' }) },
@@ -108,7 +108,7 @@ test('a newer record with the same id takes the place of the older, and one with
   assert.deepEqual(await jackdaw.values('orders', { count: 2 }), ['a2', 'end']);
 });
 
-test('a record that is too large, or whose target is gone, goes to the dead letters', async (context) => {
+test('a record that is too large or whose target was deleted is dead-lettered', async (context) => {
   const jackdaw = await cluster(context);
   const large = randomBytes(3_000).toString('base64');
   await jackdaw.produce('later', [
@@ -124,7 +124,7 @@ test('a record that is too large, or whose target is gone, goes to the dead lett
   assert.deepEqual(await jackdaw.values('dlq.later', { count: 2 }), [large, 'orphan']);
 });
 
-test('retention takes what is delivered and leaves what waits, also over a crash', async (context) => {
+test('retention deletes delivered records and keeps pending ones, even across a crash', async (context) => {
   const jackdaw = await cluster(context, { 'log.retention.check.interval.ms': '100' }, { 'retention.ms': '1' });
   const startOf = async (): Promise<number> => {
     const [start] = await listOffsets(await jackdaw.client(), [{ topic: 'later', partition: 0, at: 'earliest' }]);

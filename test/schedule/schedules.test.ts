@@ -19,7 +19,7 @@ async function cluster(context: TestContext, brokers: 1 | 3 = 1) {
 
 const isScheduled = { configs: { 'jackdaw.schedule.enable': 'true' } };
 
-test('a record goes to its target when it is due, with key and value and the headers that are its own', async (context) => {
+test('a due record is delivered with its key, value and application headers', async (context) => {
   const jackdaw = await cluster(context);
   await jackdaw.createTopic('orders', { partitions: 3 });
   await jackdaw.createTopic('later', isScheduled);
@@ -40,7 +40,7 @@ test('a record goes to its target when it is due, with key and value and the hea
   assert.ok((second?.timestamp ?? Infinity) < dueMs + 1_000, 'within a second');
 });
 
-test('records that are due at once leave the oldest first, wherever they are in the log', async (context) => {
+test('overdue records are delivered in order of due time, regardless of log order', async (context) => {
   const jackdaw = await cluster(context);
   await jackdaw.createTopic('orders');
   await jackdaw.createTopic('later', isScheduled);
@@ -59,7 +59,7 @@ test('records that are due at once leave the oldest first, wherever they are in 
   );
 });
 
-test('a record that says nothing useful about its delivery is refused with the remedy', async (context) => {
+test('a record with missing or invalid delivery headers is rejected with a helpful error', async (context) => {
   const jackdaw = await cluster(context);
   await jackdaw.createTopic('orders');
   await jackdaw.createTopic('later', isScheduled);
@@ -76,7 +76,7 @@ test('a record that says nothing useful about its delivery is refused with the r
   await assert.rejects(produce({ 'deliver-after': '1s', 'deliver-to': '__consumer_offsets' }), /internal topic/);
 });
 
-test('a record is sent back after each delay, and then to the dead letters', async (context) => {
+test('a record is retried after each delay, and then dead-lettered', async (context) => {
   const jackdaw = await cluster(context);
   await jackdaw.createTopic('orders');
   await jackdaw.createTopic('dlq.orders', { configs: { 'errors.deadletterqueue.group.enable': 'true' } });
@@ -104,7 +104,7 @@ test('a record is sent back after each delay, and then to the dead letters', asy
   assert.match(why['__dlq.errors.message'] ?? '', /retried as often as jackdaw.retry.delays says/);
 });
 
-test('nothing is lost, early or there twice when the brokers that deliver die one after the other', async (context) => {
+test('no record is lost, early or duplicated when the delivering brokers are killed in turn', async (context) => {
   const jackdaw = await cluster(context, 3);
   await jackdaw.createTopic('orders', { partitions: 3 });
   await jackdaw.createTopic('later', isScheduled);

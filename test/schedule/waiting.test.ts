@@ -42,7 +42,7 @@ function jackdaw(bootstrapServers: string, words: string): Promise<{ code: numbe
   });
 }
 
-test('the list begins with what is due first, over all partitions and topics, and ends at its limit', async (context) => {
+test('pending records are listed by due time across partitions and topics, up to the limit', async (context) => {
   const started = await cluster(context);
   const retries = { 'jackdaw.retry.to': 'orders', 'jackdaw.retry.delays': '1h,3h' };
   await started.createTopic('retries', { partitions: 2, configs: retries });
@@ -74,7 +74,7 @@ test('the list begins with what is due first, over all partitions and topics, an
   await assert.rejects(waiting(client, 'orders'), /no records wait in orders: it has neither/);
 });
 
-test('a record is delivered now, once, and one that does not wait is refused with the reason', async (context) => {
+test('a record is delivered early exactly once, and one that is not pending is rejected', async (context) => {
   const started = await cluster(context);
   await started.produce('later', [
     { value: 'year', headers: headers('300d') },
@@ -98,7 +98,7 @@ test('a record is delivered now, once, and one that does not wait is refused wit
   assert.match((await alter(client, 'deliver', day))[0] ?? '', /no record waits/);
 });
 
-test('what was answered holds when the leader is killed right after it', async (context) => {
+test('a confirmed deliver or drop survives an immediate leader kill', async (context) => {
   const started = await cluster(context, 3);
   const values = Array.from({ length: 40 }, (_, index) => String(index));
   await started.produce(
@@ -131,7 +131,7 @@ test('what was answered holds when the leader is killed right after it', async (
   assert.equal(answer.topics[0]?.partitions[0]?.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
-test('who may not write to the topic changes nothing, and who may not describe it sees nothing', async (context) => {
+test('altering pending records requires WRITE, and listing them requires DESCRIBE', async (context) => {
   const started = await cluster(context, 1, {
     'authorizer.class.name': 'StandardAuthorizer',
     'allow.everyone.if.no.acl.found': 'true',
@@ -162,7 +162,7 @@ test('who may not write to the topic changes nothing, and who may not describe i
   assert.deepEqual(answer.topics[0].partitions[0].records, []);
 });
 
-test('the command lists, delivers and drops, and asks before it drops', async (context) => {
+test('the CLI lists, delivers and drops records, and requires confirmation to drop', async (context) => {
   const started = await cluster(context);
   await started.produce('later', [
     { value: 'one', headers: headers('1h') },

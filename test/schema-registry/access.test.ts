@@ -38,12 +38,12 @@ async function as(user: string, what: readonly [string, string], options: Regist
   return (body as { readonly error_code?: number }).error_code ?? status;
 }
 
-test('without a login, or with a wrong one, nobody gets in', async () => {
+test('a missing or wrong login is rejected with 401', async () => {
   assert.equal(await as('', ['GET', '/subjects']), 401);
   assert.equal((await ask(cluster, ['GET', '/subjects'], { headers: basic('boss:guess') })).status, 401);
 });
 
-test('who may write a topic registers its schemas, at every broker; who may read it reads them', async () => {
+test('registering a schema requires write access to its topic, and reading it requires read access', async () => {
   const register = ['POST', '/subjects/orders-value/versions'] as const;
   for (const broker of [1, 2, 3]) assert.equal(await as('writer', register, { body: recordWith(broker), broker }), 200);
   assert.equal(await as('reader', register, { body: recordWith(4) }), 403);
@@ -56,7 +56,7 @@ test('who may write a topic registers its schemas, at every broker; who may read
   assert.equal(await as('guest', ['GET', '/subjects/orders-value/versions/1']), 403);
 });
 
-test('lists show what the caller may see', async () => {
+test('subject lists include only what the caller is authorized to see', async () => {
   assert.equal(await as('boss', ['POST', '/subjects/salaries-value/versions'], { body: recordWith(1, 'Salary') }), 200);
   const subjects = async (user: string): Promise<unknown> =>
     (await ask(cluster, ['GET', '/subjects'], { headers: basic(`${user}:${user}-secret`) })).body;
@@ -65,7 +65,7 @@ test('lists show what the caller may see', async () => {
   assert.deepEqual(await subjects('guest'), []);
 });
 
-test('levels of compatibility need the right to configure the topic, and for all the cluster', async () => {
+test('setting compatibility requires permission to configure the topic, or the cluster for the global level', async () => {
   const body = { compatibility: 'FULL' };
   assert.equal(await as('writer', ['PUT', '/config/orders-value'], { body }), 200);
   assert.equal(await as('reader', ['PUT', '/config/orders-value'], { body }), 403);

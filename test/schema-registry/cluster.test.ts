@@ -19,7 +19,7 @@ async function idOf(subject: string, schema: object, broker = 1): Promise<number
   return (body as { readonly id: number }).id;
 }
 
-test('before the first schema nothing is there, and no topic either', async () => {
+test('an empty registry has no subjects and does not create its topic', async () => {
   assert.deepEqual(await ask(cluster, ['GET', '/subjects']), { status: 200, body: [] });
   const topics = await listTopics(await cluster.client());
   assert.equal(
@@ -28,7 +28,7 @@ test('before the first schema nothing is there, and no topic either', async () =
   );
 });
 
-test('what is registered at one broker is known at all of them at once', async () => {
+test('a schema registered on one broker is immediately visible on all', async () => {
   const id = await idOf('orders-value', recordWith(1), 2);
   for (const broker of [1, 2, 3]) {
     const { body } = await ask(cluster, ['GET', `/schemas/ids/${id}`], { broker });
@@ -40,7 +40,7 @@ test('what is registered at one broker is known at all of them at once', async (
   assert.equal(described?.entries[0]?.value, 'compact');
 });
 
-test('when the leader of the topic is killed, registering goes on', async () => {
+test('registration continues when the leader of _schemas is killed', async () => {
   const ids = new Set<number>([await idOf('payments-value', recordWith(1, 'Payment'))]);
   const leader = await cluster.waitForLeader('_schemas', 0);
   const [first = 0, second = 0] = [1, 2, 3].filter((id) => id !== leader);
@@ -61,7 +61,7 @@ test('when the leader of the topic is killed, registering goes on', async () => 
   assert.deepEqual((await ask(cluster, ['GET', '/subjects/payments-value/versions'], { broker: leader })).body, body);
 });
 
-test('while another registry has members in its group, this one only reads, and says so', async () => {
+test('the registry is read-only while another registry has members in its group', async () => {
   await idOf('orders-value', recordWith(1));
   const kafka = new kafkajs.default.Kafka({
     brokers: cluster.bootstrapServers.split(','),
@@ -84,7 +84,7 @@ test('while another registry has members in its group, this one only reads, and 
   await cluster.waitFor('the end of the other registry', async () => (await register()).status === 200);
 });
 
-test('a topic that would lose schemas is refused with the remedy', async () => {
+test('writes are rejected with a hint if _schemas is not compacted', async () => {
   const client = await cluster.client();
   const setPolicy = (value: string) =>
     alterConfigs(client, { type: 'topic', name: '_schemas' }, [{ key: 'cleanup.policy', operation: 'set', value }]);
@@ -97,7 +97,7 @@ test('a topic that would lose schemas is refused with the remedy', async () => {
   await cluster.waitFor('schemas to be taken again', async () => (await register()).status === 200);
 });
 
-test('a topic that is deleted is gone, with its schemas', async () => {
+test('deleting _schemas empties the registry', async () => {
   await deleteTopics(await cluster.client(), ['_schemas']);
   await cluster.waitFor('an empty registry', async () => {
     const { body } = await ask(cluster, ['GET', '/subjects'], { broker: 3 });

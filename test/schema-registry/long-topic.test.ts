@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { startCluster } from '@jackdaw/testing';
 import { ask, registryConfig } from './registry-client.ts';
 
-test('every broker knows a long topic to its last record', async (context) => {
+test('every broker loads a long topic up to its last record', async (context) => {
   const topics = { _schemas: { configs: { 'cleanup.policy': 'compact' } } };
   const cluster = await startCluster({ brokers: 3, topics, config: registryConfig });
   context.after(() => cluster.stop());

@@ -27,7 +27,7 @@ async function whenShown(broker: number, wanted: Readonly<Record<string, number>
   });
 }
 
-test('new versions are counted once in the cluster, and brokers that nobody asks know of them, too', async () => {
+test('registrations are counted once per cluster, and all brokers report the schema counts', async () => {
   const register = async (subject: string, body: unknown): Promise<number> =>
     (await ask(cluster, ['POST', `/subjects/${subject}/versions`], { body })).status;
   for (const subject of ['a', 'b', 'c']) assert.equal(await register(subject, recordWith(1)), 200);
@@ -41,7 +41,7 @@ test('new versions are counted once in the cluster, and brokers that nobody asks
   await whenShown(2, { jackdaw_registry_subjects: 2, jackdaw_registry_schemas: 1 });
 });
 
-test('requests are counted by application and status, whatever their paths are', async () => {
+test('requests are counted by application and status, not by path', async () => {
   const http = HttpClient.of(cluster, 2);
   for (const path of ['/subjects', '/schemas/ids/77', '/topics', '/topics/x', '/topics/y', '/x', '/y', '/z']) {
     await http.ask('GET', path);

@@ -37,7 +37,7 @@ function withSchema(schema: number): Uint8Array {
   return value;
 }
 
-test('records with a registered schema are taken, by whichever broker leads their partition', async () => {
+test('records with a registered schema are accepted by every partition leader', async () => {
   await cluster.produce(
     'orders',
     [0, 1, 2].map((partition) => ({ partition, value: withSchema(id) })),
@@ -46,7 +46,7 @@ test('records with a registered schema are taken, by whichever broker leads thei
   assert.equal((await cluster.messages('orders')).length, 3);
 });
 
-test('all others are refused with INVALID_RECORD and a reason', async () => {
+test('records without a registered schema are rejected with INVALID_RECORD and a reason', async () => {
   const refusal = (value: Uint8Array | string) => cluster.produce('orders', [{ partition: 0, value }]);
   await assert.rejects(refusal(withSchema(id + 100)), /the value has the schema \d+, which is not registered for orders-value/);
   await assert.rejects(refusal('plain text'), /the value does not begin with a zero byte and a schema id/);
@@ -54,14 +54,14 @@ test('all others are refused with INVALID_RECORD and a reason', async () => {
   await cluster.produce('open', ['plain text']);
 });
 
-test('a schema of another topic is not one of this', async () => {
+test('a schema that is registered for another topic is rejected', async () => {
   const { body } = await ask(cluster, ['POST', '/subjects/other-value/versions'], { body: recordWith(1, 'Other') });
   const other = withSchema((body as { readonly id: number }).id);
   await assert.rejects(cluster.produce('orders', [{ value: other }]), /not registered for orders-value/);
   await assert.rejects(cluster.produce('events', [{ value: other }]), /not registered for events-value/);
 });
 
-test('a schema that was registered a moment ago counts at every broker, and tombstones are taken', async () => {
+test('a newly registered schema is accepted by every broker, and so are tombstones', async () => {
   for (let fields = 2; fields <= 10; fields++) {
     const { body } = await ask(cluster, ['POST', '/subjects/orders-value/versions'], {
       body: recordWith(fields),

@@ -10,7 +10,7 @@ function file(text: string, path: string): SourceFile {
   return sourceFileOf({ path, text });
 }
 
-test('imports between the parts of a package that its table forbids are seen, and so is a table that lies', () => {
+test('forbidden imports between parts, and errors in the layering table, are detected', () => {
   const tree = [
     file("import './low/a.ts'; import './top.ts';", 'packages/raft/src/index.ts'),
     file("import '../high/b.ts'; import './c.ts';", 'packages/raft/src/low/a.ts'),

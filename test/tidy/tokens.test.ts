@@ -16,7 +16,7 @@ function shapes(text: string): [string, number, number][] {
   return file(text).functions.map(({ name, parameters, lines }) => [name, parameters, lines]);
 }
 
-test('the tokenizer keeps strings, templates, comments and regular expressions apart', () => {
+test('the tokenizer distinguishes strings, templates, comments and regular expressions', () => {
   const kinds = tokenize("const a = 'b // c'; // d\nx = `e ${f(`g ${h}`)} i`; y = /[/'`]/g.test(z) / 2;").map(
     ({ kind, text }) => `${kind} ${text}`,
   );
@@ -29,7 +29,7 @@ test('the tokenizer keeps strings, templates, comments and regular expressions a
   assert.equal(kinds.filter((kind) => kind === 'punctuator /').length, 1);
 });
 
-test('lines are counted through comments, templates and strings that go on', () => {
+test('line numbers are tracked through multi-line comments and templates', () => {
   const tokens = tokenize('/* a\nb */ c\n`d\n${e}`\nf');
   assert.deepEqual(
     tokens.filter(({ kind }) => kind === 'word').map(({ text, line }) => [text, line]),
@@ -41,7 +41,7 @@ test('lines are counted through comments, templates and strings that go on', () 
   );
 });
 
-test('functions of every form are found, and function types, with their parameters and lines', () => {
+test('functions and function types of every form are found with their parameter and line counts', () => {
   const generic = 'function a<T>(b: Map<string, T>, { c, d }: E = {}): Map<string, { f: T }> {\n  return b;\n}';
   assert.deepEqual(shapes(generic), [['a', 1, 3]]);
   const method = 'class A {\n  #b(c: (d: D, e: E) => F, g = [1, 2]): void {\n    if (c) return;\n  }\n}';
@@ -53,12 +53,12 @@ test('functions of every form are found, and function types, with their paramete
   assert.deepEqual(shapes('const a = (b: B): b is C => b.c(1, 2, 3, 4);'), [['(anonymous)', 1, 0]]);
 });
 
-test('calls, conditions and cases are no functions', () => {
+test('calls, conditions and cases are not mistaken for functions', () => {
   assert.deepEqual(shapes('if (a(b, c, d, e)) { f(g); } for (const h of i(j)) { k(); } switch (l) { case m(n): { o(); } }'), []);
   assert.deepEqual(shapes('const a = b ? c(1, 2, 3, 4) : { d: 1 }; const e = { f: g(1) };'), []);
 });
 
-test('the rules see what they forbid', () => {
+test('each rule detects its violation', () => {
   const long = `function a() {\n${'  b();\n'.repeat(70)}}\n`;
   assert.equal(rules.longFunctions(file(long)).length, 1);
   assert.equal(rules.manyParameters(file('function a(b, c, d, e) {}')).length, 1);
@@ -78,7 +78,7 @@ test('the rules see what they forbid', () => {
   assert.equal(rules.machinePaths(file(`const a = '${'/ro' + 'ot/'}a';`)).length, 1);
 });
 
-test('edges that the architecture does not have are seen', () => {
+test('forbidden imports between packages are detected', () => {
   const importing = (name: string, path: string): SourceFile => file(`import { a } from '${name}';`, path);
   assert.equal(graph.forbiddenEdges(importing('@jackdaw/protocol', 'packages/raft/src/a.ts')).length, 1);
   assert.equal(graph.forbiddenEdges(importing('@jackdaw/base', 'packages/raft/src/a.ts')).length, 0);
@@ -88,7 +88,7 @@ test('edges that the architecture does not have are seen', () => {
   assert.equal(graph.forbiddenEdges(importing('../../base/src/a.ts', 'packages/raft/src/a.ts')).length, 1);
 });
 
-test('files that only a test reaches are dead', () => {
+test('source files that only tests import are reported as dead', () => {
   const tree = [
     file("import './b.ts';", 'packages/raft/src/index.ts'),
     file('', 'packages/raft/src/b.ts'),

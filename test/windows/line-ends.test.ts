@@ -7,7 +7,7 @@ import { test } from 'node:test';
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const isRepository = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root }).status === 0;
 
-test('a clone under Windows has the line ends that shells and shebangs need', { skip: !isRepository && 'not in a clone' }, () => {
+test('a clone on Windows keeps LF line endings in scripts', { skip: !isRepository && 'not in a clone' }, () => {
   const words = ['-c', 'core.autocrlf=true', 'archive', 'HEAD', 'packages/cli/bin', 'deploy', 'test/install'];
   const { status, stdout } = spawnSync('git', words, { cwd: root, maxBuffer: 64 << 20 });
   assert.equal(status, 0);

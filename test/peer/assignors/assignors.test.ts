@@ -19,7 +19,7 @@ const absent = `SKIPPED: no assignment was compared with Kafka's: Java or the ja
 const isHere = hasKafka();
 if (!isHere) console.log(absent);
 
-test("random groups get the partitions that Kafka's assignors give them", { skip: isHere ? false : absent }, () => {
+test('random groups get the same assignments as from the assignors of Kafka', { skip: isHere ? false : absent }, () => {
   const random = new Prng(seed);
   const questions = Array.from({ length: groups }, () => lifeOfGroup(random)).flat();
   const answers = askKafka(questions);
