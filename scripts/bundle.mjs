@@ -1,10 +1,10 @@
-// Puts the command line, the cluster for tests and all that they import into one file, packages/cli/dist/jackdaw.cjs, and
-// V8's bytecode of it beside that: a process that reads one file, compiled, starts in a third of the time of one that looks for
-// seven hundred (docs/decisions/0010-one-file-to-start.md). Runs after tsc, and does nothing when the file is newer than what
-// tsc has written.
+// Bundles the CLI, the test cluster and all their imports into one file, packages/cli/dist/jackdaw.cjs, with a V8 code cache
+// next to it. A process that loads one precompiled file starts in a third of the time of one that resolves seven hundred
+// modules (docs/decisions/0010-one-file-to-start.md). Runs after tsc, and does nothing if the bundle is newer than tsc's
+// output.
 //
-// Left out is what loads native code. Code that asks where it is (`import.meta.url`, `__dirname`) is told where it
-// was before: it looks for files beside it.
+// Modules that load native code are left out. `import.meta.url` and `__dirname` are rewritten to each module's original
+// location, so that it still finds the files next to it.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { build, transform } from 'esbuild';
@@ -17,10 +17,10 @@ import { licensesOf } from './licenses.mjs';
 import { linkPackages } from './link-packages.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-/** Each part is evaluated when it is asked for; the command line asks for its own parts in the same way. */
+/** The bundle's entry module. The testing package is evaluated lazily, like the CLI's own commands. */
 const entry = `export { main } from './packages/cli/dist/src/main.js';
 export const testing = () => require('./packages/testing/dist/src/installed.js');`;
-/** Threads beside the event loop of a broker, by what is made of them. */
+/** The broker's worker threads, as a map from each output file to its entry point. */
 const threads = new Map([
   ['packages/broker/dist/scan-thread.cjs', 'packages/broker/dist/src/console/scan-thread-main.js'],
   ['packages/broker/dist/schema-thread.cjs', 'packages/broker/dist/src/registry/schema-thread-main.js'],
@@ -28,12 +28,12 @@ const threads = new Map([
 ]);
 const licenses = fileURLToPath(new URL('../packages/cli/dist/licenses.txt', import.meta.url));
 const prebuilds = fileURLToPath(new URL('../packages/cli/dist/prebuilds', import.meta.url));
-/** What the console's pages are made of (scripts/pages.mjs); they are installed with the one file. */
+/** The list of the console's source files (scripts/pages.mjs). The console is installed with the bundle. */
 const pagesInputs = fileURLToPath(new URL('../packages/console/dist/pages-inputs.json', import.meta.url));
 const cacheMaker = fileURLToPath(new URL('code-cache.mjs', import.meta.url));
 
 /**
- * For a file that is to be at `outfile`.
+ * An esbuild plugin that makes each module see its original location, relative to `outfile`.
  * @param {string} outfile
  * @returns {import('esbuild').Plugin}
  */
@@ -44,7 +44,7 @@ const ownPlace = (outfile) => ({
       const source = readFileSync(path, 'utf8');
       if (!/\bimport\.meta\.url\b|\b__dirname\b|\b__filename\b/.test(source)) return undefined;
       const at = JSON.stringify(relative(dirname(outfile), path));
-      // An ES module has no `__dirname` but one of its own making.
+      // In an ES module, `__dirname` can only be a local variable, so leave it alone.
       const contents = source.includes('import.meta')
         ? source.replaceAll(/\bimport\.meta\.url\b/g, `__urlOf(${at})`)
         : source.replaceAll(/\b__dirname\b/g, `__directoryOf(${at})`).replaceAll(/\b__filename\b/g, `__fileOf(${at})`);
@@ -54,7 +54,8 @@ const ownPlace = (outfile) => ({
 });
 
 /**
- * Only help texts need it, and its regular expressions take 20 ms of CPU to compile; there are two versions of it.
+ * Loads string-width lazily. Only help texts need it, its regular expressions take 20 ms of CPU to compile, and the bundle has
+ * two versions of it.
  * @type {import('esbuild').Plugin}
  */
 const lateStringWidth = {
@@ -74,8 +75,8 @@ export default (text, options) => (real ??= require(${JSON.stringify(path)}).def
 };
 
 /**
- * proto-loader describes every message once more as a message, for reflection, which no broker offers; the code for that
- * takes 40 ms of CPU to make itself and the descriptions. The services get none here.
+ * Stubs out the descriptors that proto-loader builds for gRPC reflection. Brokers do not offer reflection, and building them
+ * takes 40 ms of CPU at startup.
  * @type {import('esbuild').Plugin}
  */
 const noReflection = {
@@ -91,9 +92,8 @@ for (const kind of [Root, Type, Enum]) kind.prototype.toDescriptor = () => none;
 };
 
 /**
- * classic-level is JavaScript but for its binding, which looks for a binary in its own package. Here the binaries lie beside the
- * one file, so that an installed command needs neither that package nor its install script. Where there is none for a machine,
- * a clone has one that was compiled there.
+ * Makes classic-level load its native binary from next to the bundle, so that an installed command needs neither that package
+ * nor its install script. On a platform without a prebuilt binary, a clone falls back to the one that was compiled locally.
  * @type {import('esbuild').Plugin}
  */
 const nativeLevel = {
@@ -120,14 +120,17 @@ module.exports = binding;`,
   },
 };
 
-/** Before the first statement: where this file's parts were. `__oneFile` is its own path; some parts have a `__dirname`. */
+/**
+ * Helpers at the top of the bundle that compute each module's original location. `__oneFile` is the bundle's path; it has that
+ * name because some modules declare their own `__dirname`.
+ */
 const prologue = `const __pathOf = require('node:path');
 const __urls = require('node:url');
 const __fileOf = (path) => __pathOf.join(__oneFile, '..', path);
 const __urlOf = (path) => __urls.pathToFileURL(__fileOf(path)).href;
 const __directoryOf = (path) => __pathOf.dirname(__fileOf(path));`;
 
-/** The code of the one file, and the files that it was made of. */
+/** Builds the bundle, and returns its code and its input files. */
 async function bundled() {
   const { outputFiles, metafile } = await build({
     stdin: { contents: entry, resolveDir: root },
@@ -151,7 +154,7 @@ async function bundled() {
 }
 
 /**
- * A thread has a file of its own: a small part of the whole, so that it starts in a moment.
+ * Bundles a worker thread separately, so that it loads little code and starts quickly.
  * @param {string} outfile
  * @param {string} entryPoint
  */
@@ -181,7 +184,7 @@ function textOf([file]) {
 }
 
 /**
- * esbuild writes code in ASCII; what is left stands in comments.
+ * Replaces non-ASCII characters with `?`. esbuild escapes them in code, so they occur only in comments.
  * @param {string} text
  */
 async function asciiOf(text) {
@@ -196,12 +199,12 @@ function isAscii(text) {
   return true;
 }
 
-/** Tests replace these by ones that stand still. What is in the one file goes on with those that it was loaded with. */
+/** The globals that tests replace with fake timers. The bundle keeps using the ones that existed when it was loaded. */
 const clocks =
   'setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, clearImmediate, queueMicrotask, Date, performance';
 
 /**
- * A function expression, as {@link loadBundle} takes it, that begins with a name of its content.
+ * Wraps the code in the function expression that {@link loadBundle} expects, prefixed with a hash of the code.
  * @param {string} code
  */
 function wrapped(code) {
@@ -209,7 +212,7 @@ function wrapped(code) {
   return `${id}((${clocks}) => function (exports, require, module, __oneFile) {${code}\n})(${clocks})`;
 }
 
-/** The types of the installed package, where Node and TypeScript take them for those of a CommonJS module. */
+/** Copies the installed package's type declarations into a directory where TypeScript treats them as CommonJS. */
 function writeTypes() {
   const from = join(root, 'packages/testing/dist/src');
   const to = join(root, 'packages/testing/dist/types');
@@ -221,7 +224,7 @@ function writeTypes() {
 }
 
 /**
- * At once: a process that starts now reads the old file or the new one.
+ * Writes a file atomically, so that a starting process reads either the old or the new contents.
  * @param {string} file
  * @param {string} content
  */
@@ -232,7 +235,7 @@ function write(file, content) {
 }
 
 /**
- * Programs that run have the old file in their memory: written into, it would end them without a word.
+ * Replaces a file by renaming. Overwriting it in place would crash running processes that have it memory-mapped.
  * @param {string} from
  * @param {string} to
  */
@@ -266,7 +269,7 @@ if (!isBundleFresh()) {
   writeTypes();
   for (const [outfile, entryPoint] of threads) await buildThread(join(root, outfile), join(root, entryPoint));
   write(bundle, source);
-  // Without it a start takes longer, and is the same otherwise.
+  // The code cache is optional and only speeds up startup.
   const { status } = spawnSync(process.execPath, [cacheMaker], { stdio: ['ignore', 'ignore', 'inherit'] });
   if (status !== 0) process.stderr.write('bundle: no code cache was made; commands will start more slowly\n');
 }

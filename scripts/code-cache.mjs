@@ -1,6 +1,6 @@
-// Makes packages/cli/dist/jackdaw.cache: V8's bytecode of the one file (scripts/bundle.mjs). A cache that is made before the
-// code has run holds no function that is compiled when it is first called, which is nearly all; so this starts a broker as
-// `jackdaw server start` does, in a directory of its own, and writes what was compiled when it has served and stopped.
+// Creates packages/cli/dist/jackdaw.cache, the V8 code cache of the bundle (scripts/bundle.mjs). V8 compiles most functions
+// lazily, so a cache made before the code has run would be nearly empty. This script therefore starts and stops a broker in a
+// temporary directory first, as `jackdaw server start` does.
 import { mkdtempSync, renameSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
@@ -22,7 +22,7 @@ async function freePort() {
 }
 
 /**
- * Runs a broker until it serves, and stops it.
+ * Starts a broker, and stops it once it is serving.
  * @param {import('../packages/cli/bin/bundle.js').BundleExports['main']} main
  * @param {string} directory
  */
@@ -37,7 +37,7 @@ async function runBroker(main, directory) {
   ];
   const say = process.stderr.write.bind(process.stderr);
   process.stderr.write = (text) => {
-    // What `server start` says to its user when clients are served.
+    // `server start` prints this message once it is serving.
     if (!String(text).includes('serves on port')) return say(text);
     setImmediate(() => process.emit('SIGTERM'));
     return true;
@@ -50,7 +50,7 @@ async function runBroker(main, directory) {
 const directory = mkdtempSync(join(tmpdir(), 'jackdaw-code-cache-'));
 setTimeout(() => process.exit(1), limitMs).unref();
 process.on('exit', () => removeTree(directory));
-// A broker changes V8's flags (packages/cli/src/heap), and bytecode fits only processes with the flags that it was made with.
+// A broker changes V8's flags (packages/cli/src/heap), but a code cache is valid only for the flags that it was created with.
 v8.setFlagsFromString = () => undefined;
 const { exports, cacheHeader, script } = loadBundle({ withCache: false });
 await runBroker(exports.main, directory);

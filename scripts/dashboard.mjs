@@ -1,4 +1,5 @@
-// Writes the Grafana board that the Helm chart installs, and that anybody can import: node scripts/dashboard.mjs
+// Generates the Grafana dashboard that the Helm chart installs. It can also be imported directly. Usage: node
+// scripts/dashboard.mjs
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
@@ -6,12 +7,12 @@ const file = fileURLToPath(new URL('../deploy/helm/jackdaw/dashboards/jackdaw.js
 const width = 24;
 const rowHeight = 7;
 
-/** Not by topic. */
+/** Selects the broker-wide series rather than the per-topic ones. */
 const whole = 'topic=""';
-/** A Fetch waits for records, so its time says little. */
+/** The request types whose latency is shown. Fetch is excluded, because its time is mostly spent waiting for records. */
 const requests = 'request=~"Produce|Metadata|OffsetCommit"';
 
-/** Title, unit, and each curve with its legend. `$own` chooses the cluster and its brokers. */
+/** Rows of panels, each with a title, a unit, and its queries with their legends. `$own` selects the cluster and its brokers. */
 const rows = [
   [
     ['Partitions without a leader', 'short', ['max(kafka_controller_kafkacontroller_offlinepartitionscount{$own})', 'offline']],

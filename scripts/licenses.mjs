@@ -1,10 +1,10 @@
-// The licenses of the packages whose code is in the one file of the command line: they ask to go wherever the code goes.
+// Collects the licenses of the bundled third-party packages, which must be distributed with their code.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * `inputs`: paths of bundled files. Packages in alphabetical order, each with its license text where it has one. LevelDB and
- * snappy are in the binaries of classic-level.
+ * Returns the license texts of the packages that contain the bundled files `inputs`, in alphabetical order. LevelDB and snappy
+ * are included because they are linked into classic-level's binaries.
  * @param {string[]} inputs
  */
 export function licensesOf(inputs) {

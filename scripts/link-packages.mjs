@@ -1,5 +1,5 @@
-// Links packages of this repository that node_modules does not know yet, as `npm install` does: a pull may have brought a new
-// one, and what is built and tested after it should not fail for want of a link.
+// Adds any missing workspace links to node_modules, as `npm install` would, so that builds and tests still work after pulling a
+// commit that adds a package.
 import { existsSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,8 +1,8 @@
-// `npm run pack:testing`: packs @jackdaw/testing, for people who install it from its file. Arguments go to `npm pack`, such as
-// `-- --pack-destination DIR`.
+// `npm run pack:testing`: packs @jackdaw/testing as a tarball. Arguments are passed to `npm pack`, such as `--
+// --pack-destination DIR`.
 //
-// It holds what the package of the whole repository holds, under a name and with a door of its own. `npm pack` in
-// packages/testing would name the other packages of the repository as dependencies, which no registry has.
+// The tarball has the same files as the main package, with a different name and entry point. Running `npm pack` in
+// packages/testing would instead declare the other workspace packages as dependencies, and those are not published.
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -33,11 +33,11 @@ try {
     cpSync(join(root, path), join(directory, path), { recursive: true });
   cpSync(join(root, 'protos'), join(directory, 'protos'), { recursive: true });
   cpSync(join(root, 'LICENSE'), join(directory, 'LICENSE'));
-  // Links to other pages lead nowhere from there.
+  // Strip the links, because the pages that they point to are not in the package.
   const guide = readFileSync(join(root, 'docs/testing.md'), 'utf8').replace(/\[([^\]]+)\]\([^)]+\)/g, '$1');
   writeFileSync(join(directory, 'README.md'), guide);
   writeFileSync(join(directory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-  // The file goes where the command was given, if no other place is named.
+  // By default, write the tarball to the directory where npm was invoked.
   const destination = `--pack-destination=${process.env.INIT_CWD ?? resolve()}`;
   const args = ['pack', directory, '--ignore-scripts', destination, ...process.argv.slice(2)];
   process.exitCode = runNpm(args);

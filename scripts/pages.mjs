@@ -1,5 +1,5 @@
-// Puts the pages of the console into packages/console/dist/pages: one script, one style sheet, and beside each file its gzip and
-// Brotli form, so that a broker compresses nothing. Runs with every build, and takes a fraction of a second.
+// Builds the console into packages/console/dist/pages: one script and one style sheet. Every file also gets a gzip and a Brotli
+// version, so that brokers never compress at run time. Runs with every build, in under a second.
 import { build } from 'esbuild';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -10,7 +10,7 @@ import { brotliCompress, constants, gzip } from 'node:zlib';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const from = join(root, 'packages/console/pages');
 const to = join(root, 'packages/console/dist/pages');
-/** Paths of what the pages are made of: their licenses go where the pages go (scripts/licenses.mjs). */
+/** The list of the console's source files, from which scripts/licenses.mjs collects the licenses. */
 const inputsFile = join(root, 'packages/console/dist/pages-inputs.json');
 
 const { outputFiles, metafile } = await build({
@@ -53,7 +53,7 @@ async function writeAll(name, content) {
 }
 
 /**
- * At once: a broker that reads it now gets the old file or the new one.
+ * Writes a file atomically, so that a running broker reads either the old or the new contents.
  * @param {string} file
  * @param {string | Uint8Array} content
  */

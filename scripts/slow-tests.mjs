@@ -1,5 +1,5 @@
-// Test files that take long: `npm test` leaves them out, `npm run test:slow` runs them, and CI runs both. A word stands for all
-// files that have it in their path. What belongs here is what a change rarely breaks without another test noticing.
+// The slow test files. `npm test` skips them, `npm run test:slow` runs them, and CI runs both. Each entry matches all files
+// whose path contains it. A test belongs here if a change rarely breaks it without also breaking a fast test.
 export const slowTests = [
   'packages/sim/dist/test/',
   'dist/test/hardening/',
