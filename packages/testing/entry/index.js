@@ -1,12 +1,12 @@
-// What `import` and `require` of the installed package give: src/installed.ts, from the one file that the command starts
-// from, too.
+// The installed package's entry point for both `import` and `require`. It loads src/installed.ts from the same bundle as the
+// CLI.
 //
-// Node's own `require` loads it, whoever runs this file. Jest would load it again for each test file, with a `setTimeout` that
-// tests replace, and into a realm where the errors of the file system are no instances of `Error`.
+// The bundle is always loaded with Node's own `require`. Jest's loader would reload it for each test file, with a `setTimeout`
+// that tests can replace, and in a realm where file system errors are not instances of `Error`.
 const { createRequire } = process.getBuiltinModule('node:module');
 const cluster = createRequire(__filename)('./load.js');
 
-// One by one: this is how Node finds the names for `import { startCluster }`.
+// Assign the exports individually, so that Node can detect them for `import { startCluster }`.
 exports.startCluster = cluster.startCluster;
 exports.TestCluster = cluster.TestCluster;
 exports.freePorts = cluster.freePorts;

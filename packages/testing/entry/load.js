@@ -1,4 +1,4 @@
-// A module of its own, so that Node keeps what it has loaded.
+// A separate module, so that Node's module cache keeps the loaded bundle.
 const { loadBundle } = require('../../cli/bin/bundle.js');
 
 module.exports = loadBundle().exports.testing();

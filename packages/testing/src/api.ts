@@ -1,83 +1,87 @@
 /**
- * What a test sees of a cluster, in types that need no other package: these declarations are those of the installed package
- * (installed.ts). In a clone, `startCluster` gives a bit more: the real broker and the real client (index.ts).
+ * The public types of the test cluster. They depend on no other package, because the installed package ships them as its
+ * declarations (installed.ts). In a clone, `startCluster` returns richer types with the real broker and client (index.ts).
  */
 
 export interface ClusterOptions {
-  /** How many brokers, each a voter of the quorum: 1, 3 or 5. Default 1; 3 go on when one is killed. */
+  /** The number of brokers: 1, 3 or 5. Each is also a quorum voter, so it takes 3 to survive killing one. Defaults to 1. */
   readonly brokers?: number;
-  /** Topics to create before `startCluster` resolves: their names, or names with options. */
+  /** Topics to create before `startCluster` resolves, as a list of names or as options keyed by name. */
   readonly topics?: readonly string[] | Readonly<Record<string, TopicOptions>>;
-  /** Where the data lives; by default a temporary directory that `stop` removes. */
+  /** The data directory. By default, a temporary directory is created, and `stop` removes it. */
   readonly directory?: string;
   /**
-   * Broker configuration, over defaults that suit tests: short elections, no initial rebalance delay. `{id}` in a value stands
-   * for the broker's id: `'broker.rack': 'zone-{id}'`.
+   * Broker configs. They override the test defaults, which use short elections and no initial rebalance delay. `{id}` in a
+   * value is replaced by the broker's id, as in `'broker.rack': 'zone-{id}'`.
    */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
-  /** Clients have to log in, over TLS: `login` says how. Default false. */
+  /** Requires clients to use TLS and SASL, with the credentials in the cluster's `login`. Defaults to false. */
   readonly secure?: boolean;
-  /** Log lines of the brokers on standard output; default none. `logs` has them all the same. */
+  /**
+   * The minimum level of broker logs to print to standard output. By default none are printed, but `logs()` still returns them.
+   */
   readonly log?: 'silent' | 'warn' | 'info' | 'debug';
 }
 
 export interface TopicOptions {
-  /** Default 1. */
+  /** The number of partitions. Defaults to 1. */
   readonly partitions?: number;
-  /** Default: a replica on each broker. */
+  /** The number of replicas per partition. Defaults to the number of brokers. */
   readonly replicationFactor?: number;
   readonly configs?: Readonly<Record<string, string>>;
 }
 
-/** How clients get into a cluster with the option `secure`. */
+/** The credentials that clients need for a cluster started with `secure: true`. */
 export interface ClusterLogin {
-  /** The authority behind the brokers' certificates, as PEM. */
+  /** The certificate of the CA that signed the brokers' certificates, in PEM format. */
   readonly ca: string;
   readonly mechanism: 'SCRAM-SHA-512';
   readonly username: string;
   readonly password: string;
-  /** The same as Java's clients have it in their properties. */
+  /** The same settings as properties for Kafka's Java clients. */
   readonly properties: Readonly<Record<string, string>>;
 }
 
-/** A cluster that serves. */
+/** A running cluster. */
 export interface TestCluster {
-  /** `127.0.0.1:port,…`: what any Kafka client takes. */
+  /** The brokers' addresses as `127.0.0.1:port,…`, for any Kafka client. */
   readonly bootstrapServers: string;
   readonly brokers: readonly ClusterBroker[];
   readonly options: ClusterOptions;
-  /** Null without the option `secure`. */
+  /** The client credentials, or null unless the cluster was started with `secure: true`. */
   readonly login: ClusterLogin | null;
-  /** Where the data lives: that of broker 1 in `1`, and so on. */
+  /** The data directory. Each broker has a subdirectory named after its id. */
   readonly directory: string;
-  /** By id, from 1. */
+  /** Returns the broker with this id. Ids start at 1. */
   broker(id: number): ClusterBroker;
-  /** What the brokers answer about brokers, topics and partitions. `stop` closes this client. */
+  /** Returns a client for querying the metadata of brokers, topics and partitions. `stop` closes it. */
   client(): Promise<ClusterClient>;
-  /** Resolves when each partition has a leader. */
+  /** Creates a topic. Resolves once every partition has a leader. */
   createTopic(name: string, options?: TopicOptions): Promise<void>;
-  /** Produces with acks=all and resolves when all are acknowledged. A string is a record's value. */
+  /**
+   * Produces records with acks=all, and resolves once all are acknowledged. A string is shorthand for a record with that value.
+   */
   produce(topic: string, records: readonly (string | NewRecord)[]): Promise<void>;
   /**
-   * All records that the topic has now; with `count` at least so many, as soon as they are there. In order within each
-   * partition.
+   * Reads all records that are currently in the topic, in order within each partition. With `count`, waits until there are at
+   * least that many.
    */
   messages(topic: string, options?: ReadOptions): Promise<ReadRecord[]>;
-  /** The values of `messages` as text. */
+  /** Like `messages`, but returns only the values, as strings. */
   values(topic: string, options?: ReadOptions): Promise<(string | null)[]>;
-  /** Waits until a consumer group has committed all that the topic has now: it has consumed everything. */
+  /** Waits until a consumer group has committed the topic's current end offsets. */
   waitForGroup(group: string, topic: string): Promise<void>;
-  /** Id of the active controller, once there is one. */
+  /** Waits for an active controller and returns its id. */
   controller(): Promise<number>;
-  /** The partition's leader, once every running broker names it. */
+  /** Waits until all running brokers agree on the partition's leader, and returns its id. `not` excludes a former leader. */
   waitForLeader(topic: string, partition: number, options?: { not?: number }): Promise<number>;
-  /** Waits until every partition of the topic has so many replicas in sync, and every running broker knows. */
+  /** Waits until all running brokers see an ISR of this size for every partition of the topic. */
   waitForIsr(topic: string, size: number): Promise<void>;
-  /** Polls a condition; errors that pass with the next try do not count. Rejects when it does not come true in time. */
+  /** Polls a condition until it is true, ignoring retriable errors. Rejects on timeout. */
   waitFor(what: string, condition: () => Promise<boolean>, timeoutMs?: number): Promise<void>;
-  /** The newest log lines of all brokers, to be printed when a test fails. */
+  /** Returns the recent log lines of all brokers, for printing when a test fails. */
   logs(): string;
-  /** Ends the brokers and removes their temporary directory. Safe to call twice. */
+  /** Stops the brokers and removes their temporary directory. Safe to call more than once. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
@@ -85,43 +89,43 @@ export interface TestCluster {
 /** One broker of the cluster. */
 export interface ClusterBroker {
   readonly id: number;
-  /** `127.0.0.1:port`; stays the same over restarts. */
+  /** The broker's address as `127.0.0.1:port`. It does not change across restarts. */
   readonly address: string;
-  /** The running broker, null while it is stopped or killed. */
+  /** The running broker, or null while it is stopped or killed. */
   readonly broker: RunningBroker | null;
-  /** Lets it go at once: nothing is handed over, nothing is marked clean. */
+  /** Simulates a crash: the broker stops immediately, without moving its leaderships or marking a clean shutdown. */
   kill(): Promise<void>;
-  /** Stops it as SIGTERM does. */
+  /** Performs a controlled shutdown, as on SIGTERM. */
   stop(): Promise<void>;
-  /** Starts it again on its data and waits until it serves. */
+  /** Restarts the broker on its existing data, and waits until it is serving. */
   start(): Promise<void>;
 }
 
 export interface RunningBroker {
   readonly nodeId: number;
   readonly clusterId: string;
-  /** Of metrics and health checks, when `config` has an `admin.port`; else 0. */
+  /** The port for metrics and health checks, or 0 unless `config` sets `admin.port`. */
   readonly adminPort: number;
-  /** Of the schema registry, when `config` has a `schema.registry.port`; else 0. */
+  /** The schema registry's port, or 0 unless `config` sets `schema.registry.port`. */
   readonly registryPort: number;
-  /** Whether the active controller is on this broker now. */
+  /** Whether this broker is currently the active controller. */
   readonly isController: boolean;
 }
 
 export interface NewRecord {
-  /** Absent: chosen by the key, as Kafka's own clients do. */
+  /** If omitted, the partition is chosen from the key, as in Kafka's clients. */
   readonly partition?: number;
   readonly key?: Uint8Array | string | null;
   readonly value: Uint8Array | string | null;
   readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | string | null }[];
-  /** Milliseconds since the Unix epoch; absent: now. */
+  /** Milliseconds since the Unix epoch. Defaults to the current time. */
   readonly timestamp?: number;
 }
 
 export interface ReadOptions {
-  /** Absent: nothing is waited for. */
+  /** The minimum number of records to wait for. By default, the read does not wait. */
   readonly count?: number;
-  /** Default 20 s. */
+  /** How long to wait for `count` records. Defaults to 20 s. */
   readonly timeoutMs?: number;
 }
 
@@ -135,15 +139,15 @@ export interface ReadRecord {
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
 }
 
-/** Asks the brokers over the network, as other clients do. */
+/** A metadata client that queries the brokers over the network. */
 export interface ClusterClient {
   readonly clusterId: string | null;
-  /** Of all topics with `null`. */
+  /** Fetches the metadata of the given topics, or of all topics if `topics` is null. */
   fetchMetadata(topics: readonly string[] | null): Promise<ClusterMetadata>;
-  /** Rejects when there is no such topic. */
+  /** Returns a topic's metadata. Rejects if the topic does not exist. */
   topic(name: string, options?: { isFresh?: boolean }): Promise<TopicMetadata>;
   leaderOf(topic: string, partition: number): Promise<number>;
-  /** The broker that looks after a consumer group. */
+  /** Returns the id of a consumer group's coordinator. */
   coordinatorOf(kind: 'group', group: string): Promise<number>;
 }
 
@@ -158,7 +162,7 @@ export interface TopicMetadata {
   readonly topicId: string;
   readonly partitions: readonly {
     readonly partition: number;
-    /** -1 while there is none. */
+    /** The leader's broker id, or -1 if the partition has no leader. */
     readonly leaderId: number;
     readonly replicas: readonly number[];
     readonly isr: readonly number[];

@@ -1,5 +1,6 @@
 /**
- * What can be chosen about a cluster inside a test, and the check of it: in JavaScript nobody else sees a slip.
+ * The test cluster's defaults and option validation. Options are checked at run time, because JavaScript callers have no type
+ * checks.
  */
 import type { Broker } from '@jackdaw/broker';
 import type { ClusterBroker as AnyClusterBroker, ClusterOptions, TopicOptions } from './api.ts';
@@ -10,7 +11,7 @@ export interface ClusterBroker extends AnyClusterBroker {
   readonly broker: Broker | null;
 }
 
-/** Settings that make a cluster quick in a test; all can be overridden. */
+/** Broker settings that make a test cluster fast. All of them can be overridden. */
 export const testDefaults: Readonly<Record<string, string>> = {
   'controller.quorum.election.timeout.ms': '200',
   'broker.heartbeat.interval.ms': '300',
@@ -26,7 +27,7 @@ const topicOptionNames: readonly (keyof TopicOptions)[] = ['partitions', 'replic
 const logLevels: readonly unknown[] = ['silent', 'warn', 'info', 'debug'];
 const sizes: readonly unknown[] = [1, 3, 5];
 
-/** Throws a TypeError or RangeError that says what can be given. */
+/** Validates the options. Throws a TypeError or RangeError that lists the valid choices. */
 export function expectOptions(options: ClusterOptions): void {
   expectNames('startCluster', options, optionNames);
   const { brokers = 1, log = 'silent', topics = {} } = options;

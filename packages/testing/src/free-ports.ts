@@ -1,21 +1,21 @@
 /**
- * Ports for a cluster whose members must know each other's before any of them listens.
+ * Allocates ports for a cluster whose brokers must know each other's ports before they listen.
  *
- * They lie below the range from which the kernel takes ports for outgoing connections, so that nobody takes the port of a
- * broker while it is down. Test files run side by side, in processes that do not know each other: a cluster claims a block of
- * ports by listening on its first one, which ends with the process whatever happens to it.
+ * The ports are below the kernel's ephemeral range, so that an outgoing connection cannot take a stopped broker's port. Test
+ * files run in parallel in independent processes, so a cluster claims a block of ports by listening on the first one. That
+ * claim is released however the process ends.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
 const lowest = 20_000;
-/** Single ports are below, blocks are from here on. */
+/** Single ports are allocated below this port, and blocks from it upward. */
 const lowestBlock = 26_000;
 const highest = 32_000;
 const blockSize = 16;
 const maxTries = 1_000;
 
-/** `count` different ports of 127.0.0.1 that are free now. All are held until the last is found, so that none comes twice. */
+/** Returns `count` distinct ports that are currently free on 127.0.0.1. Each is held until all are found, to avoid duplicates. */
 export async function freePorts(count: number): Promise<number[]> {
   const held = new Map<number, Server>();
   try {
@@ -36,7 +36,7 @@ export interface ClaimedPorts {
   release(): Promise<void>;
 }
 
-/** Up to 15 ports that no other cluster gets until they are released. */
+/** Reserves up to 15 ports, which no other test cluster can claim until they are released. */
 export async function claimPorts(count: number): Promise<ClaimedPorts> {
   if (count >= blockSize) throw new RangeError(`${count} ports are asked for; a block has ${blockSize - 1}`);
   for (let tries = 0; tries < maxTries; tries++) {
@@ -44,7 +44,7 @@ export async function claimPorts(count: number): Promise<ClaimedPorts> {
     const claim = await tryListen(first);
     if (claim === undefined) continue;
     const ports = Array.from({ length: count }, (_, i) => first + 1 + i);
-    // Some may belong to other programs.
+    // Other programs may be using some of these ports.
     const servers = await Promise.all(ports.map(tryListen));
     await Promise.all(servers.filter((server) => server !== undefined).map(close));
     if (!servers.includes(undefined)) return { ports, release: () => close(claim) };
@@ -65,7 +65,7 @@ async function tryListen(port: number): Promise<Server | undefined> {
   const server = createServer();
   try {
     await once(server.listen(port, '127.0.0.1'), 'listening');
-    // It must not keep a process alive whose test forgot to stop its cluster; the brokers do that by themselves.
+    // The claim alone must not keep the process alive. If a test forgets to stop its cluster, the brokers do that.
     return server.unref();
   } catch {
     return undefined;

@@ -1,4 +1,4 @@
-/** Kafka inside a test: `startCluster({ brokers: 3 })`. */
+/** An in-process Kafka-compatible cluster for tests: `startCluster({ brokers: 3 })`. */
 import type { ClusterOptions } from './cluster-options.ts';
 import { TestCluster } from './test-cluster.ts';
 
@@ -7,7 +7,7 @@ export { testDefaults, type ClusterBroker, type ClusterOptions, type TopicOption
 export { freePorts } from './free-ports.ts';
 export { TestCluster } from './test-cluster.ts';
 
-/** Starts a cluster in this process and resolves when it serves. Call `stop` at the end of the test. */
+/** Starts a cluster in this process, and resolves once it is serving. Call `stop` at the end of the test. */
 export function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
   return TestCluster.start(options);
 }

@@ -1,15 +1,15 @@
 /**
- * The newest log lines of a broker, kept for whoever wants to know why a test failed; they are made readable only then.
+ * Keeps a broker's most recent log lines for diagnosing test failures. They are formatted only on request.
  */
 import type { ClusterOptions } from './api.ts';
 
 type Level = NonNullable<ClusterOptions['log']>;
 
-/** Of one broker. */
+/** The number of lines kept per broker. */
 const maxLines = 2_000;
 const levels: readonly string[] = ['debug', 'info', 'warn', 'error', 'fatal'];
 
-/** A line as the broker's logger writes it. */
+/** A parsed JSON line from the broker's logger. */
 interface Line {
   readonly level: string;
   readonly time: string;
@@ -22,19 +22,19 @@ export class LogTail {
   readonly #printed: Level;
   #lines: string[] = [];
 
-  /** `printed`: from which level on lines also go to standard output, as JSON. */
+  /** `printed` is the minimum level at which lines are also written to standard output, as JSON. */
   constructor(printed: Level) {
     this.#printed = printed;
   }
 
-  /** What the broker has to log for this. */
+  /** The level that the broker's logger must be set to. */
   get level(): 'info' | 'debug' {
     return this.#printed === 'debug' ? 'debug' : 'info';
   }
 
   write(text: string): void {
     this.#lines.push(text);
-    // In halves, so that a line costs the same whether the list is full or not.
+    // Trim only at twice the limit, so that the amortized cost per line is constant.
     if (this.#lines.length >= 2 * maxLines) this.#lines = this.#lines.slice(-maxLines);
     if (this.#printed === 'silent') return;
     if (levels.indexOf(parsed(text).level) >= levels.indexOf(this.#printed)) process.stdout.write(text);
@@ -45,7 +45,7 @@ export class LogTail {
   }
 }
 
-/** The lines of all brokers in the order of their times. */
+/** Formats the log lines of all brokers, merged by time. */
 export function readable(tails: readonly LogTail[]): string {
   const lines = tails.flatMap((tail) => tail.lines).toSorted((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : 0));
   return lines

@@ -1,5 +1,5 @@
 /**
- * One broker of a cluster inside a test: started, stopped, killed and started again on the same data and ports.
+ * One broker of a test cluster. It can be stopped, killed and restarted with the same data and ports.
  */
 import { createLogger, loadConfig, startBroker, type Broker, type BrokerServices } from '@jackdaw/broker';
 import type { ClusterBroker } from './cluster-options.ts';
@@ -9,7 +9,7 @@ export type Image = ReturnType<BrokerServices['image']>;
 
 interface MemberOptions {
   readonly id: number;
-  /** Host and port of its Kafka listener. */
+  /** The host and port of the broker's Kafka listener. */
   readonly address: string;
   readonly settings: Readonly<Record<string, string>>;
   readonly log: LogTail;
@@ -21,7 +21,7 @@ export class Member implements ClusterBroker {
   readonly log: LogTail;
   readonly #settings: Readonly<Record<string, string>>;
   #broker: Broker | null = null;
-  /** Set while it runs, from before it serves. */
+  /** The running broker's services. They are set during startup, before it is serving. */
   #services: BrokerServices | null = null;
 
   constructor(options: MemberOptions) {
@@ -35,7 +35,7 @@ export class Member implements ClusterBroker {
     return this.#broker;
   }
 
-  /** What it knows of the cluster; null while it does not run. */
+  /** The broker's metadata image, or null if it is not running. */
   get image(): Image | null {
     return this.#services?.image() ?? null;
   }

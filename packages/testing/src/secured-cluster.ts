@@ -1,5 +1,5 @@
 /**
- * The option `secure`: an authority, a certificate and a first user for one cluster, made anew each time and told to the test.
+ * Implements the `secure` option. Generates a new CA, a broker certificate and an initial user for each cluster.
  */
 import {
   brokerSecurity,
@@ -13,7 +13,7 @@ import type { ClusterLogin } from './api.ts';
 
 export interface SecuredCluster {
   readonly login: ClusterLogin;
-  /** Of each broker. */
+  /** The settings to add to each broker's config. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
@@ -32,7 +32,7 @@ export function securedCluster(bootstrapServers: string): SecuredCluster {
     },
     settings: {
       ...Object.fromEntries(brokerSecurity(ca, own, user)),
-      // For tests that switch access control or delegation tokens on.
+      // These settings matter only to tests that enable ACLs or use delegation tokens.
       'super.users': `User:${user.username}`,
       'delegation.token.secret.key': user.password,
     },

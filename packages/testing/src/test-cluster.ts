@@ -1,8 +1,8 @@
 /**
- * A Jackdaw cluster inside a test: real brokers in this process, on free ports, in a temporary directory.
+ * A Jackdaw cluster for tests: real brokers in this process, on free ports, with data in a temporary directory.
  *
- * `kill` lets a broker go without handing anything over, which is as near to SIGKILL as one process allows; tests that
- * need the real signal start processes. Everything is awaited and nothing is left behind by `stop`.
+ * `kill` stops a broker without a controlled shutdown, which is as close to SIGKILL as one process can get. Tests that need the
+ * real signal must start separate processes. `stop` waits for all work to end and leaves nothing behind.
  */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -33,7 +33,7 @@ import { LogTail, readable } from './log-tail.ts';
 import { Member, type Image } from './member.ts';
 import { securedCluster, type SecuredCluster } from './secured-cluster.ts';
 
-/** Longest wait of any `waitFor…`. */
+/** The default timeout of the `waitFor…` methods. */
 const patienceMs = 20_000;
 const pollMs = 20;
 
@@ -166,7 +166,7 @@ export class TestCluster implements AnyTestCluster {
     });
   }
 
-  /** Where each partition ends now. */
+  /** Returns the latest offset of each partition of the topic. */
   async #endsOf(topic: string): Promise<FoundOffset[]> {
     const client = await this.client();
     const { partitions } = await client.topic(topic, { isFresh: true });
@@ -202,8 +202,8 @@ export class TestCluster implements AnyTestCluster {
   }
 
   /**
-   * The topic in the metadata of all running brokers, null while they differ: one that has just started still replays
-   * what was true before it stopped, and its answer must not pass for the state of the cluster.
+   * Returns the topic's metadata once all running brokers have applied the same log index, and otherwise null. A broker that
+   * has just started is still replaying old metadata, which must not be mistaken for the current state.
    */
   #settledTopic(name: string): ReturnType<Image['topicByName']> {
     const images = this.#members.map((member) => member.image).filter((image) => image !== null);
@@ -239,7 +239,7 @@ export class TestCluster implements AnyTestCluster {
     const client = await this.#client?.catch(() => null);
     await client?.close();
     const isTemporary = this.#options.directory === undefined;
-    // Data that nobody reads again need not be left in order, which takes several times as long.
+    // Temporary data is discarded, so skip the clean shutdown, which takes several times as long.
     await Promise.all(this.#members.map((member) => (isTemporary ? member.kill() : member.stop())));
     if (isTemporary) await removeDirectory(this.directory);
     await this.#ports.release();

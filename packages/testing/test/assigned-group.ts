@@ -1,4 +1,4 @@
-/** A member of a consumer group of KIP-848, as small as one can be: it takes what it is given, and gives up what it must. */
+/** A minimal member of a KIP-848 consumer group, which immediately accepts every assignment change. */
 import { apis, KafkaError, type Cluster, type TopicPartition } from '@jackdaw/client';
 
 export interface MemberOptions {
@@ -8,7 +8,7 @@ export interface MemberOptions {
   readonly regex?: string;
 }
 
-/** What a heartbeat says beside who sends it. */
+/** The fields of a heartbeat, other than the group and member ids. */
 interface Said {
   readonly memberEpoch: number;
   readonly topicPartitions?: readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
@@ -21,7 +21,7 @@ export class AssignedMember {
   readonly #cluster: Cluster;
   readonly #options: MemberOptions;
   #epoch = 0;
-  /** By topic id. */
+  /** The owned partitions, keyed by topic id. */
   #owned = new Map<string, readonly number[]>();
   heartbeatIntervalMs = 0;
 
@@ -34,12 +34,12 @@ export class AssignedMember {
     return this.#epoch;
   }
 
-  /** By topic id. */
+  /** The owned partitions. Each `topic` is a topic id rather than a name. */
   get partitions(): TopicPartition[] {
     return [...this.#owned].flatMap(([topic, partitions]) => partitions.map((partition) => ({ topic, partition })));
   }
 
-  /** One heartbeat; repeated while the coordinator moves. Rejects with the error that it is answered. */
+  /** Sends one heartbeat, retrying while the coordinator moves. Rejects with the response's error. */
   async beat(): Promise<void> {
     const { topics, regex } = this.#options;
     const isNew = this.#epoch === 0;

@@ -1,4 +1,4 @@
-/** The cluster for tests, and with it three brokers end to end: produce and consume, a killed leader, a stopped broker. */
+/** End-to-end tests of a three-broker test cluster: producing and consuming, a killed leader and a controlled shutdown. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '../src/index.ts';

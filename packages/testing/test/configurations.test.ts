@@ -1,4 +1,4 @@
-/** Configurations that clients change while a broker runs, and what follows from them. */
+/** Tests dynamic configs and their effects on a running broker. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { nodeCodecs } from '@jackdaw/broker';
@@ -39,7 +39,7 @@ test('rates of replication are taken for one broker and for all, and described w
   const rate = 'leader.replication.throttled.rate';
   await set(broker, rate, '1000');
   await set({ type: 'broker', name: '' }, rate, '3000');
-  // The answer comes when the change is committed; this broker reads it a moment later.
+  // The response is sent on commit, and the broker applies the change slightly later.
   await until(async () => {
     const [described] = await describeConfigs(client, [broker], { keys: [rate], withSynonyms: true });
     const [entry] = described?.entries ?? [];

@@ -1,6 +1,5 @@
 /**
- * Consumer groups of KIP-848 on real brokers: partitions go from member to member, through a change of coordinators, and only
- * with the level that says that every broker knows such groups.
+ * Tests KIP-848 consumer groups on real brokers: rebalancing, coordinator failover, and gating by the `group.version` feature.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -17,7 +16,7 @@ async function clusterFor(t: TestContext, options: ClusterOptions): Promise<Test
   return cluster;
 }
 
-/** Members go on with their heartbeats until each has as many partitions, and none is with two. */
+/** Sends heartbeats until each member has its expected number of partitions, asserting that none has two owners. */
 async function settle(cluster: TestCluster, expected: readonly (readonly [AssignedMember, number])[]): Promise<void> {
   await cluster.waitFor(`assignments of ${expected.map(([, count]) => count).join()}`, async () => {
     for (const [member] of expected) await member.beat();

@@ -1,5 +1,5 @@
 /**
- * All brokers crash at once and come back: what that means for who may lead, in each durability mode.
+ * Tests leader election after all brokers crash at once, in each durability mode.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

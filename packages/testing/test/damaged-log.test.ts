@@ -1,7 +1,7 @@
 /**
- * B3: a batch that goes bad on a disk costs nothing while another replica has it.
+ * Tests that a batch corrupted on disk is not lost while another replica has it (B3).
  *
- * Brokers are restarted before the damage is read, so that reads come from the disk and not from the tail cache.
+ * Brokers are restarted before the corrupt batch is read, so that reads come from disk rather than the tail cache.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -51,7 +51,7 @@ test('B3: a follower gets none of the corrupt batch that its leader reads, but t
   await cluster.broker(emptied).stop();
   await cluster.broker(damaged).stop();
   damage(damaged, 'replicated');
-  // It has nothing any more, and fetches everything from whoever leads.
+  // This replica is now empty and must fetch everything from the leader.
   rmSync(join(directory, String(emptied), 'replicated-0'), { recursive: true });
   await cluster.broker(damaged).start();
   await cluster.waitForIsr('replicated', 2);
@@ -91,7 +91,7 @@ test('B3: the only copy of a partition goes on leading, and loses only its corru
 
 const expectedValues = Array.from({ length: batchCount * recordsPerBatch }, (_, i) => `value ${i}`);
 
-/** Each of the batches is sent alone, so that it stays one. */
+/** Creates the topic and produces each batch separately, so that the batch boundaries are known. */
 async function produceBatches(topic: string, replicationFactor: number): Promise<void> {
   await cluster.createTopic(topic, { replicationFactor });
   await cluster.waitForIsr(topic, replicationFactor);

@@ -1,4 +1,7 @@
-/** Dead letters of a queue on real brokers: each rejected job has one, and no other job has one, whoever is killed meanwhile. */
+/**
+ * Tests share group dead-lettering on real brokers. Exactly the rejected jobs must be dead-lettered, even when leaders are
+ * killed.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { alterConfigs, ShareConsumer } from '@jackdaw/client';
@@ -22,7 +25,7 @@ test('each job that is rejected has a dead letter, and no other, while leaders a
     );
   }
 
-  /** Whether the word of a broker that died counts is not known: if not, the job comes back. */
+  /** The offsets delivered so far. A job may be redelivered if its acknowledgement was lost with a killed broker. */
   const seen = new Set<number>();
   const killLeader = async (topic: string, after: number): Promise<void> => {
     await cluster.waitFor(`${after} jobs were delivered`, () => Promise.resolve(seen.size >= after), patienceMs);
@@ -49,7 +52,7 @@ test('each job that is rejected has a dead letter, and no other, while leaders a
   );
 });
 
-/** Rejects every other job, until there is none for a moment. */
+/** Rejects the even offsets and accepts the odd ones, until a poll returns nothing. */
 async function work(worker: ShareConsumer, seen: Set<number>): Promise<void> {
   for (let taken = await worker.poll(500); taken.length > 0; taken = await worker.poll(500)) {
     for (const { offset } of taken) seen.add(offset);

@@ -1,5 +1,5 @@
 /**
- * What is deleted stays deleted: records after a crash of all brokers, and the files of a topic that is gone.
+ * Tests that deleted records stay deleted after all brokers crash, and that a deleted topic's files are removed.
  */
 import { deleteRecords, deleteTopics, listOffsets } from '@jackdaw/client';
 import assert from 'node:assert/strict';
@@ -13,7 +13,7 @@ import { startCluster } from '../src/index.ts';
 const partitions = 12;
 const keys = Array.from({ length: partitions }, (_, partition) => ({ topic: 'orders', partition }));
 
-/** Directories of a topic's partitions, also those that wait to be removed, in all log directories below `directory`. */
+/** Returns a topic's partition directories anywhere under `directory`, including those marked for deletion. */
 function directoriesOf(directory: string, topic: string): string[] {
   const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' });
   return paths.filter((path) => path.split('/').at(-1)?.startsWith(`${topic}-`));

@@ -1,4 +1,4 @@
-/** Test files run side by side: no cluster gets a port of another one, not even while the broker there is down. */
+/** Tests that clusters in parallel test files never share a port, even while a broker is down. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { claimPorts, freePorts } from '../src/free-ports.ts';

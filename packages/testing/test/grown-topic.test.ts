@@ -1,5 +1,5 @@
 /**
- * A topic that gets more partitions while a group reads it, and a group that grows with it.
+ * Tests adding partitions to a topic while a group consumes it, and scaling the group to match.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -7,11 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, createPartitions, GroupConsumer, Producer } from '@jackdaw/client';
 import { startCluster } from '../src/index.ts';
 
-/** What a member does with each record: it waits, as for a database. */
+/** The simulated processing time per record. */
 const workMs = 1;
 const backlog = 3_000;
 
-/** Members that work through what they read, until they are closed. */
+/** A consumer group whose members process records until it is closed. */
 class Group {
   readonly members: GroupConsumer[] = [];
   readonly read = new Set<string>();
@@ -39,7 +39,7 @@ class Group {
   }
 
   async #join(): Promise<void> {
-    // As often does a member look whether there are more partitions; five minutes by default, in Kafka's clients, too.
+    // Refresh metadata often, so that new partitions are found quickly. The default is five minutes, as in Kafka's clients.
     const client = await Cluster.connect({ bootstrapServers: this.#bootstrapServers, metadataMaxAgeMs: 300 });
     this.#clients.push(client);
     const options = { groupId: 'billing', topics: ['orders'], autoOffsetReset: 'earliest', maxWaitMs: 50 } as const;
@@ -62,7 +62,7 @@ test('a topic grows from 3 to 12 partitions under a group of 3, then of 12 membe
   const group = new Group(cluster.bootstrapServers);
   const producer = new Producer(await cluster.client());
   const sent: string[] = [];
-  /** One record to each partition, then the next ones. */
+  /** Sends `rounds` rounds of one record per partition. */
   const send = async (partitions: number, rounds: number): Promise<void> => {
     for (let round = 0; round < rounds; round++) {
       const values = Array.from({ length: partitions }, (_, i) => `value ${sent.length + i}`);
@@ -70,7 +70,7 @@ test('a topic grows from 3 to 12 partitions under a group of 3, then of 12 membe
       await Promise.all(values.map((value, partition) => producer.send({ topic: 'orders', partition, value })));
     }
   };
-  /** Records a second that the group gets through when it finds many in all partitions. */
+  /** Measures the records per second at which the group consumes a backlog spread over all partitions. */
   const speed = async (partitions: number): Promise<number> => {
     const hasOneEach = (): boolean =>
       group.members.length === partitions && group.members.every(({ assignment }) => assignment.length === 1);
@@ -96,7 +96,7 @@ test('a topic grows from 3 to 12 partitions under a group of 3, then of 12 membe
     const before = await speed(3);
     const [grown] = await createPartitions(await cluster.client(), [{ name: 'orders', partitions: 12 }]);
     assert.equal(grown?.error, undefined);
-    // The first records are there before any member knows of their partitions.
+    // These records are written before any member knows about the new partitions.
     await send(12, 20);
     group.grow(9);
     await send(12, 20);

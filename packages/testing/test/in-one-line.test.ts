@@ -1,4 +1,4 @@
-/** What tests of programs do with a cluster, in a line each: topics up front, writing, reading, waiting for a group, logs. */
+/** Tests the test cluster's convenience methods: initial topics, producing, reading, waiting for a group, and logs. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { after, before, test } from 'node:test';

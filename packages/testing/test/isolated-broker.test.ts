@@ -1,5 +1,5 @@
 /**
- * A broker that has lost the quorum: what it may still say, and that clients get away from it.
+ * Tests a broker that has lost the quorum: it must not acknowledge writes, and its clients must recover.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -19,7 +19,7 @@ test('A26: a broker without a quorum acknowledges nothing, and its clients go on
     await Promise.all(others.map((broker) => broker.kill()));
     await assert.rejects(producer.send({ topic: 'orders', value: 'alone' }));
     await producer.close();
-    // Its metadata is old, but it answers, and so a client is not stuck with it.
+    // The broker still serves its stale metadata, so that clients can find the other brokers.
     const alone = await Cluster.connect({ bootstrapServers: cluster.broker(isolated).address, requestTimeoutMs: 2_000 });
     assert.ok((await alone.fetchMetadata(['orders'])).brokers.length > 0);
     await alone.close();

@@ -1,4 +1,4 @@
-/** What /metrics says of brokers that run: every family has a value, and the numbers are those of what was done. */
+/** Tests /metrics on running brokers: every metric family has a sample, and the values reflect the workload. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { commitOffsets } from '@jackdaw/client';
@@ -16,13 +16,13 @@ before(async () => {
 
 after(() => cluster.stop());
 
-/** Pages of all brokers that run, one after the other. */
+/** Fetches the metrics page of every running broker. */
 async function pages(): Promise<string[]> {
   const running = cluster.brokers.flatMap(({ broker }) => broker ?? []);
   return Promise.all(running.map(async ({ adminPort }) => (await fetch(`http://127.0.0.1:${adminPort}/metrics`)).text()));
 }
 
-/** The values of one series on each page; pages without it are left out. */
+/** Returns the value of one series from each page that has it. */
 function valuesOf(texts: readonly string[], series: string): number[] {
   return texts.flatMap((text) => {
     const line = text.split('\n').find((one) => one.startsWith(`${series} `));
@@ -34,7 +34,10 @@ function sumOf(texts: readonly string[], series: string): number {
   return valuesOf(texts, series).reduce((sum, value) => sum + value, 0);
 }
 
-/** Pages are cached for a second, and followers lag a moment behind: looked at until `isSo`, or the patience is over. */
+/**
+ * Fetches the pages until the predicate holds or a timeout expires, because pages are cached for a second and followers lag
+ * slightly.
+ */
 async function pagesWhere(isSo: (texts: readonly string[]) => boolean): Promise<string[]> {
   const deadline = performance.now() + 20_000;
   for (;;) {
@@ -51,11 +54,11 @@ test('every family on the page has a sample', async () => {
     assert.ok(families.length > 60);
     for (const name of families) {
       const isThere = samples.has(name) || samples.has(`${name}_count`);
-      // Told by the active controller alone; where every partition is led, there is nobody who lags.
+      // Only the active controller reports `kafka_brokers`, and only followers report fetcher lag.
       const isElsewhere = name === 'kafka_brokers' || name === 'kafka_server_fetcherlagmetrics_consumerlag';
-      // Of listeners with certificates or logins, and this cluster has none.
+      // These metrics need TLS or authentication, which this cluster does not use.
       const isOfLogins = /certificate|authentication|expired_connections|access_denied/.test(name);
-      // Of brokers that have loaded groups or transactions.
+      // These metrics appear only after a broker has loaded a coordinator partition.
       const isOfCoordinators = /coordinator_metrics_partition_load_time/.test(name);
       assert.ok(isThere || isElsewhere || isOfLogins || isOfCoordinators, name);
     }

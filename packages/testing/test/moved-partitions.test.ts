@@ -1,5 +1,5 @@
 /**
- * Partitions that get other brokers while clients use them: what clients notice, and what is left behind.
+ * Tests partition reassignment under client load: its effect on clients, and the cleanup of old replicas.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,9 +21,9 @@ import { startCluster, type TestCluster } from '../src/index.ts';
 
 const partitions = 4;
 
-/** A topic whose partitions are on the first three of five brokers. */
+/** Starts five brokers and creates a topic whose replicas are on the first three. */
 async function clusterWithTopic(config: Record<string, string> = {}): Promise<TestCluster> {
-  // Only what a test moves is to move.
+  // Disable the balancer, so that only the test starts reassignments.
   const settings = { 'log.segment.delete.delay.ms': '100', 'jackdaw.balance.mode': 'off', ...config };
   const cluster = await startCluster({ brokers: 5, config: settings });
   const assignments = Array.from({ length: partitions }, (_, partition) => [1, 2, 3].map((id) => ((id + partition) % 3) + 1));
@@ -48,12 +48,12 @@ async function untilMoved(cluster: TestCluster): Promise<void> {
   await cluster.waitFor('all moves to end', async () => (await listReassignments(client)).length === 0, 60_000);
 }
 
-/** Names of a topic's directories on a broker, those that wait to be removed included. */
+/** Lists a topic's directories on a broker, including those marked for deletion. */
 function directoriesOn(cluster: TestCluster, broker: number, topic: string): string[] {
   return readdirSync(join(cluster.directory, String(broker))).filter((name) => name.startsWith(`${topic}-`));
 }
 
-/** Sends one record after the other until it is stopped. */
+/** Sends records sequentially until it is stopped. */
 class Sender {
   readonly sent: string[] = [];
   readonly #producer: Producer;
@@ -76,7 +76,7 @@ class Sender {
     }
   }
 
-  /** Rejects when a record was not acknowledged. */
+  /** Stops sending. Rejects if any record was not acknowledged. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#done;
@@ -96,7 +96,7 @@ test('A24: partitions and their leaders go to other brokers, and no send fails, 
       for (const { value } of await consumer.poll(20)) read.push(Buffer.from(value ?? []).toString());
     };
     await cluster.waitFor('records', async () => (await poll(), read.length > 50));
-    // Away from all brokers, one stays, then back with another leader.
+    // Replace all replicas but one, then change the leaders, and then move back.
     for (const replicas of [
       [4, 5, 1],
       [5, 1, 4],
@@ -220,7 +220,7 @@ test('offsets of groups move, too: members stay, and what they committed is ther
       await untilMoved(cluster);
     }
     assert.equal(read.length, 3 * values.length, 'nothing was read twice');
-    // It commits while it polls; a commit that went to the former coordinator is sent again.
+    // The member commits during polls, and retries commits that went to the old coordinator.
     let isCommitted = false;
     const polls = async (): Promise<void> => {
       while (!isCommitted) await member.poll(10);

@@ -1,5 +1,5 @@
 /**
- * Consumers that read from the replica in their rack (KIP-392).
+ * Tests fetching from the replica in the consumer's rack (KIP-392).
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

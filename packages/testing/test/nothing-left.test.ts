@@ -1,6 +1,6 @@
 /**
- * A process whose clusters have stopped ends by itself, at once: Jest and others complain about what is left open. In a
- * process of its own, because the test runner has timers and sockets, too.
+ * Tests that a process exits promptly once its clusters are stopped, because Jest and other runners warn about open handles.
+ * Each check runs in a child process, since the test runner has its own timers and sockets.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -11,7 +11,7 @@ const run = promisify(execFile);
 const sources = new URL('../src/index.js', import.meta.url).href;
 const installed = new URL('../../entry/index.js', import.meta.url).href;
 
-/** What keeps a process alive, apart from the pipe to this one and the step that is just being taken. */
+/** An expression that lists the timers, sockets and workers that would keep the process alive. */
 const open = `process.getActiveResourcesInfo().filter((kind) => /Timeout|Immediate|TCP|Worker/.test(kind))`;
 
 async function outputOf(script: string): Promise<string> {

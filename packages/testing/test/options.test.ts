@@ -1,4 +1,4 @@
-/** Slips in the options are told before anything starts; what a program in JavaScript may pass is not caught by types. */
+/** Tests that invalid options are rejected before anything starts, since JavaScript callers have no type checks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startCluster, type ClusterOptions } from '../src/index.ts';

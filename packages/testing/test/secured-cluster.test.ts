@@ -1,4 +1,4 @@
-/** A cluster with the option `secure`: who gets in, and what its metrics say of logins and of pauses. */
+/** Tests the `secure` option: authentication, quotas and their metrics. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { alterQuotas, Cluster } from '@jackdaw/client';

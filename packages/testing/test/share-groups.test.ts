@@ -1,6 +1,6 @@
 /**
- * A queue on real brokers: twenty workers of a share group take records one by one. One of them dies with jobs in its hands, and
- * what it leaves behind is done by the others.
+ * Tests share groups on real brokers. Twenty workers process a queue; one dies while holding records, and the others must
+ * finish them.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -17,7 +17,7 @@ test('twenty workers do every job of a queue though one dies, and none again tha
   const jobs = Array.from({ length: 4_000 }, (_, i) => `job ${i}`);
   await cluster.produce('jobs', jobs);
 
-  /** Jobs of which a broker has answered that they are done. */
+  /** The jobs whose acknowledgement a broker has confirmed. */
   const finished = new Set<string>();
   const repeated: string[] = [];
   const atWork = new Set<string>();

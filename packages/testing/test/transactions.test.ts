@@ -1,5 +1,5 @@
 /**
- * Transactions on real brokers: what readers see, in both protocols, while coordinators die and levels rise.
+ * Tests transactions on real brokers with both protocol versions, including coordinator failures and feature level changes.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -24,10 +24,10 @@ async function clusterFor(t: TestContext, options: ClusterOptions): Promise<Test
   return cluster;
 }
 
-/** What a reader with `read_committed` gets, up to the last stable offset. */
+/** Returns the values that a `read_committed` consumer sees, up to the last stable offset. */
 async function committedOf(cluster: TestCluster, topic: string): Promise<string[]> {
   const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers });
-  // A decision is answered before its markers are written.
+  // EndTxn responds before the transaction markers are written.
   await cluster.waitFor('the markers', async () => {
     return (await listTransactions(client, { states: ['PrepareCommit', 'PrepareAbort'] })).length === 0;
   });
@@ -50,7 +50,7 @@ async function committedOf(cluster: TestCluster, topic: string): Promise<string[
   }
 }
 
-/** Waits, and fails with the traffic if that ends. */
+/** Awaits `waiting`, but fails if the background traffic ends first. */
 async function duringTraffic(traffic: Promise<unknown>, waiting: Promise<void>): Promise<void> {
   const ended = traffic.then(() => Promise.reject(new Error('the traffic has ended')));
   await Promise.race([waiting, ended]);
@@ -60,7 +60,7 @@ function open(client: Cluster, transactionalId: string, transactionTimeoutMs = 6
   return TransactionalProducer.open(client, { transactionalId, transactionTimeoutMs });
 }
 
-/** One record into each of the partitions 0, 1 and 2. */
+/** Sends one record to each of the partitions 0, 1 and 2. */
 async function sendToAll(producer: TransactionalProducer, topic: string, value: string): Promise<void> {
   await Promise.all([0, 1, 2].map((partition) => producer.send({ topic, partition, value })));
 }
@@ -189,7 +189,7 @@ test('C6, C13: a producer that goes on while the protocol changes loses nothing 
   let isOver = false;
   const work = async (name: string): Promise<void> => {
     for (let i = 0; !isOver; i++) {
-      // Every few transactions another process takes over, which asks for the level.
+      // Open a new producer every few transactions, so that it picks up the current feature level.
       const producer = await open(client, name);
       for (let j = 0; j < 5; j++) {
         producer.begin();
@@ -241,7 +241,7 @@ test('C12: a member goes on behind the positions of a transaction that was open 
     (await records).map(({ offset }) => offset),
     [2],
   );
-  // Another process takes the member's place: what the first one had under way is refused.
+  // A new instance replaces the static member, so the old one's transactional offset commit is fenced.
   const successor = new GroupConsumer(client, { ...options, autoCommit: false });
   assert.equal((await successor.poll(30_000)).length, 1);
   producer.begin();
