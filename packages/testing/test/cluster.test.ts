@@ -22,7 +22,7 @@ test('records produced with acks=all are read back from every partition', async 
   assert.deepEqual(read.map(({ value }) => decoder.decode(value ?? undefined)).sort(), [...values].sort());
 });
 
-test('A19, A21: a killed leader is replaced, nothing acknowledged is lost, and it comes back into the ISR', async () => {
+test('A19, A21: a killed leader is replaced without losing acknowledged records, and rejoins the ISR', async () => {
   const before = await cluster.waitForLeader('orders', 0);
   await cluster.broker(before).kill();
   const leader = await cluster.waitForLeader('orders', 0, { not: before });
@@ -33,7 +33,7 @@ test('A19, A21: a killed leader is replaced, nothing acknowledged is lost, and i
   await cluster.waitForIsr('orders', 3);
 });
 
-test('F12: a broker that is stopped hands its leaderships over first', async () => {
+test('F12: a controlled shutdown moves the leaderships of the broker first', async () => {
   const before = await cluster.waitForLeader('orders', 1);
   await cluster.broker(before).stop();
   await cluster.waitForLeader('orders', 1, { not: before });

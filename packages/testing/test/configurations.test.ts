@@ -24,7 +24,7 @@ async function set(resource: ConfigResource, key: string, value: string | null):
   assert.equal(error, undefined);
 }
 
-test('a batch that decompresses to more than its topic allows is refused with the key, its value and the size', async () => {
+test('a batch above max.decompressed.message.bytes is rejected with its size and the limit', async () => {
   const producer = new Producer(client, { compression: 'gzip', maxRequestSizeBytes: 1_000_000 });
   const value = Buffer.alloc(200_000);
   await producer.send({ topic: 'large', value });
@@ -35,7 +35,7 @@ test('a batch that decompresses to more than its topic allows is refused with th
   await producer.close();
 });
 
-test('rates of replication are taken for one broker and for all, and described where they are set', async () => {
+test('replication throttle rates can be set per broker and cluster-wide, and show their sources', async () => {
   const rate = 'leader.replication.throttled.rate';
   await set(broker, rate, '1000');
   await set({ type: 'broker', name: '' }, rate, '3000');

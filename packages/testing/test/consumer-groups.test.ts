@@ -26,7 +26,7 @@ async function settle(cluster: TestCluster, expected: readonly (readonly [Assign
   });
 }
 
-test('members share the partitions, and go on with them when their coordinator dies', async (t) => {
+test('members share the partitions and keep them when their coordinator is killed', async (t) => {
   const cluster = await clusterFor(t, { brokers: 3, topics });
   const client = await cluster.client();
   const one = new AssignedMember(client, { groupId, memberId: 'one', topics: ['orders'] });
@@ -66,7 +66,7 @@ test('members share the partitions, and go on with them when their coordinator d
   await settle(cluster, [[one, 6]]);
 });
 
-test('a group has its own settings, within the limits of the brokers', async (t) => {
+test('group configs override the defaults within the broker limits', async (t) => {
   const cluster = await clusterFor(t, { brokers: 1, topics });
   const client = await cluster.client();
   const set = (value: string) =>
@@ -82,7 +82,7 @@ test('a group has its own settings, within the limits of the brokers', async (t)
   });
 });
 
-test('below group.version 1 there are no such groups', async (t) => {
+test('consumer groups are unsupported below group.version 1', async (t) => {
   const cluster = await clusterFor(t, { brokers: 1, topics });
   const client = await cluster.client();
   await updateFeatures(client, [{ name: 'group.version', level: 0, downgrade: 'safe' }]);

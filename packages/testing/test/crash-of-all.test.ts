@@ -21,7 +21,7 @@ async function crashAll(cluster: TestCluster): Promise<void> {
   await cluster.waitForIsr('orders', 3);
 }
 
-test('A17, A18: in fsync mode a crash of all brokers costs no record, and no leader is elected uncleanly', async () => {
+test('A17, A18: in fsync mode a crash of all brokers loses no record and causes no unclean election', async () => {
   const cluster = await startCluster({ brokers: 3, config: { 'admin.port': '0' }, topics: { orders: { partitions: 3 } } });
   try {
     await cluster.produce(
@@ -36,7 +36,7 @@ test('A17, A18: in fsync mode a crash of all brokers costs no record, and no lea
   }
 });
 
-test('A18: in page-cache mode a crashed broker is not trusted to have everything', async () => {
+test('A18: in page-cache mode a crash of all brokers causes an unclean election', async () => {
   const config = { 'admin.port': '0', 'jackdaw.durability': 'page-cache' };
   const cluster = await startCluster({ brokers: 3, config, topics: { orders: { partitions: 3 } } });
   try {

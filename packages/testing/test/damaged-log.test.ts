@@ -27,7 +27,7 @@ after(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-test('B3: a leader with a corrupt batch on disk serves none of it, another leads, and the replica is fetched again', async () => {
+test('B3: a leader never serves a corrupt batch, but resigns and refetches it from the new leader', async () => {
   await produceBatches('read', 3);
   const damaged = await cluster.waitForLeader('read', 0);
   const other = damaged === 1 ? 2 : 1;
@@ -44,7 +44,7 @@ test('B3: a leader with a corrupt batch on disk serves none of it, another leads
   assert.deepEqual(segment(damaged, 'read'), segment(other, 'read'));
 });
 
-test('B3: a follower gets none of the corrupt batch that its leader reads, but the next leader’s sound one', async () => {
+test('B3: a follower gets the valid batch from the next leader instead of a corrupt one', async () => {
   await produceBatches('replicated', 3);
   const damaged = await cluster.waitForLeader('replicated', 0);
   const emptied = damaged === 1 ? 2 : 1;
@@ -64,7 +64,7 @@ test('B3: a follower gets none of the corrupt batch that its leader reads, but t
   assert.deepEqual(segment(damaged, 'replicated'), segment(6 - damaged - emptied, 'replicated'));
 });
 
-test('B3: a corrupt batch that recovery finds after a crash is cut off and fetched again', async () => {
+test('B3: a corrupt batch found during crash recovery is truncated and refetched', async () => {
   await produceBatches('recovered', 3);
   const damaged = await cluster.waitForLeader('recovered', 0);
   await cluster.broker(damaged).kill();
@@ -76,7 +76,7 @@ test('B3: a corrupt batch that recovery finds after a crash is cut off and fetch
   assert.deepEqual(segment(damaged, 'recovered'), segment(damaged === 1 ? 2 : 1, 'recovered'));
 });
 
-test('B3: the only copy of a partition goes on leading, and loses only its corrupt batch', async () => {
+test('B3: the only replica of a partition remains leader and loses only the corrupt batch', async () => {
   await produceBatches('single', 1);
   const damaged = await cluster.waitForLeader('single', 0);
   await cluster.broker(damaged).stop();

@@ -11,7 +11,7 @@ const groupId = 'workers';
 const jobs = 200;
 const patienceMs = 60_000;
 
-test('each job that is rejected has a dead letter, and no other, while leaders are killed', async (t) => {
+test('exactly the rejected jobs are dead-lettered while leaders are killed', async (t) => {
   const config = { 'errors.deadletterqueue.auto.create.topics.enable': true };
   const cluster = await startCluster({ brokers: 3, topics: { jobs: { partitions: 1 } }, config });
   t.after(() => cluster.stop());

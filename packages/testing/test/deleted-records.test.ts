@@ -19,7 +19,7 @@ function directoriesOf(directory: string, topic: string): string[] {
   return paths.filter((path) => path.split('/').at(-1)?.startsWith(`${topic}-`));
 }
 
-test('B14: records are gone for good on every replica when DeleteRecords is answered, whoever is killed', async () => {
+test('B14: records deleted by DeleteRecords stay deleted on every replica after brokers are killed', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'jackdaw-deleted-records-'));
   const cluster = await startCluster({ brokers: 3, directory, topics: { orders: { partitions } } });
   try {
@@ -61,7 +61,7 @@ test('B14: records are gone for good on every replica when DeleteRecords is answ
   }
 });
 
-test('the files of a deleted topic go after log.segment.delete.delay.ms, not with the next check of retention', async () => {
+test('a deleted topic is removed after log.segment.delete.delay.ms, without waiting for a retention check', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'jackdaw-deleted-topic-'));
   const config = { 'log.segment.delete.delay.ms': '500' };
   const cluster = await startCluster({ directory, config, topics: { orders: { partitions: 2 }, others: {} } });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { claimPorts, freePorts } from '../src/free-ports.ts';
 
-test('claimed ports are nobody else’s until they are released, though nothing listens on them', async () => {
+test('claimed ports are not allocated again, although nothing listens on them', async () => {
   const claims = await Promise.all(Array.from({ length: 40 }, () => claimPorts(10)));
   const single = await freePorts(40);
   const all = [...claims.flatMap(({ ports }) => ports), ...single];

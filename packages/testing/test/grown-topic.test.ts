@@ -57,7 +57,7 @@ class Group {
   }
 }
 
-test('a topic grows from 3 to 12 partitions under a group of 3, then of 12 members, and no record is missed', async (context) => {
+test('no record is missed when a topic and its group grow from 3 to 12 partitions and members', async (context) => {
   const cluster = await startCluster({ brokers: 3, topics: { orders: { partitions: 3 } } });
   const group = new Group(cluster.bootstrapServers);
   const producer = new Producer(await cluster.client());

@@ -13,7 +13,7 @@ before(async () => {
 
 after(() => cluster.stop());
 
-test('strings are produced, and everything is read as text, once there is enough', async () => {
+test('produce accepts strings, and values waits for the requested count', async () => {
   await cluster.produce('orders', ['one', { key: 'k', value: 'two' }, { value: null }]);
   assert.deepEqual(await cluster.values('orders'), ['one', 'two', null]);
   const more = cluster.values('orders', { count: 4 });
@@ -22,11 +22,11 @@ test('strings are produced, and everything is read as text, once there is enough
   assert.deepEqual(await cluster.messages('empty'), []);
 });
 
-test('what does not come is not waited for without end', async () => {
+test('messages times out if too few records arrive', async () => {
   await assert.rejects(cluster.messages('empty', { count: 1, timeoutMs: 50 }), /0 of 1 records of empty/);
 });
 
-test('a group is waited for until it has committed everything', async () => {
+test('waitForGroup resolves once the group has committed all records', async () => {
   await cluster.produce('groups', ['a', 'b']);
   let isDone = false;
   const done = cluster.waitForGroup('billing', 'groups').then(() => (isDone = true));
@@ -38,11 +38,11 @@ test('a group is waited for until it has committed everything', async () => {
   await done;
 });
 
-test('the log is there although nothing was printed', () => {
+test('logs returns broker log lines even if none were printed', () => {
   assert.match(cluster.logs(), /^[\d:.]+ broker 1 info {2}unfenced: clients are served/m);
 });
 
-test('clusters in one process know nothing of each other, and leave nothing in the temporary directory', async () => {
+test('clusters in one process are independent and remove their temporary directories', async () => {
   const others = await Promise.all([startCluster({ topics: ['orders'] }), startCluster()]);
   assert.deepEqual(await others[0].values('orders'), []);
   assert.ok(others.every(({ directory }) => existsSync(directory)));

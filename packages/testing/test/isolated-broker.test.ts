@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { Cluster, Producer } from '@jackdaw/client';
 import { startCluster } from '../src/index.ts';
 
-test('A26: a broker without a quorum acknowledges nothing, and its clients go on when the cluster is back', async () => {
+test('A26: a broker without a quorum acknowledges nothing, and its clients recover with the cluster', async () => {
   const topics = { orders: { configs: { 'min.insync.replicas': '2' } } };
   const cluster = await startCluster({ brokers: 3, topics });
   try {

@@ -73,7 +73,7 @@ test('exactly one broker is the active controller, and each sees the quorum and 
   assert.deepEqual(valuesOf(texts, 'kafka_server_brokerstate'), [3, 3, 3]);
 });
 
-test('what was measured while records were written is there', async () => {
+test('producing records updates the message, fsync, Raft and request metrics', async () => {
   const texts = await pages();
   assert.equal(sumOf(texts, 'kafka_server_brokertopicmetrics_messagesin_total'), 30);
   for (const count of valuesOf(texts, 'jackdaw_fsync_duration_seconds_count')) assert.ok(count > 0);
@@ -82,7 +82,7 @@ test('what was measured while records were written is there', async () => {
   assert.ok(sumOf(texts, 'kafka_network_requestmetrics_remotetimems{request="Produce",quantile="0.99"}') > 0);
 });
 
-test('committed offsets and lags of groups are told by the coordinator alone', async () => {
+test('only the coordinator reports the committed offsets and lag of a group', async () => {
   const offsets = [{ topic: 'orders', partition: 0, offset: 4 }];
   await commitOffsets(await cluster.client(), 'readers', { offsets });
   const labels = '{consumergroup="readers",topic="orders",partition="0"}';
@@ -91,7 +91,7 @@ test('committed offsets and lags of groups are told by the coordinator alone', a
   assert.deepEqual(valuesOf(texts, `kafka_consumergroup_lag${labels}`), [6]);
 });
 
-test('a lost leader of partitions leaves its failover time at the active controller', async () => {
+test('the active controller records the failover time of a killed partition leader', async () => {
   const victim = cluster.brokers.find(({ broker }) => broker?.isController === false);
   assert.ok(victim !== undefined);
   await victim.kill();
@@ -102,7 +102,7 @@ test('a lost leader of partitions leaves its failover time at the active control
   await cluster.waitForIsr('orders', 3);
 });
 
-test('a lost leader of the quorum leaves its failover time at a node that found another', async () => {
+test('the remaining nodes record the failover time of a killed controller', async () => {
   const controller = cluster.brokers.find(({ broker }) => broker?.isController === true);
   assert.ok(controller !== undefined);
   await controller.kill();

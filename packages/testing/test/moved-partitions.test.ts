@@ -84,7 +84,7 @@ class Sender {
   }
 }
 
-test('A24: partitions and their leaders go to other brokers, and no send fails, nothing is lost or read twice', async () => {
+test('A24: reassigning replicas and leaders causes no failed send, lost record or duplicate', async () => {
   const cluster = await clusterWithTopic();
   const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers });
   const consumer = new Consumer(client, { maxWaitMs: 100 });
@@ -124,7 +124,7 @@ test('A24: partitions and their leaders go to other brokers, and no send fails, 
   }
 });
 
-test('a move outlives its target, its leader and the controller; called off, it leaves all as it was', async () => {
+test('a reassignment survives failures of its target, leader and controller, and can be cancelled', async () => {
   const cluster = await clusterWithTopic();
   try {
     const client = await cluster.client();
@@ -175,7 +175,7 @@ test('a move outlives its target, its leader and the controller; called off, it 
   }
 });
 
-test('a replica that moves away while its broker is down is removed when the broker is back', async () => {
+test('a replica reassigned while its broker is down is deleted when the broker restarts', async () => {
   const cluster = await clusterWithTopic();
   try {
     const client = await cluster.client();
@@ -194,7 +194,7 @@ test('a replica that moves away while its broker is down is removed when the bro
   }
 });
 
-test('offsets of groups move, too: members stay, and what they committed is there', async () => {
+test('reassigning the offsets topic keeps group members and committed offsets', async () => {
   const cluster = await clusterWithTopic({ 'offsets.topic.num.partitions': '1', 'offsets.topic.replication.factor': '3' });
   const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers });
   let assignments = 0;
@@ -234,7 +234,7 @@ test('offsets of groups move, too: members stay, and what they committed is ther
   }
 });
 
-test('a move that cannot be is refused with Kafka’s errors', async () => {
+test('invalid reassignments are rejected with the same errors as in Kafka', async () => {
   const cluster = await startCluster({ topics: { orders: {} } });
   try {
     const client = await cluster.client();

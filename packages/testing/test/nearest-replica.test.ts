@@ -12,7 +12,7 @@ function nameOf(errorCode: number | undefined): string {
 
 const config = { 'broker.rack': 'zone-{id}', 'replica.selector.class': 'rack-aware' };
 
-test('a consumer reads in its own rack, and goes on at the leader when its replica dies', async () => {
+test('a consumer fetches from its own rack, and falls back to the leader when that replica is killed', async () => {
   const cluster = await startCluster({ brokers: 3, topics: { orders: {} }, config });
   const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers });
   const leader = await cluster.waitForLeader('orders', 0);
@@ -61,7 +61,7 @@ test('a consumer reads in its own rack, and goes on at the leader when its repli
   }
 });
 
-test('ends of logs are the leader’s to tell, and without a selector a client that knows no epoch is sent to it', async () => {
+test('a follower rejects ListOffsets, and without a selector also a fetch that has no leader epoch', async () => {
   const cluster = await startCluster({ brokers: 3, topics: { orders: {} } });
   try {
     await cluster.produce('orders', ['one']);

@@ -19,7 +19,7 @@ async function outputOf(script: string): Promise<string> {
   return stdout.trim();
 }
 
-test('F12: stopped brokers leave no timer and no socket, though one was missing and leaders have changed', async () => {
+test('F12: stopped brokers leave no timers or sockets, even after a kill and leader changes', async () => {
   const script = `
     import { startCluster } from '${sources}';
     const cluster = await startCluster({ brokers: 3, topics: { orders: { partitions: 40 } } });
@@ -30,7 +30,7 @@ test('F12: stopped brokers leave no timer and no socket, though one was missing 
   assert.equal(await outputOf(script), '[]');
 });
 
-test('the installed package runs while the clock of the test stands still, and leaves nothing open', async () => {
+test('the installed package works with fake timers and leaves no handles open', async () => {
   const script = `
     import { startCluster } from '${installed}';
     import { mock } from 'node:test';

@@ -12,7 +12,7 @@ const slips: [given: unknown, message: RegExp][] = [
 ];
 
 for (const [given, message] of slips) {
-  test(`${JSON.stringify(given)} is refused with what can be given`, async () => {
+  test(`${JSON.stringify(given)} is rejected with the valid choices`, async () => {
     await assert.rejects(startCluster(given as ClusterOptions), { message });
   });
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { alterQuotas, Cluster } from '@jackdaw/client';
 import { startCluster } from '../src/index.ts';
 
-test('only a login opens the cluster, and its user pauses as his quota says', async (context) => {
+test('a secure cluster requires authentication and throttles a user by its quota', async (context) => {
   const cluster = await startCluster({ secure: true, topics: ['orders'], config: { 'admin.port': 0 } });
   context.after(() => cluster.stop());
   const { bootstrapServers, login } = cluster;

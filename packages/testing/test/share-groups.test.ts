@@ -10,7 +10,7 @@ import { startCluster } from '../src/index.ts';
 const groupId = 'workers';
 const workerCount = 20;
 
-test('twenty workers do every job of a queue though one dies, and none again that somebody has finished', async (t) => {
+test('twenty workers finish every job although one dies, and no acknowledged job is redelivered', async (t) => {
   const cluster = await startCluster({ brokers: 3, topics: { jobs: { partitions: 3 } } });
   t.after(() => cluster.stop());
   await startAtTheFirstRecord(await cluster.client());
@@ -56,7 +56,7 @@ test('twenty workers do every job of a queue though one dies, and none again tha
   assert.ok(atWork.size > 3, `${atWork.size} workers for 3 partitions`);
 });
 
-test('what a worker releases comes again, what it rejects does not, and it can ask for more time', async (t) => {
+test('a released record is redelivered, a rejected one is not, and a lock can be renewed', async (t) => {
   const cluster = await startCluster({ brokers: 1, topics: { jobs: { partitions: 1 } } });
   t.after(() => cluster.stop());
   const client = await cluster.client();

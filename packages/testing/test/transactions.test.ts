@@ -66,7 +66,7 @@ async function sendToAll(producer: TransactionalProducer, topic: string, value: 
 }
 
 for (const level of [0, 1, 2]) {
-  test(`C8, C12: with transaction.version ${level}, a transaction counts as a whole or not at all`, async (t) => {
+  test(`C8, C12: with transaction.version ${level}, transactions are atomic`, async (t) => {
     const cluster = await clusterFor(t, { topics: { orders: { partitions: 3 } } });
     const client = await cluster.client();
     if (level < 2) await updateFeatures(client, [{ name: 'transaction.version', level, downgrade: 'safe' }]);
@@ -85,7 +85,7 @@ for (const level of [0, 1, 2]) {
   });
 }
 
-test('C10: coordinators that are killed leave successors that complete the same outcome', async (t) => {
+test('C10: a new coordinator completes the transactions of a killed one with the same outcome', async (t) => {
   const cluster = await clusterFor(t, { brokers: 3, topics: { orders: { partitions: 3 } } });
   const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers, requestTimeoutMs: 5_000 });
   const producer = await open(client, 'steady');
@@ -130,7 +130,7 @@ test('C10: coordinators that are killed leave successors that complete the same 
   assert.deepEqual(await committedOf(cluster, 'orders'), expected.toSorted());
 });
 
-test('C10: a transaction that was open when every broker died is committed by its producer afterwards', async (t) => {
+test('C10: a transaction that was open when every broker crashed can still be committed', async (t) => {
   const cluster = await clusterFor(t, { topics: { orders: { partitions: 3 } } });
   const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers });
   const producer = await open(client, 'patient');
@@ -146,7 +146,7 @@ test('C10: a transaction that was open when every broker died is committed by it
   await client.close();
 });
 
-test('C11: the transaction of a producer that is gone is aborted after its timeout, and readers go on', async (t) => {
+test('C11: an abandoned transaction is aborted after its timeout, which unblocks consumers', async (t) => {
   const cluster = await clusterFor(t, { topics: { orders: { partitions: 3 } } });
   const client = await cluster.client();
   const gone = await open(client, 'gone', 1_000);
@@ -163,7 +163,7 @@ test('C11: the transaction of a producer that is gone is aborted after its timeo
   await producer.close();
 });
 
-test('C15: of several producers that take one transactional id at once, exactly one survives', async (t) => {
+test('C15: exactly one of several concurrent producers with the same transactional id survives', async (t) => {
   const cluster = await clusterFor(t, { topics: { orders: { partitions: 3 } } });
   const client = await cluster.client();
   const producers = await Promise.all(Array.from({ length: 5 }, () => open(client, 'contested')));
@@ -181,7 +181,7 @@ test('C15: of several producers that take one transactional id at once, exactly 
   assert.deepEqual(await committedOf(cluster, 'orders'), [survivor, survivor, survivor]);
 });
 
-test('C6, C13: a producer that goes on while the protocol changes loses nothing and repeats nothing', async (t) => {
+test('C6, C13: changing transaction.version under load loses and duplicates nothing', async (t) => {
   const cluster = await clusterFor(t, { brokers: 3, topics: { orders: { partitions: 3 } } });
   const client = await cluster.client();
   await updateFeatures(client, [{ name: 'transaction.version', level: 0, downgrade: 'safe' }]);
@@ -223,7 +223,7 @@ test('C6, C13: a producer that goes on while the protocol changes loses nothing 
   assert.deepEqual(await committedOf(cluster, 'orders'), expected.toSorted());
 });
 
-test('C12: a member goes on behind the positions of a transaction that was open when it joined', async (t) => {
+test('C12: a new member resumes from the offsets of a transaction that was open when it joined', async (t) => {
   const cluster = await clusterFor(t, { topics: { orders: { partitions: 1 } } });
   const client = await cluster.client();
   const plain = new Producer(client, {});
@@ -251,7 +251,7 @@ test('C12: a member goes on behind the positions of a transaction that was open 
   await Promise.all([member.close(), successor.close(), producer.close()]);
 });
 
-test('metrics tell of an open transaction, and of its end', async (t) => {
+test('metrics reflect an open transaction and its completion', async (t) => {
   const cluster = await startCluster({ topics: ['orders'], config: { 'admin.port': 0 } });
   t.after(() => cluster.stop());
   const shows = async (line: string): Promise<boolean> => {
