@@ -77,7 +77,7 @@ export interface TestCluster {
   waitForLeader(topic: string, partition: number, options?: { not?: number }): Promise<number>;
   /** Waits until all running brokers see an ISR of this size for every partition of the topic. */
   waitForIsr(topic: string, size: number): Promise<void>;
-  /** Polls a condition until it is true, ignoring retriable errors. Rejects on timeout. */
+  /** Polls a condition until it is true, treating errors as false. Rejects on timeout, with the last error as the cause. */
   waitFor(what: string, condition: () => Promise<boolean>, timeoutMs?: number): Promise<void>;
   /** Returns the recent log lines of all brokers, for printing when a test fails. */
   logs(): string;
