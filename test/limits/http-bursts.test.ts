@@ -43,7 +43,7 @@ function burstTests(): void {
       for (let i = 0; i < 12; i++) await broker.produce(topic, batch);
       context.after(() => broker.closeSockets());
       const path = `/topics/${topic}/events?from=earliest&format=text`;
-      await Promise.all(times(50, () => broker.send(broker.apiPort, headOf(`GET ${path}`))));
+      await Promise.all(times(100, () => broker.send(broker.apiPort, headOf(`GET ${path}`))));
       await broker.whenIdle();
       let next = 0;
       for await (const { data } of broker.api('mallory').events(path)) {
@@ -86,6 +86,23 @@ function turnTests(): void {
     await broker.capped.expectServing('alice');
   });
 
+  for (const path of ['/topics/wide', '/topics/wide/partitions']) {
+    test(`another user is served long before 300 requests for ${path} are`, async () => {
+      let served = 0;
+      const burst = times(300, async () => {
+        assert.equal((await get(path)).status, 200);
+        served++;
+      });
+      await Promise.race(burst);
+      const before = served;
+      const body = JSON.stringify({ records: [{ value: 1 }] });
+      assert.equal((await broker.api('alice').ask('POST', '/topics/alice', { body, type: jsonRecords })).status, 200);
+      const meanwhile = served - before;
+      await Promise.all(burst);
+      assert.ok(before + meanwhile < 200, `${before} listings were served before alice's request, and ${meanwhile} during it`);
+    });
+  }
+
   test('60 streams that take turns with the memory each get every record once', async () => {
     await broker.capped.createTopic('turns');
     for (let i = 0; i < 2; i++) await broker.produce('turns', batchOf(times(900, () => Buffer.alloc(1_000, 'a'))));
@@ -98,6 +115,35 @@ function turnTests(): void {
     };
     assert.deepEqual(new Set(await Promise.all(times(60, countInOrder))), new Set([1_800]));
   });
+}
+
+function readBackTests(): void {
+  test('a consumer with waiting records does not return an empty list when its timeout is over', async () => {
+    await broker.capped.createTopic('waiting');
+    for (let i = 0; i < 5; i++) await broker.produce('waiting', batchOf([Buffer.alloc(900_000, 'a')]));
+    await post('/consumers/g', { name: 'waiting', 'auto.offset.reset': 'earliest' });
+    await post('/consumers/g/instances/waiting/assignments', { partitions: [{ topic: 'waiting', partition: 0 }] });
+    const path = '/consumers/g/instances/waiting/records?max_bytes=1';
+    assert.match((await get(`${path}&timeout=30000`)).text.slice(-100), /"offset":0/);
+    for (let offset = 1; offset < 5; offset++) {
+      assert.match((await get(`${path}&timeout=0`)).text.slice(-100), new RegExp(`"offset":${offset}`));
+    }
+    assert.equal((await get(`${path}&timeout=0`)).text, '[]');
+  });
+
+  for (const compression of ['producer', 'gzip']) {
+    test(`the largest key and value are read back together: compression.type=${compression}`, async () => {
+      const topic = `largest-${compression}`;
+      await broker.capped.createTopic(topic, { configs: { 'max.message.bytes': '8000000', 'compression.type': compression } });
+      const [key, value] = ['k', 'v'].map((letter) => letter.repeat(2 * 1024 * 1024 - 2));
+      assert.match((await post(`/topics/${topic}`, { records: [{ key, value }] }, jsonRecords)).text, /"offset":0/);
+      const { text } = await get(`/topics/${topic}/partitions/0/records`);
+      const base64 = [key, value].map((data) => Buffer.from(JSON.stringify(data)).toString('base64'));
+      assert.ok(text.includes(`"key":"${base64[0]}","value":"${base64[1]}"`), text.slice(0, 300));
+      const { value: event } = await broker.api('mallory').events(`/topics/${topic}/events?from=earliest`).next();
+      assert.ok((event as { data: { value: unknown } }).data.value === value);
+    });
+  }
 }
 
 function schemaTests(): void {
@@ -138,5 +184,6 @@ describe('ordinary HTTP load on a broker with 1 GiB', { skip: skipUnlessLinux },
   after(() => broker.stop());
   burstTests();
   turnTests();
+  readBackTests();
   schemaTests();
 });

@@ -29,7 +29,7 @@ import {
 import { ClusterStats } from './stats/cluster-stats.ts';
 import { PartitionCounts } from './stats/partition-counts.ts';
 import type { ClusterChange, ConsoleHost, ConsoleUser, QuorumState } from './host.ts';
-import { isAnswered, type Call, type Parts } from './http/call.ts';
+import { isAnswered, JsonText, type Call, type Parts } from './http/call.ts';
 import { EventStreams } from './http/event-streams.ts';
 import { expectWrite } from './http/guards.ts';
 import { Pages, pagesDirectory } from './http/pages.ts';
@@ -97,7 +97,8 @@ export class Console {
       name: 'the console',
       maxBytes: maxConsoleBytes,
       maxWaitMs: maxConsoleWaitMs,
-      timers: host.scheduler,
+      clock: host.clock,
+      scheduler: host.scheduler,
     });
     const changes = new ChangeFeed();
     const counts = new PartitionCounts(host);
@@ -229,8 +230,14 @@ export class Console {
       const body = route.method === 'GET' ? undefined : await readJson(scope);
       // The name by which the broker tells who has held up its event loop.
       const work = `${route.method} ${apiPrefix}${route.path}`;
-      const answer = await during(work, () => route.answer({ ...this.#callOf(scope, user), name, query, body }));
-      if (answer !== isAnswered) writeJsonText(scope, JSON.stringify(answer));
+      const json = await scope.respond(async () => {
+        const answer = await during(work, () => route.answer({ ...this.#callOf(scope, user), name, query, body }));
+        if (answer === isAnswered) return null;
+        if (answer instanceof JsonText) return answer;
+        await scope.nextTurn('continue');
+        return { text: during(work, () => JSON.stringify(answer ?? null)) };
+      });
+      if (json !== null) writeJsonText(scope, json.text);
       settleWork(work);
     });
   }
@@ -238,7 +245,7 @@ export class Console {
   #callOf(scope: RequestScope, user: ConsoleUser): Omit<Call, 'name' | 'query' | 'body'> {
     const { request, response } = scope;
     const rights = rightsOf(this.#host, user);
-    const ask: Call['ask'] = (question) => this.#parts.clients.with(user, question);
+    const ask: Call['ask'] = (question) => scope.resumeAfter(this.#parts.clients.with(user, question));
     return { ...this.#parts, user, rights, request, response, scope, ask };
   }
 

@@ -65,7 +65,7 @@ test('four steps are taken at once, the others follow in turn, and none for whoe
   );
 });
 
-test('users take turns, however many steps one of them has queued', async () => {
+test('the first step of a user starts at once, however many steps another user has queued', async () => {
   const begun: string[] = [];
   const scan = async (_request: ScanRequest, owner: string): Promise<[]> => {
     begun.push(owner);
@@ -76,5 +76,5 @@ test('users take turns, however many steps one of them has queued', async () => 
   const { signal } = new AbortController();
   const owners = [...Array.from({ length: 20 }, () => 'anna'), 'ben'];
   await Promise.all(owners.map((owner) => logs.take(cluster, step('', signal, owner))));
-  assert.equal(begun.indexOf('ben'), 5);
+  assert.equal(begun.indexOf('ben'), 4);
 });

@@ -60,7 +60,8 @@ export class Gateway {
 
   constructor(host: GatewayHost) {
     this.#host = host;
-    this.#scopes = new RequestScopes({ name: 'the HTTP gateway', maxBytes: maxGatewayBytes, timers: host.scheduler });
+    const { clock, scheduler } = host;
+    this.#scopes = new RequestScopes({ name: 'the HTTP gateway', maxBytes: maxGatewayBytes, clock, scheduler });
     const clients = new UserClients(host, 'jackdaw-http');
     const decoder = new RecordDecoder(host);
     const prefetch = new PrefetchBuffers(decoder);
@@ -95,11 +96,12 @@ export class Gateway {
         const call = this.#callOf(scope, { user, parameters });
         // For the log of what has held up the event loop.
         const work = `${route.method} ${route.path} of the HTTP gateway`;
-        const answer = await during(work, () => route.answer(call));
-        if (answer !== isAnswered) {
-          scope.reserveResponse(Buffer.byteLength(answer.text));
-          this.#write(request, response, { contentType, ...answer });
-        } else if (!response.writableEnded) this.#end(scope);
+        const answer = await scope.respond(async () => {
+          const built = await during(work, () => route.answer(call));
+          return built === isAnswered ? null : built;
+        });
+        if (answer !== null) this.#write(request, response, { contentType, ...answer });
+        else if (!response.writableEnded) this.#end(scope);
         settleWork(work);
       });
     } catch (error) {
@@ -149,7 +151,7 @@ export class Gateway {
       may: this.#host.mayDo(user),
       schemas: this.#parts.schemas.forUser(user),
       query: new URL(url).searchParams,
-      ask: (question) => this.#parts.clients.with(user, question),
+      ask: (question) => scope.resumeAfter(this.#parts.clients.with(user, question)),
     };
   }
 

@@ -16,6 +16,7 @@ const bytesPerValue = 64;
 export async function readJson(scope: RequestScope, maxBytes = maxJsonBodyBytes): Promise<unknown> {
   const bytes = await readBody(scope, maxBytes);
   if (bytes.length === 0) return undefined;
+  await scope.nextTurn();
   const values = countValues(bytes);
   if (values > maxJsonValues) {
     throw badRequest(`the body has ${values} JSON values, and ${maxJsonValues} are allowed; send less in each request`);
@@ -51,11 +52,9 @@ export function writeJson(
   writeBytes(request, response, { status, bytes: Buffer.from(`${JSON.stringify(body)}\n`) });
 }
 
-/** For a response that may be large: its size is reserved until the client has read it. */
-export function writeJsonText(scope: RequestScope, json: string): void {
-  const bytes = Buffer.from(`${json}\n`);
-  scope.reserveResponse(bytes.length);
-  writeBytes(scope.request, scope.response, { status: 200, bytes });
+/** For the result of `RequestScope.respond`. */
+export function writeJsonText({ request, response }: RequestScope, json: string): void {
+  writeBytes(request, response, { status: 200, bytes: Buffer.from(`${json}\n`) });
 }
 
 function writeBytes(

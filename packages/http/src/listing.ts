@@ -1,9 +1,9 @@
 /**
  * Pages of long lists: searched, sorted and cut by the server, so that a browser never gets ten thousand rows.
  */
-import { Slices, type EventLoop } from '@jackdaw/base';
 import { isOn, wholeIn } from './fields.ts';
 import { badRequest } from './problem.ts';
+import type { RequestScope } from './request-scope.ts';
 
 export interface Columns<Item> {
   readonly nameOf: (item: Item) => string;
@@ -24,7 +24,7 @@ interface Keyed<Item> {
 
 /** `items` are all; only those on the page are turned into rows. */
 export async function pageOf<Item, Row>(
-  { query, host }: { readonly query: URLSearchParams; readonly host: EventLoop },
+  { query, scope }: { readonly query: URLSearchParams; readonly scope: Pick<RequestScope, 'isTurnOver' | 'nextTurn'> },
   items: readonly Item[],
   { nameOf, sorts, rowOf, maxRows = mostRows }: Columns<Item> & { readonly rowOf: (item: Item) => Row },
 ): Promise<{ readonly total: number; readonly items: readonly Row[] }> {
@@ -39,10 +39,9 @@ export async function pageOf<Item, Row>(
   const offset = wholeIn(query, 'offset', { min: 0, max: Number.MAX_SAFE_INTEGER, fallback: 0 });
   const limit = wholeIn(query, 'limit', { min: 1, max: maxRows, fallback: defaultRows });
   const sign = isOn(query, 'descending') ? -1 : 1;
-  const slices = new Slices('a list for a page', host);
   const keyed: Keyed<Item>[] = [];
   for (const item of found) {
-    if (slices.isOver) await new Promise<void>(slices.next);
+    if (scope.isTurnOver) await scope.nextTurn('continue');
     keyed.push({ item, key: valueOf(item), name: nameOf(item) });
   }
   const sorted = smallest(keyed, offset + limit, (a, b) => sign * order(a.key, b.key) || order(a.name, b.name));
@@ -51,11 +50,9 @@ export async function pageOf<Item, Row>(
   const all = exact === undefined ? sorted : [exact, ...sorted.filter((one) => one !== exact)];
   const rows: Row[] = [];
   for (const { item } of all.slice(offset, offset + limit)) {
-    if (slices.isOver) await new Promise<void>(slices.next);
+    if (scope.isTurnOver) await scope.nextTurn('continue');
     rows.push(rowOf(item));
   }
-  // Thousands of rows become JSON in a turn of their own.
-  if (rows.length > mostRows) await new Promise<void>(slices.next);
   return { total: found.length, items: rows };
 }
 

@@ -1,14 +1,19 @@
 /**
  * What one HTTP request holds while it is in progress: memory from its application's budget, and the user's authorization.
  *
+ * Every route of the gateway, the registry and the console runs in a scope, which schedules its steps (`RequestTurns`) and
+ * admits its response (`respond`). A route needs no admission control of its own.
+ *
  * A scope ends when the handler has returned and the response is closed, in either order, so a client that disconnects cannot
  * leave anything behind. A scope is aborted when the client disconnects, when another user reclaims its fair share of the
  * memory, when the user's session ends, and when the user is deleted or loses the ACL that the request needs.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { FairBudget, setRepeating, type Lease, type Timers } from '@jackdaw/base';
+import { FairBudget, setRepeating, type Clock, type Lease, type Scheduler, type Timers } from '@jackdaw/base';
 import { MemoryQueue } from './memory-queue.ts';
 import { ApiError, unavailable } from './problem.ts';
+import { RequestTurns, turnMs, type StepKind } from './request-turns.ts';
+import { SendProgress } from './send-progress.ts';
 import type { HttpUser } from './user-clients.ts';
 
 export interface Exchange {
@@ -20,7 +25,8 @@ export interface RequestScopesOptions {
   /** For error messages: "the HTTP gateway". */
   readonly name: string;
   readonly maxBytes: number;
-  readonly timers: Timers;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
   /** How long a request waits for memory. */
   readonly maxWaitMs?: number;
 }
@@ -29,7 +35,9 @@ export interface RequestScopesOptions {
 interface Shared extends RequestScopesOptions {
   readonly budget: FairBudget;
   readonly queue: MemoryQueue;
-  /** By owner: requests whose client has not read what was written for `stalledMs`. */
+  readonly turns: RequestTurns;
+  readonly progress: SendProgress;
+  /** By owner: requests whose client has read nothing for `stalledMs`. */
   readonly stalled: Map<string, Set<RequestScope>>;
 }
 
@@ -40,6 +48,7 @@ const abortGraceMs = 2_000;
 const authorizationCheckMs = 1_000;
 const maxMemoryWaitMs = 20_000;
 const stalledMs = 5_000;
+const progressCheckMs = 1_000;
 /** New work is admitted up to this fraction of the memory. The rest lets admitted requests finish. */
 const admissionFraction = 5 / 8;
 /** A user who holds less than this fraction is admitted whatever the others hold. */
@@ -51,11 +60,18 @@ export class RequestScopes {
   readonly #open = new Map<RequestScope, string>();
 
   constructor(options: RequestScopesOptions) {
-    const queue = new MemoryQueue(options.timers, options.maxWaitMs ?? maxMemoryWaitMs);
-    this.#shared = { ...options, budget: new FairBudget(options.maxBytes), queue, stalled: new Map() };
+    const { clock, scheduler } = options;
+    this.#shared = {
+      ...options,
+      budget: new FairBudget(options.maxBytes),
+      queue: new MemoryQueue(scheduler, options.maxWaitMs ?? maxMemoryWaitMs),
+      turns: new RequestTurns(clock, scheduler),
+      progress: new SendProgress(clock),
+      stalled: new Map(),
+    };
   }
 
-  /** Runs `handle` in a new scope. Rejects with status 503 if there is no memory for another request. */
+  /** Runs `handle` in a new scope, in the user's turn. Rejects with status 503 if there is no memory for another request. */
   async run<T>(exchange: Exchange, user: HttpUser, handle: (scope: RequestScope) => Promise<T>): Promise<T> {
     const scope = new RequestScope(exchange, ownerOf(user), this.#shared);
     this.#open.set(scope, user.principal.name);
@@ -64,6 +80,8 @@ export class RequestScopes {
     user.sessionEnded?.addEventListener('abort', onSessionEnded);
     try {
       if (!scope.tryReserve(requestOverheadBytes)) await scope.reserveSoon(requestOverheadBytes);
+      await scope.nextTurn('start');
+      scope.signal.throwIfAborted();
       return await handle(scope);
     } finally {
       onClosed(exchange, () => {
@@ -96,12 +114,13 @@ export class RequestScope {
   readonly #aborted = new AbortController();
   /** The part of the lease that was reserved ahead and is not used yet. */
   #aheadBytes = 0;
+  #turnEndMs = 0;
 
   constructor(exchange: Exchange, owner: string, options: Shared) {
     this.owner = owner;
     this.request = exchange.request;
     this.response = exchange.response;
-    this.timers = options.timers;
+    this.timers = options.scheduler;
     this.#shared = options;
     this.#lease = options.budget.open(owner, () => this.abort(this.#outOfMemory('another user needs its share')));
     onClosed(exchange, () => this.#aborted.abort(connectionClosed));
@@ -110,6 +129,47 @@ export class RequestScope {
   /** Also aborted once the response is complete. The reason is an `ApiError`. */
   get signal(): AbortSignal {
     return this.#aborted.signal;
+  }
+
+  /** A long loop checks this, and then waits for `nextTurn('continue')`. */
+  get isTurnOver(): boolean {
+    return this.#shared.clock.monotonicMs() >= this.#turnEndMs;
+  }
+
+  /** Call after waiting for something that many requests may get at the same moment. */
+  async nextTurn(kind: StepKind = 'resume'): Promise<void> {
+    await this.#shared.turns.wait(this.owner, kind);
+    this.#turnEndMs = this.#shared.clock.monotonicMs() + turnMs;
+  }
+
+  /** Resolves with the result of `pending` in the user's next turn. */
+  async resumeAfter<T>(pending: Promise<T>): Promise<T> {
+    const result = await pending;
+    await this.nextTurn();
+    return result;
+  }
+
+  /**
+   * Builds the response and reserves its size. `build` returns null if it has written the response itself. If the response to a
+   * read does not fit, it is dropped and built again once there is memory, so that a request holds nothing while it waits.
+   * A read with side effects must therefore reserve its response while it builds it.
+   */
+  async respond<Response extends { readonly text: string } | null>(build: () => Promise<Response>): Promise<Response> {
+    const first = await build().then((response) => {
+      if (response === null) return response;
+      const bytes = Buffer.byteLength(response.text);
+      return this.#tryReserveResponse(bytes) ? response : bytes;
+    });
+    if (typeof first !== 'number') return first;
+    if (first > this.#shared.maxBytes) throw this.#outOfMemory(`this response needs ${first}`);
+    this.#aheadBytes = 0;
+    this.release(Math.max(0, this.#lease.amount - requestOverheadBytes));
+    await this.reserveAhead(first);
+    await this.nextTurn();
+    this.signal.throwIfAborted();
+    const second = await build();
+    if (second === null || this.#tryReserveResponse(Buffer.byteLength(second.text))) return second;
+    throw this.#outOfMemory('the response has grown while it waited');
   }
 
   tryReserve(bytes: number): boolean {
@@ -155,15 +215,24 @@ export class RequestScope {
   }
 
   /**
-   * Call when output waits for the client, and call the result once it was read. If that takes long and another request of the
-   * same user needs memory, the connection is closed.
+   * Call when output waits for the client, and call the result once it was read. If the client stops reading and another request
+   * of the same user needs memory, the connection is closed.
    */
   watchUnread(): () => void {
-    const { stalled } = this.#shared;
-    const timer = this.timers.setTimer(stalledMs, () => {
-      stalled.set(this.owner, (stalled.get(this.owner) ?? new Set<RequestScope>()).add(this));
-    });
+    const { stalled, progress, clock } = this.#shared;
+    let progressMs = clock.monotonicMs();
+    let lastMark: string | null = null;
+    let isWatching = true;
+    const onMark = (mark: string): void => {
+      if (!isWatching) return;
+      if (lastMark !== null && mark !== lastMark) progressMs = clock.monotonicMs();
+      lastMark = mark;
+      if (clock.monotonicMs() - progressMs < stalledMs) this.#clearStalled();
+      else stalled.set(this.owner, (stalled.get(this.owner) ?? new Set<RequestScope>()).add(this));
+    };
+    const timer = setRepeating(this.timers, progressCheckMs, () => void progress.markOf(this.request.socket).then(onMark));
     return () => {
+      isWatching = false;
       timer.cancel();
       this.#clearStalled();
     };
@@ -171,19 +240,6 @@ export class RequestScope {
 
   release(bytes: number): void {
     this.#lease.shrink(bytes);
-  }
-
-  /**
-   * Replaces everything that the request has reserved with the size of its response, which stays in memory until the client has
-   * read it. Without memory, a read fails with status 503. The result of a write is always sent, because the write has happened.
-   */
-  reserveResponse(bytes: number): void {
-    this.#aheadBytes = 0;
-    if (bytes > requestOverheadBytes) onClosed(this, this.watchUnread());
-    const missing = Math.max(bytes, requestOverheadBytes) - this.#lease.amount;
-    if (missing <= 0) this.release(-missing);
-    else if (this.request.method === 'GET' || this.request.method === 'HEAD') this.reserve(missing);
-    else if (!this.tryReserve(missing)) this.#closeConnectionSoon();
   }
 
   /** Calls `check` every second for as long as the request is open, and aborts the request with the `ApiError` that it throws. */
@@ -213,6 +269,22 @@ export class RequestScope {
 
   close(): void {
     this.#lease.release();
+  }
+
+  /**
+   * Replaces everything that the request has reserved with the size of its response, which stays in memory until the client has
+   * read it. False if a read has no memory. The result of a write is always sent, because the write has happened.
+   */
+  #tryReserveResponse(bytes: number): boolean {
+    this.#aheadBytes = 0;
+    const missing = Math.max(bytes, requestOverheadBytes) - this.#lease.amount;
+    if (missing <= 0) this.release(-missing);
+    else if (!this.tryReserve(missing)) {
+      if (this.request.method === 'GET' || this.request.method === 'HEAD') return false;
+      this.#closeConnectionSoon();
+    }
+    if (bytes > requestOverheadBytes) onClosed(this, this.watchUnread());
+    return true;
   }
 
   async #waitFor(bytes: number, tryReserve: () => boolean): Promise<void> {

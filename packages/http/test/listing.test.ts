@@ -9,7 +9,7 @@ interface Topic {
   readonly bytes: number;
 }
 
-const host = { clock: { monotonicMs: () => 0, wallMs: () => 0 }, scheduler: { defer: (next: () => void) => setImmediate(next) } };
+const scope = { isTurnOver: false, nextTurn: () => Promise.resolve() };
 const columns = {
   nameOf: ({ name }: Topic) => name,
   sorts: { bytes: ({ bytes }: Topic) => bytes },
@@ -17,7 +17,7 @@ const columns = {
 };
 
 function list(topics: readonly Topic[], query: string) {
-  return pageOf({ query: new URLSearchParams(query), host }, topics, columns);
+  return pageOf({ query: new URLSearchParams(query), scope }, topics, columns);
 }
 
 test('a page is a piece of the sorted list', async () => {

@@ -1,17 +1,20 @@
 /** Request scopes on the system's timers, for tests. */
-import type { Timers } from '@jackdaw/base';
+import type { Scheduler } from '@jackdaw/base';
 import { RequestScopes } from '../src/request-scope.ts';
 import type { HttpUser } from '../src/user-clients.ts';
 
-const timers: Timers = {
+export const scheduler: Scheduler = {
+  defer: (callback) => void setImmediate(callback),
   setTimer: (delayMs, callback) => {
     const timeout = setTimeout(callback, delayMs);
     return { cancel: () => clearTimeout(timeout) };
   },
 };
 
+const clock = { monotonicMs: () => performance.now(), wallMs: () => Date.now() };
+
 export function newScopes(maxBytes = 16 * 1024 * 1024): RequestScopes {
-  return new RequestScopes({ name: 'the test', maxBytes, timers });
+  return new RequestScopes({ name: 'the test', maxBytes, clock, scheduler });
 }
 
 export function userNamed(name: string): HttpUser {

@@ -81,7 +81,7 @@ export class SchemaLog {
     return this.#sizes;
   }
 
-  /** Calls `question` with a state that has everything committed before this call. `question` must not keep the state. */
+  /** Calls `question` with a state that has everything committed before this call. The state changes after it returns. */
   read<Answer>(question: (state: RegistryState) => Answer): Promise<Answer> {
     return new Promise<Answer>((resolve, reject) => {
       // Asked at once; what it throws becomes the rejection.
@@ -99,8 +99,8 @@ export class SchemaLog {
   }
 
   /** Finishes the work of a request that changes nothing. Others have their turn between its steps. */
-  async finish<Result>(steps: Steps<Result>): Promise<Result> {
-    const slices = new Slices('a comparison of schemas', this.#host);
+  async finish<Result>(steps: Steps<Result>, owner?: string): Promise<Result> {
+    const slices = new Slices('a comparison of schemas', this.#host, { owner });
     for (;;) {
       const step = steps.next();
       if (step.done === true) return step.value;

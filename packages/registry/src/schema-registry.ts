@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { during, Slices } from '@jackdaw/base';
+import { during } from '@jackdaw/base';
 import {
   ApiError,
   badRequest,
@@ -101,8 +101,7 @@ export class SchemaRegistry {
         const hasBody = method === 'POST' || method === 'PUT';
         if (hasBody) expectJson(request);
         const asked = { method: method === 'HEAD' ? 'GET' : method, url, body: hasBody ? await readJson(scope) : undefined };
-        const answer = await this.#answerWithin(scope, asked, caller);
-        scope.reserveResponse(Buffer.byteLength(answer.text));
+        const answer = await scope.respond(() => this.#answer(asked, caller, { mayForward: true, scope }));
         writeAnswer(request, response, answer);
       });
     } catch (error) {
@@ -183,19 +182,6 @@ export class SchemaRegistry {
     throw new ApiError(answer.status, 'SCHEMA_REFUSED', message);
   }
 
-  /** A read whose response does not fit is repeated once there is memory, so that it holds nothing while it waits. */
-  async #answerWithin(scope: RequestScope, request: RegistryRequest, caller: Caller): Promise<RegistryAnswer> {
-    const answer = (): Promise<RegistryAnswer> => this.#answer(request, caller, { mayForward: true, scope });
-    if (request.method !== 'GET') return answer();
-    const answerOrSize = await answer().then((first) => {
-      const bytes = Buffer.byteLength(first.text);
-      return scope.tryReserveAhead(bytes) ? first : bytes;
-    });
-    if (typeof answerOrSize !== 'number') return answerOrSize;
-    await scope.reserveAhead(answerOrSize);
-    return answer();
-  }
-
   async #answer(
     request: RegistryRequest,
     caller: Caller,
@@ -208,13 +194,7 @@ export class SchemaRegistry {
     const { route, parameters } = findRoute(request.method, parts);
     const call: Call = { parameters, query, context, caller, body: request.body };
     if ('read' in route) {
-      const body = await audited(caller, () => this.#withWork(caller, () => this.#read(route, call)));
-      if (scope !== undefined && Array.isArray(body)) {
-        // A list can take a whole turn to serialize, and the reads that waited for the log all resume together.
-        await new Promise<void>(new Slices(workOf(route), this.#host, { owner: scope.owner }).next);
-        scope.signal.throwIfAborted();
-      }
-      return answerOf(body);
+      return answerOf(await audited(caller, () => this.#withWork(caller, () => this.#read(route, call, scope))));
     }
     const forward = async (): Promise<RegistryAnswer> => {
       if (mayForward) await this.#host.prepareWrite();
@@ -243,12 +223,21 @@ export class SchemaRegistry {
     }
   }
 
-  async #read(route: ReadRoute, call: Call): Promise<unknown> {
+  async #read(route: ReadRoute, call: Call, scope: RequestScope | undefined): Promise<unknown> {
     const ask = (state: RegistryState): unknown => during(workOf(route), () => route.read(state, call));
     const known = route.isLasting === true ? this.#fromKnownState(ask) : null;
     if (known !== null) return known;
-    const body = await this.#log.read(ask);
-    return isSteps(body) ? this.#log.finish(body) : body;
+    const body = await (scope === undefined ? this.#log.read(ask) : this.#readInTurn(scope, ask));
+    return isSteps(body) ? this.#log.finish(body, scope?.owner) : body;
+  }
+
+  /** The reads that waited for the topic all resume together, so each then waits for its user's turn. */
+  async #readInTurn(scope: RequestScope, ask: (state: RegistryState) => unknown): Promise<unknown> {
+    const caughtUp = await scope.resumeAfter(this.#log.read((state) => state));
+    scope.signal.throwIfAborted();
+    if (this.#log.known === caughtUp) return ask(caughtUp);
+    // A write is not committed yet, or the topic is being read from its start again.
+    return scope.resumeAfter(this.#log.read(ask));
   }
 
   /** Null if the topic has to be read: the schema may have been registered since, perhaps under a subject of the caller. */

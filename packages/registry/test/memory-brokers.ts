@@ -105,7 +105,9 @@ export class MemoryBrokers {
 
   async #add(index: number): Promise<void> {
     const registry = new SchemaRegistry(this.#hostOf(index), { formats: [wordFormat] });
-    const scopes = new RequestScopes({ name: 'the schema registry', maxBytes: 32 * 1024 * 1024, timers });
+    const clock = { monotonicMs: () => performance.now(), wallMs: () => 0 };
+    const scheduler = { ...timers, defer: (next: () => void) => void setImmediate(next) };
+    const scopes = new RequestScopes({ name: 'the schema registry', maxBytes: 32 * 1024 * 1024, clock, scheduler });
     const server = createServer(
       (request, response) =>
         void registry.handle(request, response, (serve) =>

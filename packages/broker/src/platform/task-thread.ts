@@ -64,6 +64,8 @@ export class TaskThread<Task, Answer> {
   #isWorkerUsed = false;
   #timer: Timer | null = null;
   #restsUntilMs = 0;
+  /** The highest `usedMs` of the owners that caused the current rest. A much lighter owner need not wait for its end. */
+  #restCauseUsedMs = 0;
   #anticipated: { readonly account: Account<Task, Answer>; readonly untilMs: number } | null = null;
   #isClosed = false;
 
@@ -106,7 +108,8 @@ export class TaskThread<Task, Answer> {
     }
     const anticipated = this.#anticipated;
     const isAnticipating = anticipated !== null && anticipated.account.usedMs + heavierByMs < account.usedMs;
-    const waitMs = Math.max(this.#restsUntilMs, isAnticipating ? anticipated.untilMs : 0) - nowMs;
+    const restsUntilMs = account.usedMs + heavierByMs < this.#restCauseUsedMs ? 0 : this.#restsUntilMs;
+    const waitMs = Math.max(restsUntilMs, isAnticipating ? anticipated.untilMs : 0) - nowMs;
     if (waitMs > 0) {
       this.#timer = timers.setTimer(waitMs, () => this.#next());
       return;
@@ -159,7 +162,10 @@ export class TaskThread<Task, Answer> {
     const { clock, restMs } = this.#options;
     const job = this.#finish();
     this.#isWorkerUsed = true;
-    this.#restsUntilMs = clock.monotonicMs() + (restMs?.(answer) ?? 0);
+    // A task that ran during a rest extends it, so the thread's share of the processor stays the same.
+    const skippedMs = Math.max(0, this.#restsUntilMs - this.#startedMs);
+    this.#restCauseUsedMs = Math.max(skippedMs > 0 ? this.#restCauseUsedMs : 0, job?.account.usedMs ?? 0);
+    this.#restsUntilMs = clock.monotonicMs() + skippedMs + (restMs?.(answer) ?? 0);
     this.#anticipated = job === null ? null : { account: job.account, untilMs: clock.monotonicMs() + anticipationMs };
     job?.resolve(answer);
     this.#next();

@@ -79,10 +79,7 @@ export class WebCore {
     const { api } = services.config;
     if (api === null) return;
     this.#gateway = await this.#newGateway();
-    const applications = [
-      registryApplication(services.registry, this.#callers, platform.scheduler),
-      gatewayApplication(this.#gateway),
-    ];
+    const applications = [registryApplication(services.registry, this.#callers, platform), gatewayApplication(this.#gateway)];
     const server = await startWebServer({
       ...{ ...api, tls, applications, callers: this.#callers, cors: this.#cors },
       connections: this.#connections,

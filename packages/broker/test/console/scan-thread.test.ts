@@ -76,6 +76,23 @@ test('what takes too long is ended, and the next search has a new thread', async
   assert.deepEqual(await next, [500]);
 });
 
+test('a light user does not wait for the rest that a heavy user has caused', async (context) => {
+  let nowMs = 0;
+  // No timer fires, so a task that waits for the end of a rest never runs.
+  const timers: Timers = { setTimer: () => ({ cancel: () => undefined }) };
+  const thread = new ScanThread({ clock: { monotonicMs: () => nowMs, wallMs: () => 0 }, timers });
+  const keepAlive = setInterval(() => undefined, 1_000);
+  context.after(() => clearInterval(keepAlive));
+  context.after(() => thread.close());
+  const heavy = thread.scan(request('1'), 'anna');
+  nowMs += 1_000;
+  await heavy;
+  const resting = assert.rejects(thread.scan(request('2'), 'anna'), /the broker is stopping/);
+  assert.equal((await thread.scan(request('record 500'), 'ben'))[0]?.found.length, 1);
+  thread.close();
+  await resting;
+});
+
 test('a broker that stops ends what is under way', async (context) => {
   const thread = threadWith(context, systemPlatform.scheduler);
   const searches = [thread.scan(request('1'), 'anna'), thread.scan(request('2'), 'anna')];

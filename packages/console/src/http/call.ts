@@ -48,6 +48,15 @@ export interface Call extends Parts {
 /** The route has written the answer itself. */
 export const isAnswered = Symbol('answered');
 
+/** A response body that is already serialized. */
+export class JsonText {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
 /** Its path is below `/api/v1`. */
 export interface Route extends RoutePattern {
   /** Without a login, `user` is nobody: only the session's own routes. */

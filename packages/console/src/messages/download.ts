@@ -2,7 +2,7 @@
  * Whole records as lines of JSON, as far as the log goes now; as fast as the browser takes them.
  */
 import type { Cluster } from '@jackdaw/client';
-import { writeAndDrain, type RequestScope } from '@jackdaw/http';
+import { writeAndDrain, writeCostOf, type RequestScope } from '@jackdaw/http';
 import { unreadFirst, type LogReader } from './log-reader.ts';
 import type { Positions, Stretch } from './positions.ts';
 import type { RecordQuery } from './query.ts';
@@ -43,11 +43,19 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
       maxRecordText: maxDownloadedRecordText,
       limit: Math.min(left, Number.MAX_SAFE_INTEGER),
     });
-    open = unreadFirst(parts).map(({ partition, from, to }) => ({ partition, from, to }));
+    const rest = unreadFirst(parts).map(({ partition, from, to }) => ({ partition, from, to }));
     const lines = parts.flatMap(({ partition, found }) => found.map((record) => lineOf(topic, partition, record))).slice(0, left);
-    left -= lines.length;
     // Only the text is kept while the client is slow.
     parts.length = 0;
+    const cost = lines.reduce((sum, line) => sum + writeCostOf(line), 0);
+    if (!scope.tryReserveAhead(cost)) {
+      // The download holds nothing while it waits, and then repeats the step.
+      lines.length = 0;
+      await scope.reserveAhead(cost);
+      continue;
+    }
+    open = rest;
+    left -= lines.length;
     if (lines.length > 0) await writeAndDrain(scope, lines.splice(0).join(''));
   }
   response.end();

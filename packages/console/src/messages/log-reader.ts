@@ -33,12 +33,15 @@ export interface Step extends Omit<ScanRequest, 'parts'> {
 /** Batches of one leader that are read in a step; a larger batch comes whole. */
 const maxBytes = 1024 * 1024;
 const maxSteps = 4;
+/** A user's only step may exceed `maxSteps`, so that it does not wait for the slow steps of others. */
+const maxStepsWithFirst = 16;
 
 export class LogReader {
   readonly #host: Pick<ConsoleHost, 'scan'>;
   /** By owner, in the order of their turns. */
   readonly #waiting = new Map<string, (() => void)[]>();
-  #steps = 0;
+  /** The owner of each step in progress. */
+  readonly #running: string[] = [];
 
   constructor(host: Pick<ConsoleHost, 'scan'>) {
     this.#host = host;
@@ -46,11 +49,12 @@ export class LogReader {
 
   /** In the order of the stretches. An answer may have no room for some: they are to come first the next time. */
   async take(cluster: Cluster, step: Step): Promise<SteppedPart[]> {
-    if (this.#steps >= maxSteps) {
+    await new Promise<void>((resolve) => {
       const waiting = this.#waiting.get(step.owner) ?? [];
       this.#waiting.set(step.owner, waiting);
-      await new Promise<void>((resolve) => void waiting.push(resolve));
-    } else this.#steps++;
+      waiting.push(resolve);
+      this.#startWaiting();
+    });
     try {
       if (step.signal.aborted) {
         const reason: unknown = step.signal.reason;
@@ -58,19 +62,19 @@ export class LogReader {
       }
       return await this.#look(cluster, step);
     } finally {
-      const next = this.#takeWaiting();
-      if (next === undefined) this.#steps--;
-      else next();
+      this.#running.splice(this.#running.indexOf(step.owner), 1);
+      this.#startWaiting();
     }
   }
 
-  #takeWaiting(): (() => void) | undefined {
+  #startWaiting(): void {
     for (const [owner, waiting] of this.#waiting) {
+      if (this.#running.length >= (this.#running.includes(owner) ? maxSteps : maxStepsWithFirst)) continue;
       this.#waiting.delete(owner);
       if (waiting.length > 1) this.#waiting.set(owner, waiting);
-      return waiting.shift();
+      this.#running.push(owner);
+      waiting.shift()?.();
     }
-    return undefined;
   }
 
   async #look(cluster: Cluster, { wanted, isCommittedOnly, owner, signal: _signal, ...request }: Step): Promise<SteppedPart[]> {

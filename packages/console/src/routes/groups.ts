@@ -37,14 +37,15 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/groups',
-    answer: async ({ host, stats, rights, query }) => {
+    answer: async ({ scope, stats, rights, query }) => {
       await stats.whenListed();
+      await scope.nextTurn();
       const visible = [...stats.groups]
         .filter(([id]) => rights.on('GROUP', id, 'DESCRIBE'))
         .map(([id, group]): [string, KnownGroup] => {
           return [id, { ...group, topics: group.topics.filter((topic) => rights.on('TOPIC', topic, 'DESCRIBE')) }];
         });
-      return pageOf({ query, host }, visible, {
+      return pageOf({ query, scope }, visible, {
         nameOf: ([id]) => id,
         sorts: {
           state: ([, { state }]) => state,

@@ -3,8 +3,8 @@
  */
 import { Slices } from '@jackdaw/base';
 import type { ProducerRecord } from '@jackdaw/client';
-import { ApiError, badRequest, type Fields, fieldsOf, optionalWhole, textOf, wholeIn, writeJsonText } from '@jackdaw/http';
-import { isAnswered, type Call, type Route } from '../http/call.ts';
+import { ApiError, badRequest, type Fields, fieldsOf, optionalWhole, textOf, wholeIn } from '@jackdaw/http';
+import { isAnswered, JsonText, type Call, type Route } from '../http/call.ts';
 import { download } from '../messages/download.ts';
 import { firstPositions, positionsOfCursor } from '../messages/positions.ts';
 import { recordQueryOf } from '../messages/query.ts';
@@ -45,7 +45,7 @@ export const messageRoutes: readonly Route[] = [
   },
 ];
 
-async function pageOfMessages(call: Call): Promise<typeof isAnswered> {
+async function pageOfMessages(call: Call): Promise<JsonText> {
   const { ask, query, host, logs, scope } = call;
   const { name: topic } = topicOf(call, call.name);
   const wanted = recordQueryOf(query);
@@ -56,7 +56,7 @@ async function pageOfMessages(call: Call): Promise<typeof isAnswered> {
     return await readPage(cluster, logs, { ...wanted, topic, positions, limit, clock: host.clock, scope });
   });
   const shown: string[] = [];
-  const slices = new Slices('messages with schemas', { clock: host.clock, scheduler: host.scheduler });
+  const slices = new Slices('messages with schemas', host, { owner: scope.owner });
   const deadlineMs = host.clock.monotonicMs() + maxDecodeMs;
   let decodedLength = 0;
   for (const message of messages) {
@@ -68,8 +68,7 @@ async function pageOfMessages(call: Call): Promise<typeof isAnswered> {
     decodedLength += growth;
     shown.push(json);
   }
-  writeJsonText(scope, `{"messages":[${shown.join(',')}],"scanned":${scanned},"next":${JSON.stringify(next)}}`);
-  return isAnswered;
+  return new JsonText(`{"messages":[${shown.join(',')}],"scanned":${scanned},"next":${JSON.stringify(next)}}`);
 }
 
 function follow(call: Call): typeof isAnswered {

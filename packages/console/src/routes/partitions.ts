@@ -14,8 +14,8 @@ export const partitionRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/partitions',
-    answer: async ({ host, rights, query }): Promise<PartitionMap> => {
-      const { total, items } = await pageOf({ query, host }, visibleTopics(host, rights), {
+    answer: async ({ host, scope, rights, query }): Promise<PartitionMap> => {
+      const { total, items } = await pageOf({ query, scope }, visibleTopics(host, rights), {
         nameOf: ({ name }) => name,
         sorts: { partitions: ({ partitions }) => partitions.size },
         maxRows: wholeMap,

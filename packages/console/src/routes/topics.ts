@@ -35,11 +35,12 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/topics',
-    answer: async ({ host, stats, rights, query }) => {
+    answer: async ({ host, scope, stats, rights, query }) => {
       await stats.whenListed();
+      await scope.nextTurn();
       const { topics } = stats;
       const isWanted = isOn(query, 'internal') ? () => true : ({ name }: TopicState) => !isInternal(name);
-      return await pageOf({ query, host }, visibleTopics(host, rights).filter(isWanted), {
+      return await pageOf({ query, scope }, visibleTopics(host, rights).filter(isWanted), {
         nameOf: ({ name }) => name,
         sorts: {
           partitions: ({ partitions }) => partitions.size,

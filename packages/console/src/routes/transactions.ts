@@ -20,12 +20,12 @@ export const transactionRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/transactions',
-    answer: async ({ ask, query, host }): Promise<Page<TransactionRow>> =>
+    answer: async ({ ask, query, scope }): Promise<Page<TransactionRow>> =>
       await ask(async (cluster) => {
         const listed = await listTransactions(cluster);
         const open = query.get('sort') === 'startedAt' ? listed.filter(isOpen).slice(0, maxDescribed) : [];
         const known = await describeAll(cluster, open);
-        const { total, items } = await pageOf({ query, host }, listed, {
+        const { total, items } = await pageOf({ query, scope }, listed, {
           nameOf: ({ transactionalId }) => transactionalId,
           sorts: {
             state: ({ state }) => state,

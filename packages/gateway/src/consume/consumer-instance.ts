@@ -5,13 +5,14 @@ import { Slices } from '@jackdaw/base';
 import {
   commitOffsets,
   KafkaError,
+  listOffsets,
   sleepUnlessAborted,
   type Cluster,
   type ConsumedRecord,
   type OffsetToCommit,
   type TopicPartition,
 } from '@jackdaw/client';
-import { ownerOf, type HttpUser, type RequestScope } from '@jackdaw/http';
+import { ownerOf, unavailable, type HttpUser, type RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
 import type { DataFormat } from '../records/data-formats.ts';
@@ -52,6 +53,10 @@ export interface InstanceContext {
 const pollMs = 1_000;
 /** Before a read fetches again what there was no memory for. */
 const memoryBackoffMs = 100;
+/** How long a read continues after its timeout while records are there but have not been fetched yet. */
+const maxOverdueMs = 10_000;
+const overduePollMs = 250;
+const busyRemedy = 'retry, read with fewer consumers and streams at a time, or use another broker';
 /** Between two searches for new topics that fit a pattern. */
 const patternMs = 5_000;
 /** `max_bytes` counts only keys and values. This also counts headers and objects, so it limits a read of empty records. */
@@ -90,6 +95,7 @@ export class ConsumerInstance {
     this.#buffer = prefetch.open({
       owner: ownerOf(options.user),
       isIdle: () => !this.isBusy,
+      lastActiveMs: () => this.usedMs,
       onEvicted: () => this.#dropPrefetched(),
     });
     this.#sourceOptions = { ...options.source, decode: this.#buffer.decode };
@@ -186,9 +192,10 @@ export class ConsumerInstance {
         // The poll of a closed consumer returns at once, so this loop would never yield to the event loop.
         this.#expectOpen();
         const restMs = endMs - this.#host.clock.monotonicMs();
-        if (restMs < 0) break;
-        const records = await source.poll(Math.min(restMs, pollMs)).catch(async (error: unknown) => {
-          if (!isPrefetchFull(error) || this.#host.clock.monotonicMs() + memoryBackoffMs >= endMs) throw error;
+        if (restMs < 0 && (taken.length > 0 || !(await this.#hasUnreadRecords(source)))) break;
+        if (restMs < -maxOverdueMs) throw unavailable(`records are waiting, but none could be fetched in time; ${busyRemedy}`);
+        const records = await source.poll(restMs < 0 ? overduePollMs : Math.min(restMs, pollMs)).catch(async (error: unknown) => {
+          if (!isPrefetchFull(error)) throw error;
           await sleepUnlessAborted(this.#host.scheduler, memoryBackoffMs, signal).catch(() => undefined);
           return null;
         });
@@ -232,6 +239,24 @@ export class ConsumerInstance {
     await this.#drop();
   }
 
+  /** False if the partitions' leaders do not answer promptly, so that an outage does not prolong an empty read. */
+  async #hasUnreadRecords(source: RecordSource): Promise<boolean> {
+    const { isolationLevel = 'read_uncommitted' } = this.options.source;
+    const queries = source.assignment.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }));
+    if (queries.length === 0) return false;
+    const ends = await new Promise<readonly RecordPosition[]>((resolve) => {
+      const timer = this.#host.scheduler.setTimer(pollMs, () => resolve([]));
+      void listOffsets(this.cluster, queries, { isolationLevel })
+        .then(resolve, () => resolve([]))
+        .finally(() => timer.cancel());
+    });
+    const assigned = new Set(source.assignment.map(({ topic, partition }) => `${topic}/${partition}`));
+    return ends.some(
+      ({ topic, partition, offset }) =>
+        assigned.has(`${topic}/${partition}`) && (source.position(topic, partition) ?? offset) < offset,
+    );
+  }
+
   #expectOpen(): void {
     if (this.#isClosed) throw new RestError(restCodes.consumerNotFound, 'Consumer instance not found; it was deleted');
   }
@@ -267,7 +292,7 @@ export class ConsumerInstance {
     if (now - this.#matchedMs < patternMs) return this.#topics;
     this.#matchedMs = now;
     const may = this.#host.mayDo(this.options.user);
-    const slices = new Slices('topics of a pattern', this.#host);
+    const slices = new Slices('topics of a pattern', this.#host, { owner: ownerOf(this.options.user) });
     const found: string[] = [];
     for (const { name } of [...this.#host.cluster().topicsById.values()]) {
       if (slices.isOver) await new Promise<void>(slices.next);

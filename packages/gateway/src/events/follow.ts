@@ -38,6 +38,8 @@ const maxWriteLength = 64 * 1024;
 /** Many streams may fetch the same large batch at once. Those without memory for it wait for the others, instead of ending. */
 const memoryBackoffMs = 500;
 const maxMemoryRetries = 120;
+/** Every large write waits briefly for the socket. Only a longer wait means that the client is behind. */
+const slowWriteMs = 100;
 
 export const eventRoutes: readonly Route[] = [{ method: 'GET', path: '/topics/:topic/events', answer: follow }];
 
@@ -92,6 +94,7 @@ class Following {
   /** Polled records that are not events yet, the next one last. */
   #pending: ConsumedRecord[] = [];
   #isWriting = false;
+  #lastWriteMs = 0;
   #hasProgressed = false;
   #rewinds = 0;
 
@@ -105,13 +108,14 @@ class Following {
 
   /** Resolves when the topic was deleted. Rejects when the request is aborted. */
   async run(): Promise<void> {
-    const { signal, scope, prefetch } = this.#call;
+    const { signal, scope, prefetch, host } = this.#call;
     const { isolationLevel } = this.#query;
     await this.#findStarts(this.#query.after === null ? this.#query.from : 'earliest');
     const limits = { maxBytes, maxPartitionBytes, maxWaitMs };
     const buffer = prefetch.open({
       owner: scope.owner,
-      isIdle: () => this.#isWriting,
+      isIdle: () => this.#isWriting && host.clock.monotonicMs() - this.#lastWriteMs >= slowWriteMs,
+      lastActiveMs: () => this.#lastWriteMs,
       hasProgressed: () => this.#hasProgressed,
       onEvicted: () => this.#rewind(consumer),
     });
@@ -220,7 +224,7 @@ class Following {
   async #writePending(): Promise<number> {
     const { host, scope } = this.#call;
     if (this.#pending.length > 0) expectTopicAcl(this.#call, 'READ', this.#topic.name);
-    const slices = new Slices('records as events', host);
+    const slices = new Slices('records as events', host, { owner: scope.owner });
     while (this.#pending.length > 0) {
       const before = [...this.#offsets];
       const text = await this.#nextEvents(slices);
@@ -257,6 +261,7 @@ class Following {
 
   async #write(text: string): Promise<void> {
     this.#isWriting = true;
+    this.#lastWriteMs = this.#call.host.clock.monotonicMs();
     await writeAndDrain(this.#call.scope, text);
     this.#isWriting = false;
   }

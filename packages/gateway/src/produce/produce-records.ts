@@ -8,6 +8,7 @@ import { maxBodyBytes } from '../http/bodies.ts';
 import type { Answer, Call, Route } from '../http/call.ts';
 import { sentFormat } from '../http/media-types.ts';
 import { refusalOf, restCodes, statusOf } from '../http/rest-error.ts';
+import { expectReadableSize } from '../records/record-decoder.ts';
 import { noPartition, partitionIn, writablePartitions } from '../topics/find-topic.ts';
 import { sendCostOf } from './producers.ts';
 import { produceCostOf, recordRequestOf } from './record-request.ts';
@@ -31,7 +32,7 @@ async function produce(call: Call): Promise<Answer> {
   const count = await writablePartitions(call);
   const { partition: wanted } = call.parameters;
   const partition = wanted === undefined ? null : partitionIn(wanted, count);
-  const slices = new Slices('records sent over HTTP', call.host);
+  const slices = new Slices('records sent over HTTP', call.host, { owner: call.scope.owner });
   await call.scope.reserveAhead(produceCostOf(body.length));
   const request = await recordRequestOf(body, slices, call.scope);
   call.scope.tryReserveAhead(produceCostOf(body.length, request.records.length));
@@ -43,6 +44,7 @@ async function produce(call: Call): Promise<Answer> {
     if (place !== null && place >= count) throw noPartition(String(place), count);
     const key = record.key === null ? null : await writers.key.write(record.key, slices);
     const value = record.value === null ? null : await writers.value.write(record.value, slices);
+    expectReadableSize({ key, value, headers: [] });
     const cost = sendCostOf((key?.length ?? 0) + (value?.length ?? 0));
     if (!call.scope.tryReserve(cost)) await call.scope.reserveSoon(cost);
     encoded.push({ topic: call.parameters['topic'] ?? '', key, value, ...(place !== null && { partition: place }) });

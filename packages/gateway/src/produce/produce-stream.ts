@@ -50,7 +50,7 @@ async function produceStream(call: Call): Promise<typeof isAnswered> {
   const answers = new OrderedAnswers(scope);
   await ask(async (cluster) => {
     const stream = new JsonStream(maxStreamedRecordBytes, scope);
-    const slices = new Slices('records of a stream over HTTP', host);
+    const slices = new Slices('records of a stream over HTTP', host, { owner: call.scope.owner });
     let isEmpty = true;
     try {
       for await (const chunk of chunksOf(scope)) {

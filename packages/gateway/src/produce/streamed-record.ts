@@ -7,7 +7,7 @@ import { JsonCursor, textIn } from '../json/json-cursor.ts';
 import { bytesOfBase64 } from '../json/json-text.ts';
 import { timeOf } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import { maxRecordHeaders } from '../records/record-decoder.ts';
+import { expectReadableSize, maxRecordHeaders } from '../records/record-decoder.ts';
 import { shownName, wholeIn } from './record-request.ts';
 import { streamWriter, type StreamContext } from './stream-schemas.ts';
 
@@ -44,6 +44,7 @@ export async function streamedRecordOf(bytes: Buffer, context: StreamContext): P
     else if (name === 'timestamp') record = { ...record, timestamp: timeIn(cursor.value()) };
     else throw new RestError(restCodes.badRequest, `Unrecognized field: ${shownName(name)}`);
   }
+  expectReadableSize({ key: record.key?.bytes ?? null, value: record.value?.bytes ?? null, headers: record.headers });
   return record;
 }
 

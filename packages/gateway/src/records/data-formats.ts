@@ -6,7 +6,7 @@ import { schemaIdOf, type SchemaType } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { base64Of, bufferOf, compactJson, utf8Text } from '../json/json-text.ts';
 import { textOf } from './data-conversion.ts';
-import { maxRecordBytes, maxRecordHeaders, tooLargeData } from './record-decoder.ts';
+import { maxDataBytes, maxRecordBytes, maxRecordHeaders, tooLargeData } from './record-decoder.ts';
 import type { SchemaCodecs } from './schema-codecs.ts';
 
 /** `binary` is base64; `text` is UTF-8; with `json`, the record has the JSON text itself. */
@@ -34,7 +34,7 @@ export async function decodeData(format: DataFormat, bytes: Uint8Array | null, s
   const { what, slices } = source;
   if (bytes === null) return 'null';
   if (bytes === tooLargeData) {
-    const problem = `${what} is in a record of more than ${maxRecordBytes} bytes`;
+    const problem = `${what} is in a record of more than ${maxDataBytes} bytes of key or value, or ${maxRecordBytes} in total`;
     throw new RestError(
       restCodes.jsonConversion,
       `${problem}; read it with a Kafka client (also with more than ${maxRecordHeaders} headers)`,

@@ -18,6 +18,8 @@ export interface PrefetchReader {
   readonly owner: string;
   /** True while the client does not ask for records or does not read them, so the buffer is only a cache. */
   readonly isIdle: () => boolean;
+  /** When the client last took records. The idle reader that has waited longest is evicted first. */
+  readonly lastActiveMs: () => number;
   /** True if the reader has had its turn: it has delivered records since it was last evicted. */
   readonly hasProgressed?: () => boolean;
   /** Must drop the records that the consumer holds. The buffer is already empty. */
@@ -71,10 +73,12 @@ export class PrefetchBuffer {
     const { owner, isIdle } = this.#reader;
     const skipped = { records: [], nextOffset: fetched.fromOffset };
     this.discard(fetched);
-    if (this.#heldBytes >= maxReaderBytes) return skipped;
+    const targetBytes = this.#allowedBytes() - this.#heldBytes;
+    if (targetBytes <= 0) return skipped;
     const lease = this.#pool.budget.open(owner, () => this.#evict());
     try {
-      const decoded = await this.#pool.decoder.decode(fetched, { owner, reserve: (bytes) => this.#reserve(lease, bytes) });
+      const reserve = (bytes: number): void => this.#reserve(lease, bytes);
+      const decoded = await this.#pool.decoder.decode(fetched, { owner, reserve, targetBytes });
       const last = decoded.records.at(-1);
       this.discard(fetched);
       if (last === undefined || !this.#pool.buffers.has(this)) lease.release();
@@ -116,11 +120,19 @@ export class PrefetchBuffer {
     this.clear();
   }
 
+  /** When memory is short, each reader keeps less, so that readers do not evict each other's records before they are sent. */
+  #allowedBytes(): number {
+    const { budget, buffers } = this.#pool;
+    if (budget.used < budget.capacity / 4) return maxReaderBytes;
+    return Math.min(maxReaderBytes, budget.capacity / (2 * Math.max(1, buffers.size)));
+  }
+
   #reserve(lease: Lease, bytes: number): void {
     if (lease.tryGrow(bytes)) return;
     if (this.#reader.isIdle()) throw this.#full();
     const holders = [...this.#pool.buffers].filter((other) => other.#heldBytes > 0);
     const idle = holders.filter((other) => other.#reader.isIdle());
+    idle.sort((a, b) => a.#reader.lastActiveMs() - b.#reader.lastActiveMs());
     const isBusyPeer = (reader: PrefetchReader): boolean =>
       reader.owner === this.#reader.owner && !reader.isIdle() && reader.hasProgressed?.() === true;
     const busy = this.#isStarved ? holders.filter((other) => other !== this && isBusyPeer(other.#reader)) : [];

@@ -12,12 +12,17 @@ import {
 } from '@jackdaw/client';
 import { DecompressedTooLargeError, readHeaders, RecordCursor, uncompressedRecords } from '@jackdaw/protocol';
 import type { GatewayHost } from '../host.ts';
+import { restCodes, RestError } from '../http/rest-error.ts';
 import { bytesOfBase64 } from '../json/json-text.ts';
 
-/** Larger records are not returned: they would hold up the event loop. */
-export const maxRecordBytes = 2 * 1024 * 1024;
-/** The same as JSON, in which a byte may need an escape sequence of six characters. */
-const maxRecordText = 6 * maxRecordBytes;
+/** Records with a larger key or value are not returned: they would hold up the event loop. */
+export const maxDataBytes = 2 * 1024 * 1024;
+/** For the key, the value and the headers together. */
+export const maxRecordBytes = 4 * 1024 * 1024;
+/** The length fields of a record with the most headers. */
+const maxFramingBytes = 128 * 1024;
+/** For a record of a large compressed batch as JSON, in which a byte may need an escape sequence of six characters. */
+const maxRecordText = 6 * maxDataBytes;
 /** A header of two bytes becomes an object, so records with more are treated as too large. */
 export const maxRecordHeaders = 10_000;
 /** The objects of one record or header. */
@@ -38,12 +43,24 @@ export interface DecodeMemory {
   readonly owner: string;
   /** Called for the memory that the result keeps alive. Throws if there is none. */
   readonly reserve: (bytes: number) => void;
+  /** No further batch is decoded once the records take this much. */
+  readonly targetBytes?: number;
 }
 
 /** The memory that a decoded record takes. */
 export function retainedBytesOf({ key, value, headers }: ConsumedRecord): number {
   const own = objectBytes + (key?.length ?? 0) + (value?.length ?? 0);
   return headers.reduce((sum, header) => sum + objectBytes + header.key.length + (header.value?.length ?? 0), own);
+}
+
+/** Throws error 413 for a record that would stop every HTTP consumer of its partition. */
+export function expectReadableSize({ key, value, headers }: Pick<ConsumedRecord, 'key' | 'value' | 'headers'>): void {
+  const [keyBytes, valueBytes] = [key?.length ?? 0, value?.length ?? 0];
+  const headerBytes = headers.reduce((sum, header) => sum + Buffer.byteLength(header.key) + (header.value?.length ?? 0), 0);
+  if (Math.max(keyBytes, valueBytes) <= maxDataBytes && keyBytes + valueBytes + headerBytes <= maxRecordBytes) return;
+  const sizes = `a record has ${keyBytes} bytes of key, ${valueBytes} of value and ${headerBytes} of headers`;
+  const limits = `HTTP clients can read ${maxDataBytes} of a key or a value and ${maxRecordBytes} in total`;
+  throw new RestError(restCodes.tooLarge, `${sizes}, and ${limits}; use a Kafka client`);
 }
 
 export class RecordDecoder {
@@ -57,10 +74,10 @@ export class RecordDecoder {
   async decode(fetched: FetchedBytes, memory: DecodeMemory): Promise<FetchedRecords> {
     memory.reserve(fetched.bytes.length);
     const found: Found = { records: [], nextOffset: fetched.fromOffset, bytes: 0 };
-    const slices = new Slices('records for HTTP', this.#host);
+    const slices = new Slices('records for HTTP', this.#host, { owner: memory.owner });
     for (const { header, isHidden } of eachFetchedBatch(fetched)) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      if (isFull(found)) break;
+      if (isFull(found) || found.bytes >= (memory.targetBytes ?? maxBytes)) break;
       const end = header.lastOffset + 1;
       if (!isHidden && end > found.nextOffset) {
         const batch = fetched.bytes.subarray(header.position, header.position + header.sizeInBytes);
@@ -142,10 +159,15 @@ function recordAt(cursor: RecordCursor, { fetched, header }: Source): ConsumedRe
     ...{ topic, partition, timestampType, leaderEpoch },
     offset: baseOffset + cursor.offsetDelta,
     timestamp: timestampType === 'LogAppendTime' ? maxTimestamp : baseTimestamp + cursor.timestampDelta,
-    ...(cursor.recordEnd - cursor.recordStart > maxRecordBytes || cursor.headersCount > maxRecordHeaders
-      ? noData
-      : { key: cursor.key(), value: cursor.value(), headers: readHeaders(cursor) }),
+    ...dataAt(cursor),
   };
+}
+
+function dataAt(cursor: RecordCursor): Pick<ConsumedRecord, 'key' | 'value' | 'headers'> {
+  if (cursor.recordEnd - cursor.recordStart > maxRecordBytes + maxFramingBytes) return noData;
+  const [key, value] = [cursor.key(), cursor.value()];
+  if (cursor.headersCount > maxRecordHeaders || Math.max(key?.length ?? 0, value?.length ?? 0) > maxDataBytes) return noData;
+  return { key, value, headers: readHeaders(cursor) };
 }
 
 const noData = { key: tooLargeData, value: tooLargeData, headers: [] };

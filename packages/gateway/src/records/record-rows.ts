@@ -28,7 +28,7 @@ export async function rowsOf(call: Call, records: readonly ConsumedRecord[], for
 /** If not even the first row fits, returns its size. The row is dropped, so that it takes no memory while the request waits. */
 async function fittingRows(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows | number> {
   const { host, schemas, scope } = call;
-  const slices = new Slices('records for an HTTP answer', host);
+  const slices = new Slices('records for an HTTP answer', host, { owner: scope.owner });
   const rows: string[] = [];
   let length = 0;
   for (const { topic, partition, offset, key, value } of records) {

@@ -17,7 +17,6 @@ import { baseUrlOf } from '../http/base-url.ts';
 import { readFields } from '../http/bodies.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { partitionIn, topicOf } from './find-topic.ts';
-import { admitListing } from './listing-admission.ts';
 import { liveBrokers, topicNames } from './topic-routes.ts';
 
 const root = '/v3/clusters';
@@ -78,10 +77,9 @@ async function listInSlices<Item>(
   kind: string,
   { items, rowOf }: { readonly items: readonly Item[]; readonly rowOf: (item: Item) => object },
 ): Promise<Answer> {
-  const slices = await admitListing(call, items.length);
   const rows: string[] = [];
   for (const item of items) {
-    if (slices.isOver) await new Promise<void>(slices.next);
+    if (call.scope.isTurnOver) await call.scope.nextTurn('continue');
     rows.push(JSON.stringify(rowOf(item)));
   }
   const frame = JSON.stringify(listOf(call, kind, []));

@@ -5,7 +5,6 @@ import { describeConfigs, KafkaError, listOffsets } from '@jackdaw/client';
 import type { PartitionState } from '@jackdaw/http';
 import { ok, type Answer, type Call, type Route } from '../http/call.ts';
 import { partitionIn, topicOf } from './find-topic.ts';
-import { admitListing } from './listing-admission.ts';
 
 export const topicRoutes: readonly Route[] = [
   { method: 'GET', path: '/topics', answer: async (call) => ok(await topicNames(call)) },
@@ -18,11 +17,10 @@ export const topicRoutes: readonly Route[] = [
 
 /** Names of the topics that the user may see, sorted. */
 export async function topicNames(call: Call): Promise<string[]> {
-  const { host, may } = call;
-  const slices = await admitListing(call, host.cluster().topicsById.size);
+  const { host, may, scope } = call;
   const names: string[] = [];
   for (const { name } of [...host.cluster().topicsById.values()]) {
-    if (slices.isOver) await new Promise<void>(slices.next);
+    if (scope.isTurnOver) await scope.nextTurn('continue');
     if (may('DESCRIBE', name)) names.push(name);
   }
   return names.sort();
@@ -35,13 +33,11 @@ export function liveBrokers({ cluster }: Pick<Call['host'], 'cluster'>) {
 async function describeTopic(call: Call): Promise<Answer> {
   const topic = await topicOf(call);
   const configs = await configsOf(call, topic.name);
-  await admitListing(call, topic.partitions.size);
   return ok({ name: topic.name, configs, partitions: partitionsOf(topic) });
 }
 
 async function listPartitions(call: Call): Promise<Answer> {
   const topic = await topicOf(call);
-  await admitListing(call, topic.partitions.size);
   return ok(partitionsOf(topic));
 }
 

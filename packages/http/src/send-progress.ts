@@ -1,0 +1,46 @@
+/**
+ * Tells a client that reads slowly from one that does not read.
+ *
+ * Linux buffers megabytes for a socket, and accepts more only once a third of that is free. A slow client can therefore read for
+ * a minute before Node sees a write advance. The kernel's socket table shows the progress sooner.
+ */
+import { readFile } from 'node:fs/promises';
+import type { Socket } from 'node:net';
+import type { Clock } from '@jackdaw/base';
+
+const socketTables = ['/proc/self/net/tcp', '/proc/self/net/tcp6'];
+/** The local port, remote port and send queue of an established connection whose send queue is not empty. */
+const sendingSocket = /:([\dA-F]{4}) [\dA-F]+:([\dA-F]{4}) 01 (?!0{8})([\dA-F]{8}):/g;
+const maxTableAgeMs = 900;
+
+export class SendProgress {
+  readonly #clock: Clock;
+  #table: { readonly readMs: number; readonly queues: Promise<Map<string, number>> } | null = null;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** A value that changes when the client has received more. */
+  async markOf(socket: Socket): Promise<string> {
+    const readMs = this.#clock.monotonicMs();
+    if (this.#table === null || readMs - this.#table.readMs > maxTableAgeMs) this.#table = { readMs, queues: readSendQueues() };
+    const inKernel = (await this.#table.queues).get(`${socket.localPort}/${socket.remotePort}`);
+    // Node's public counters change only when a whole write is complete.
+    const { _handle: handle } = socket as { readonly _handle?: { readonly writeQueueSize?: number } | null };
+    return `${handle?.writeQueueSize}/${inKernel}`;
+  }
+}
+
+/** Unacknowledged bytes by "local port/remote port". Empty on other systems. Clients with the same ports are added up. */
+async function readSendQueues(): Promise<Map<string, number>> {
+  const queues = new Map<string, number>();
+  for (const path of socketTables) {
+    const table = await readFile(path, 'latin1').catch(() => '');
+    for (const [, localPort = '', remotePort = '', bytes = ''] of table.matchAll(sendingSocket)) {
+      const key = `${Number.parseInt(localPort, 16)}/${Number.parseInt(remotePort, 16)}`;
+      queues.set(key, (queues.get(key) ?? 0) + Number.parseInt(bytes, 16));
+    }
+  }
+  return queues;
+}
