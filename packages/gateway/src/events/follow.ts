@@ -21,7 +21,7 @@ import { ApiError, writeAndDrain, writeCostOf, type TopicState } from '@jackdaw/
 import { expectTopicAcl } from '../http/authorization.ts';
 import { isAnswered, type Call, type Route } from '../http/call.ts';
 import { refusalOf } from '../http/rest-error.ts';
-import { isPrefetchFull, type RecordPosition } from '../records/prefetch-buffers.ts';
+import { isPrefetchFull, type PrefetchBuffer, type RecordPosition } from '../records/prefetch-buffers.ts';
 import { topicOf } from '../topics/find-topic.ts';
 import { eventQueryOf, type EventQuery } from './event-query.ts';
 import { eventText } from './event-text.ts';
@@ -36,8 +36,10 @@ const maxWaitMs = 2_000;
 /** Events are written together, up to this length. */
 const maxWriteLength = 64 * 1024;
 /** Many streams may fetch the same large batch at once. Those without memory for it wait for the others, instead of ending. */
-const memoryBackoffMs = 500;
-const maxMemoryRetries = 120;
+const memoryBackoffMs = 100;
+const maxPrefetchWaitMs = 60_000;
+/** A busy stream is not evicted before it has written this much, because it would fetch the same batch again for each write. */
+const minTurnLength = 1024 * 1024;
 /** Every large write waits briefly for the socket. Only a longer wait means that the client is behind. */
 const slowWriteMs = 100;
 
@@ -95,7 +97,8 @@ class Following {
   #pending: ConsumedRecord[] = [];
   #isWriting = false;
   #lastWriteMs = 0;
-  #hasProgressed = false;
+  /** Characters written since the stream last dropped its records. */
+  #turnLength = 0;
   #rewinds = 0;
 
   constructor(call: Call, cluster: Cluster, { topic, query }: { readonly topic: TopicState; readonly query: EventQuery }) {
@@ -116,7 +119,7 @@ class Following {
       owner: scope.owner,
       isIdle: () => this.#isWriting && host.clock.monotonicMs() - this.#lastWriteMs >= slowWriteMs,
       lastActiveMs: () => this.#lastWriteMs,
-      hasProgressed: () => this.#hasProgressed,
+      hasProgressed: () => this.#turnLength >= minTurnLength,
       onEvicted: () => this.#rewind(consumer),
     });
     const { decode } = buffer;
@@ -133,7 +136,7 @@ class Following {
           await this.#findStarts('earliest');
           this.#assign(consumer);
         }
-        const polled = await this.#poll(consumer);
+        const polled = await this.#poll(consumer, buffer);
         if (polled.length === 0) await this.#writePosition();
         const missingBytes = await this.#writePending();
         buffer.onDelivered(polled);
@@ -151,9 +154,10 @@ class Following {
   }
 
   /** Returns only positions, because a reference to a record would keep its whole fetch in memory after an eviction. */
-  async #poll(consumer: Consumer): Promise<RecordPosition[]> {
+  async #poll(consumer: Consumer, buffer: PrefetchBuffer): Promise<RecordPosition[]> {
     const { host, signal } = this.#call;
-    for (let retries = 0; ; retries++) {
+    const endMs = host.clock.monotonicMs() + maxPrefetchWaitMs;
+    for (;;) {
       try {
         const rewinds = this.#rewinds;
         const records = await consumer.poll(heartbeatMs);
@@ -165,10 +169,12 @@ class Following {
         this.#pending = records.toReversed();
         return records.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
       } catch (error) {
-        if (!isPrefetchFull(error) || retries >= maxMemoryRetries) throw error;
+        if (!isPrefetchFull(error) || host.clock.monotonicMs() >= endMs) throw error;
       }
-      await sleepUnlessAborted(host.scheduler, memoryBackoffMs, signal).catch(() => undefined);
-      signal.throwIfAborted();
+      do {
+        await sleepUnlessAborted(host.scheduler, memoryBackoffMs, signal).catch(() => undefined);
+        signal.throwIfAborted();
+      } while (!buffer.tryReserveAhead() && host.clock.monotonicMs() < endMs);
     }
   }
 
@@ -215,7 +221,7 @@ class Following {
   /** Drops what was fetched. The next poll continues after the last event. */
   #rewind(consumer: Consumer): void {
     this.#pending = [];
-    this.#hasProgressed = false;
+    this.#turnLength = 0;
     this.#rewinds++;
     this.#assign(consumer);
   }
@@ -233,7 +239,7 @@ class Following {
         for (const [partition, offset] of before) this.#offsets.set(partition, offset);
         return cost;
       }
-      this.#hasProgressed = true;
+      this.#turnLength += text.length;
       await this.#write(text);
     }
     return 0;

@@ -14,13 +14,16 @@ const maxPrefetchBytes = 32 * 1024 * 1024;
 /** A reader that holds this much skips its other partitions until it has delivered some. */
 const maxReaderBytes = 2 * 1024 * 1024;
 
+/** For the record objects, which are reserved after the fetched bytes. */
+const decodeMarginBytes = 256 * 1024;
+
 export interface PrefetchReader {
   readonly owner: string;
   /** True while the client does not ask for records or does not read them, so the buffer is only a cache. */
   readonly isIdle: () => boolean;
   /** When the client last took records. The idle reader that has waited longest is evicted first. */
   readonly lastActiveMs: () => number;
-  /** True if the reader has had its turn: it has delivered records since it was last evicted. */
+  /** True if the reader has had its turn: it has delivered a fair amount since it was last evicted. */
   readonly hasProgressed?: () => boolean;
   /** Must drop the records that the consumer holds. The buffer is already empty. */
   readonly onEvicted: () => void;
@@ -62,6 +65,9 @@ export class PrefetchBuffer {
   #heldBytes = 0;
   /** The last fetch found no memory. The next one may also evict busy readers, so that all take turns. */
   #isStarved = false;
+  /** What the last fetch would have needed, and the lease that holds it for the next one. */
+  #neededBytes = 0;
+  #ahead: Lease | null = null;
 
   constructor(pool: Pool, reader: PrefetchReader) {
     this.#pool = pool;
@@ -73,6 +79,7 @@ export class PrefetchBuffer {
     const { owner, isIdle } = this.#reader;
     const skipped = { records: [], nextOffset: fetched.fromOffset };
     this.discard(fetched);
+    this.#ahead?.release();
     const targetBytes = this.#allowedBytes() - this.#heldBytes;
     if (targetBytes <= 0) return skipped;
     const lease = this.#pool.budget.open(owner, () => this.#evict());
@@ -94,6 +101,13 @@ export class PrefetchBuffer {
     }
   };
 
+  /** After a fetch has found no memory: sets memory aside for the next one, so that it is not wasted as well. */
+  tryReserveAhead(): boolean {
+    this.#ahead?.release();
+    this.#ahead = this.#pool.budget.open(this.#reader.owner, () => undefined);
+    return this.#tryGrow(this.#ahead, this.#neededBytes);
+  }
+
   /** Takes the result of a poll. An empty result means that the consumer holds nothing. */
   onDelivered(records: readonly RecordPosition[]): void {
     if (records.length === 0) this.clear();
@@ -110,6 +124,7 @@ export class PrefetchBuffer {
   }
 
   clear(): void {
+    this.#ahead?.release();
     for (const { lease } of this.#held.values()) lease.release();
     this.#held.clear();
     this.#heldBytes = 0;
@@ -128,8 +143,15 @@ export class PrefetchBuffer {
   }
 
   #reserve(lease: Lease, bytes: number): void {
-    if (lease.tryGrow(bytes)) return;
-    if (this.#reader.isIdle()) throw this.#full();
+    if (this.#tryGrow(lease, bytes)) return;
+    this.#neededBytes = Math.min(maxPrefetchBytes / 2, lease.amount + bytes + decodeMarginBytes);
+    throw this.#full();
+  }
+
+  /** Evicts other readers if necessary. */
+  #tryGrow(lease: Lease, bytes: number): boolean {
+    if (lease.tryGrow(bytes)) return true;
+    if (this.#reader.isIdle()) return false;
     const holders = [...this.#pool.buffers].filter((other) => other.#heldBytes > 0);
     const idle = holders.filter((other) => other.#reader.isIdle());
     idle.sort((a, b) => a.#reader.lastActiveMs() - b.#reader.lastActiveMs());
@@ -138,9 +160,9 @@ export class PrefetchBuffer {
     const busy = this.#isStarved ? holders.filter((other) => other !== this && isBusyPeer(other.#reader)) : [];
     for (const other of [...idle, ...busy]) {
       other.#evict();
-      if (lease.tryGrow(bytes)) return;
+      if (lease.tryGrow(bytes)) return true;
     }
-    throw this.#full();
+    return false;
   }
 
   #evict(): void {
