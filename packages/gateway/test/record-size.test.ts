@@ -1,3 +1,4 @@
+/** The gateway writes only records of a size that it can read back. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { expectReadableSize, maxDataBytes } from '../src/records/record-decoder.ts';

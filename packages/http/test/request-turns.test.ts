@@ -1,3 +1,4 @@
+/** The order in which the requests of several users get the event loop. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RequestTurns } from '../src/request-turns.ts';
