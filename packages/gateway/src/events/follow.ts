@@ -138,6 +138,8 @@ class Following {
         }
         const polled = await this.#poll(consumer, buffer);
         if (polled.length === 0) await this.#writePosition();
+        // Many streams get their records at the same moment. They queue like new requests, so that they cannot starve those.
+        else await scope.nextTurn('start');
         const missingBytes = await this.#writePending();
         buffer.onDelivered(polled);
         if (missingBytes === 0) continue;
