@@ -34,7 +34,7 @@ for major in ${*:-20 22 24}; do
   (
     with_node "$major"
     project "node-$major-project" "$package" kafkajs@2.2.4
-    cp "$work/node-test/"* "$work/logins/"* .
+    cp "$work/node-test/"* "$work/authentication/"* .
     quietly node --test
   grep -q 'pass 2$' "$work/output"
     node -e "require('@jackdaw/testing').startCluster().then((cluster) => cluster.stop())"

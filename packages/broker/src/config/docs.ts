@@ -38,7 +38,7 @@ A broker takes its configuration from four places. An earlier one goes before a 
 4. the **defaults** below.
 
 Values may refer to secrets that are kept elsewhere, as in \`\${env:NAME}\` and \`\${file:/path:key}\`
-([security](security.md#secrets-that-are-kept-elsewhere)).
+([security](security.md#config-providers)).
 
 A wrong value stops the start, and so does a slip in a name (\`num.partitons\`): the message says which key was meant. Any
 other name that a broker does not have is passed over with a warning: files and shells often hold what was meant for another

@@ -26,14 +26,14 @@ const rows: readonly (readonly [name: string, harmless: RegExp, lost: string, in
     'create.topic.policy.class.name',
     onlyEmpty,
     'nobody checks new topics',
-    'let only administrators create topics (docs/security.md#access-control), and set default.replication.factor and ' +
+    'let only administrators create topics (docs/security.md#acls), and set default.replication.factor and ' +
       'min.insync.replicas for all',
   ],
   [
     'alter.config.policy.class.name',
     onlyEmpty,
     'nobody checks changes of configurations',
-    'let only administrators change them (docs/security.md#access-control)',
+    'let only administrators change them (docs/security.md#acls)',
   ],
   [
     'principal.builder.class',
@@ -99,7 +99,7 @@ const rows: readonly (readonly [name: string, harmless: RegExp, lost: string, in
     'broker.interceptor.class',
     /^(org\.apache\.kafka\.server\.interceptor\.DefaultBrokerInterceptor)?$/,
     'nobody looks at requests as it does',
-    'access control lists say who may do what (docs/security.md#access-control)',
+    'access control lists say who may do what (docs/security.md#acls)',
   ],
   [
     'confluent.append.record.interceptor.classes',
