@@ -1,11 +1,12 @@
 /**
- * Produce v3–13: appends one record batch to each of the partitions named.
+ * Produce v3–13: appends one record batch to each partition in the request.
  *
- * Batches of one connection land in the order in which they were sent. A usual request is appended before the first await, and a
- * large one in several turns (`produce-work.ts`). The first batch of a transaction in a partition waits for the coordinator, and
- * what follows it there waits behind it (`transactions/first-batches.ts`). acks=all waits for the high watermark, acks=1 for
- * nothing, acks=0 gets no answer (and loses its connection on an error, as in Kafka). v10+ names the new leader when it has moved
- * (KIP-951); v13 has topic ids.
+ * Batches from one connection are appended in the order in which they were sent. A typical request is appended before the first
+ * await; a large one takes several event-loop turns (`produce-work.ts`). A transaction's first batch in a partition waits for
+ * verification by the coordinator, and later batches for that partition queue behind it (`transactions/first-batches.ts`).
+ *
+ * acks=all waits for the high watermark and acks=1 responds immediately. acks=0 gets no response, and an error closes the
+ * connection, as in Kafka. v10+ returns the new leader if leadership has moved (KIP-951). v13 uses topic ids.
  */
 import { buggify } from '@jackdaw/base';
 import {
@@ -61,15 +62,15 @@ interface TopicOutcome {
 }
 
 const acksAll = -1;
-/** Producers that know that a transaction can only be aborted. */
+/** Producers understand TRANSACTION_ABORTABLE from this version on. */
 const firstVersionWithAbortable = 11;
-/** Producers that do not add partitions to their transactions by themselves (KIP-890). */
+/** From this version on, the broker adds partitions to the transaction on the producer's behalf (KIP-890). */
 const firstVersionThatAddsPartitions = 12;
 const noRecords = new Uint8Array(0);
 const noRecordErrors: readonly RecordError[] = [];
-/** How much later a simulation may begin to wait: as late as this, its leader may have resigned. */
+/** Fault injection: delays the start of the replication wait long enough for the leader to have resigned. */
 const lateMs = 300;
-/** Most record errors in one response. A batch that is rejected after that has only its error message. */
+/** The maximum number of record errors in one response. Batches rejected beyond it carry only an error message. */
 const maxRecordErrorsPerResponse = 10_000;
 
 export const produceHandler = defineHandler({
@@ -89,7 +90,9 @@ export const produceHandler = defineHandler({
   },
 });
 
-/** Records of another broker: dead letters, and records that are due. Those obey the rules of the topic for its clients. */
+/**
+ * Appends dead-letter records or due scheduled records on behalf of another broker. They are validated like a client's records.
+ */
 export async function produceForBroker(
   broker: BrokerServices,
   request: ProduceRequest,
@@ -106,7 +109,7 @@ export async function produceForBroker(
   return answered === closeConnection || answered === noResponse ? { responses: [] } : answered;
 }
 
-/** Who produces. */
+/** Identifies the sender of a Produce request: a client or another broker. */
 interface ProduceContext extends SchedulingClient {
   readonly version: number;
   readonly isBroker?: true;
@@ -126,7 +129,7 @@ function handleProduce(
   if (append.deferred.length === 0) return afterAppends(broker, append, outcomes);
   const appended = broker.produceQueues.inOrder<{ answered: Outcome<ProduceResponseDraft> }>(context.connection, async () => {
     for (const partition of append.deferred) await appendDeferred(broker, append, partition);
-    // Wrapped, so that the connection's next request does not wait for this one's replication.
+    // Wrap the promise, so that the connection's next request does not wait for this one's replication.
     return { answered: afterAppends(broker, append, outcomes) };
   });
   return appended.then<Answer<ProduceResponseDraft>>(({ answered }) => answered);
@@ -176,12 +179,12 @@ interface TopicAppend {
   readonly request: ProduceRequest;
   readonly context: ProduceContext;
   readonly work: ProduceWork;
-  /** Once one partition is deferred, all later ones are, which keeps their order. */
+  /** Once one partition is deferred, all later ones are too, which preserves their order. */
   readonly progress: { isDeferring: boolean; recordErrors: number };
-  /** Partitions that are appended in later turns. */
+  /** Partitions to append in later event-loop turns. */
   readonly deferred: DeferredAppend[];
   readonly waiting: ReplicationWait[];
-  /** Batches that wait for the coordinator of their transaction. */
+  /** Batches that are waiting for verification by their transaction coordinator. */
   readonly firstBatches: FirstBatch[];
 }
 
@@ -202,9 +205,9 @@ interface PartitionAppend extends TopicAppend {
   readonly found: TopicImage;
   readonly index: number;
   readonly records: Uint8Array;
-  /** Already part of the answer, to be filled in; by default there is none yet. */
+  /** The response entry to fill in, if one has already been created for this partition. */
   readonly outcome: PartitionOutcome | undefined;
-  /** What the log says before the records about when they are due; only where records wait. */
+  /** For a schedule topic, the control batch with the records' due times. It is appended just before the records. */
   readonly schedules?: Uint8Array;
 }
 
@@ -215,7 +218,7 @@ interface DeferredAppend {
   readonly outcome: PartitionOutcome;
 }
 
-/** Lists the fields, because spreading them is several times slower. */
+/** Copies the fields explicitly, because object spread is several times slower. */
 function partitionAppend(
   append: TopicAppend,
   { found, index, records }: PartitionRecords,
@@ -256,7 +259,7 @@ async function appendDeferred(
   const { request, context, work } = append;
   const { found, index, records } = partition;
   if (work.isTurnOver) await work.nextTurn();
-  // A producer whose connection has ended sends the request again, unless it expects no response.
+  // A disconnected producer will resend the request, unless it uses acks=0.
   const message = context.connection.isClosed && request.acks !== 0 ? 'the connection has ended' : work.limitMessage;
   if (message !== null) {
     Object.assign(outcome, failed(index, ErrorCode.REQUEST_TIMED_OUT, message));
@@ -354,13 +357,16 @@ function appendValid(
   return afterAppend(append, { led, result, logAppendTimeMs: valid.logAppendTimeMs });
 }
 
-/** At once when the transaction is open here; else its outcome is filled in when the coordinator has answered. */
+/**
+ * Appends immediately if the transaction is already open in this partition. Otherwise the outcome is filled in once the
+ * coordinator has responded.
+ */
 function appendTransactional(broker: BrokerServices, append: PartitionAppend, { led, valid }: ValidAppend): PartitionOutcome {
   const { request, context, index, firstBatches } = append;
   const isAbortableKnown = context.version >= firstVersionWithAbortable;
   const refusal = transactionsRefused(broker);
   if (refusal !== null) return failed(index, produceErrorOf(refusal.errorCode, { isAbortableKnown }), refusal.errorMessage);
-  // As Kafka says it: nobody may write to the transaction of an id that is not named.
+  // Kafka returns this error for a transactional batch without a transactional id.
   if (request.transactionalId === null) return failed(index, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   const producerId = batchProducerId(valid.batches, 0);
   const producerEpoch = batchProducerEpoch(valid.batches, 0);
@@ -394,7 +400,7 @@ function afterAppend(
     errorCode: ErrorCode.NONE,
     errorMessage: null,
     baseOffset: result.baseOffset,
-    // Of a batch that was there before its largest timestamp, whoever set it.
+    // For a duplicate, return the original batch's max timestamp, even if the topic uses CreateTime.
     logAppendTimeMs: result.kind === 'duplicate' ? result.timestamp : logAppendTimeMs,
     logStartOffset: result.logStartOffset,
     recordErrors: noRecordErrors,
@@ -418,7 +424,7 @@ function fail(outcome: PartitionOutcome, error: number): void {
   outcome.logStartOffset = -1;
 }
 
-/** Without a text of the broker's own, clients show theirs. */
+/** Builds an error outcome. If the message is null, clients show their default text for the error code. */
 function failed(index: number, errorCode: number, errorMessage: string | null = null): PartitionOutcome {
   return {
     index,

@@ -1,10 +1,12 @@
 /**
- * Fetch v4–18: reads record batches, waiting for `minBytes` up to `maxWaitMs`.
+ * Fetch v4–18: reads record batches, waiting up to `maxWaitMs` for `minBytes`.
  *
- * Sessions of v7+ (KIP-227), epoch checks of v9+ (KIP-320), divergence of v12+, topic ids of v13+, leader hints of v16+
- * (KIP-951). Consumers only: replication is gRPC, and a request that poses as a broker is refused (security table).
- * Isolation: read_committed reads up to the last stable offset, and is told which transactions in it were aborted (KIP-98).
- * v11+ may be sent to a replica in the consumer's rack, and read from followers (KIP-392, fetch/nearest-replica.ts).
+ * Supports fetch sessions (v7+, KIP-227), leader epoch checks (v9+, KIP-320), divergence detection (v12+), topic ids (v13+) and
+ * leader hints (v16+, KIP-951). It serves consumers only: brokers replicate over gRPC, so a request with a broker's replica id
+ * closes the connection.
+ *
+ * read_committed reads up to the last stable offset and returns the aborted transactions in that range (KIP-98). From v11, a
+ * consumer may be redirected to a follower in its own rack (KIP-392, fetch/nearest-replica.ts).
  */
 import { buggify, Slices, sometimes } from '@jackdaw/base';
 import { apis, bodySize, ErrorCode, type FetchRequest, type FetchResponseDraft } from '@jackdaw/protocol';
@@ -20,7 +22,7 @@ import { to } from '../security/access-guard.ts';
 import { closeConnection, defineHandler, type Answer, type RequestContext } from './handler.ts';
 import { endpointsOf, leaderHint, topicNameOf } from '../replica/topic-lookup.ts';
 
-/** Older clients do not know KAFKA_STORAGE_ERROR, and look for another leader when they hear that this one is none. */
+/** Older clients do not know KAFKA_STORAGE_ERROR. They get NOT_LEADER_OR_FOLLOWER, which makes them look up the leader again. */
 const firstVersionWithStorageError = 6;
 const firstVersionWithRacks = 11;
 const firstVersionWithTopicIds = 13;
@@ -67,7 +69,7 @@ function handleFetch(
 async function fetchUntilEnough(broker: BrokerServices, fetch: Fetch): Promise<FetchResponseDraft> {
   const maxWaitMs = broker.admission.limitFetchWait(fetch.request.maxWaitMs);
   const deadline = broker.clock.monotonicMs() + Math.max(0, maxWaitMs);
-  // Nobody may wait for more than an answer can hold (Kafka's KafkaApis).
+  // Cap minBytes at the maximum response size, as Kafka's KafkaApis does.
   const minBytes = Math.min(fetch.request.minBytes, maxAnswerBytes(broker, fetch));
   for (;;) {
     const reads = await readWithinMemory(broker, fetch);
@@ -86,7 +88,10 @@ function maxAnswerBytes(broker: BrokerServices, { request, context: { budget } }
   return Math.min(request.maxBytes, broker.config.view.number('fetch.max.bytes'), mostBytes);
 }
 
-/** A consumer that has waited in vain at the end of what a leader without a controller knows: others may know more. */
+/**
+ * Redirects a consumer whose fetch timed out empty on a leader that has lost the controller. A newer leader may have more
+ * records.
+ */
 function sendAwayFromCutOff(broker: BrokerServices, one: Read): Read {
   const leader = one.read.hosted?.leader;
   if (one.read.sizeBytes > 0 || leader === null || leader === undefined || !mayMissRecords(broker, leader)) return one;
@@ -125,12 +130,12 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
   return reads;
 }
 
-/** Few partitions, as in almost every fetch, are done sooner than a clock is read. */
+/** Returns null for a small fetch, where time slicing would cost more than it saves. Almost all fetches are small. */
 function slicesFor(broker: BrokerServices, { connection }: RequestContext, { length }: readonly unknown[]): Slices | null {
   return length < 100 ? null : new Slices('Fetch', broker, { owner: connection.owner });
 }
 
-/** Asked again for each read: a consumer that waits for records may lose its right to them meanwhile. */
+/** Authorizes topics for one read attempt. It is repeated for each attempt, because ACLs may change while a fetch waits. */
 function readableTopics(broker: BrokerServices, { access }: RequestContext): (wanted: FetchPartition) => boolean {
   if (access.isOpen) return () => true;
   const known = new Map<string, boolean>();
@@ -144,8 +149,8 @@ function readableTopics(broker: BrokerServices, { access }: RequestContext): (wa
 }
 
 /**
- * Errors and divergence are answered at once, as in Kafka's DelayedFetch; and what was cut short, since the next read of the
- * same would be no longer (of Kafka's, where it ends at a segment's end).
+ * Whether to respond now. Errors and divergence complete the fetch immediately, as in Kafka's DelayedFetch. So does a read that
+ * was cut short, because repeating it would return no more (Kafka does the same at the end of a segment).
  */
 function isEnough(reads: readonly Read[], minBytes: number): boolean {
   let bytes = 0;
@@ -164,7 +169,7 @@ interface FetchWait {
   readonly connection: Connection;
 }
 
-/** Resolves when a partition has more to read, has changed its role, the time is over, or nobody is there any more. */
+/** Resolves when a partition has new data or changes role, the wait times out, or the client disconnects. */
 function somethingChanged(broker: BrokerServices, { reads, leftMs, withDelayed, connection }: FetchWait): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
@@ -177,7 +182,7 @@ function somethingChanged(broker: BrokerServices, { reads, leftMs, withDelayed, 
     const timer = broker.timers.setTimer(leftMs, finish);
     for (const { read } of reads) read.hosted?.listen(listener);
     connection.addCloseListener(finish);
-    // What moved between the read and now would not be told.
+    // The listeners miss any change that happened between the read and their registration.
     const endOf = (hosted: Partition): number | null => (withDelayed ? hosted.highWatermark : hosted.readableEnd);
     if (reads.some(({ read }) => read.hosted !== null && endOf(read.hosted) !== read.highWatermark)) finish();
   });
@@ -215,7 +220,7 @@ async function toResponse(broker: BrokerServices, fetch: Fetch, reads: readonly 
     responses: [...topics.values()],
     nodeEndpoints: endpointsOf(image, newLeaders, context.connection.listenerName),
   };
-  // As in Kafka, all of an answer counts, with the length that stands before it.
+  // As in Kafka, the whole response counts toward the quota, including its length prefix.
   const pauseMs = context.budget?.fetched(() => 4 + bodySize(apis.fetch.response, context.version, response)) ?? 0;
   if (pauseMs > 0) return nothingYet(plan, pauseMs);
   remember(plan, told);
@@ -226,7 +231,7 @@ async function toResponse(broker: BrokerServices, fetch: Fetch, reads: readonly 
   return response;
 }
 
-/** What the client knows from now on. */
+/** Records in the fetch session what was sent to the client. */
 function remember(plan: FetchPlan, told: readonly Read[]): void {
   const withData: string[] = [];
   for (const { wanted, read } of told) {
@@ -237,12 +242,12 @@ function remember(plan: FetchPlan, told: readonly Read[]): void {
   plan.moveToEnd(withData);
 }
 
-/** For a consumer that has used up its quota: it asks for the same again after the pause. */
+/** An empty response for a consumer that has exceeded its quota. It repeats the fetch after the throttle time. */
 function nothingYet({ isIncremental, sessionId }: FetchPlan, throttleTimeMs: number): FetchResponseDraft {
   return { throttleTimeMs, errorCode: ErrorCode.NONE, sessionId: isIncremental ? sessionId : 0, responses: [] };
 }
 
-/** An incremental answer leaves out partitions about which there is nothing new. */
+/** Whether to include the partition in the response. An incremental response omits unchanged partitions. */
 function isNew(plan: FetchPlan, wanted: FetchPartition, read: PartitionRead): boolean {
   if (!plan.isIncremental || read.errorCode !== ErrorCode.NONE || read.diverging !== null || read.sizeBytes > 0) return true;
   if (read.preferredReadReplica >= 0) return true;

@@ -1,11 +1,13 @@
 /**
- * ListOffsets v0–11: the offset that belongs to a timestamp, or one of the offsets that negative timestamps stand for. v0,
- * which librdkafka before 1.8 asks to begin reading, has a list of offsets instead (segment-offsets.ts).
+ * ListOffsets v0–11: looks up the offset for a timestamp, or for one of the special negative timestamps. v0, which librdkafka
+ * before 1.8 uses to start consuming, returns a list of offsets instead (segment-offsets.ts).
  *
- * Consumers see nothing at or above the high watermark, and with read_committed (v2+) nothing at or above the last stable
- * offset (C8). A new leader whose high watermark has not reached its own epoch does not know the end yet (A10):
- * OFFSET_NOT_AVAILABLE, before v5 LEADER_NOT_AVAILABLE. There is no tiered storage: -4 is the start of the log, -5 and
- * -6 are unknown (-1). A request that poses as a broker ends its connection; replica id -2 is taken for a consumer.
+ * Consumers see nothing at or above the high watermark, or with read_committed (v2+) the last stable offset (C8). A new leader
+ * does not know the true end until its high watermark reaches its own epoch (A10). Until then it returns OFFSET_NOT_AVAILABLE,
+ * or LEADER_NOT_AVAILABLE before v5.
+ *
+ * There is no tiered storage, so -4 returns the log start offset, and -5 and -6 return -1. A request with a broker's replica id
+ * closes the connection; replica id -2 is treated as a consumer.
  */
 import { Slices, sometimes } from '@jackdaw/base';
 import { apis, batchMaxTimestamp, ErrorCode } from '@jackdaw/protocol';
@@ -30,7 +32,7 @@ const timestamps = {
   earliestPendingUpload: -6,
 } as const;
 
-/** The oldest version that may ask for a special timestamp. */
+/** The first request version that supports each special timestamp. */
 const firstVersions: ReadonlyMap<number, number> = new Map<number, number>([
   [timestamps.max, 7],
   [timestamps.earliestLocal, 8],
@@ -64,7 +66,7 @@ export const listOffsetsHandler = defineHandler({
   }),
 });
 
-/** Of the partitions that this broker leads; for others, an error says so. */
+/** Looks up offsets in the partitions that this broker leads, and returns an error for the others. */
 export async function listOffsets(
   broker: BrokerServices,
   request: ListOffsetsRequest,
@@ -92,7 +94,7 @@ export async function listOffsets(
         continue;
       }
       const search = result.then((found) => (results[i] = found));
-      // A failure surfaces where the searches are awaited.
+      // Prevent an unhandled rejection. The failure is thrown where the searches are awaited.
       search.catch(() => undefined);
       searches.push(search);
     }
@@ -189,7 +191,10 @@ function lookUp(
   return (isMax ? log.maxTimestampOffset() : log.offsetForTimestamp(timestamp, endOffset())).then(resultOf);
 }
 
-/** While records wait for their delay. The times of such a topic are those of the appends: the last batch has the newest. */
+/**
+ * Finds the max timestamp while some records are still delayed. Such topics use LogAppendTime, so the last visible batch has
+ * it.
+ */
 async function newestBefore(log: LedPartition['log'], endOffset: number): Promise<TimestampOffset | null> {
   if (endOffset <= log.logStartOffset) return null;
   const read = await log.read({ fetchOffset: endOffset - 1, maxOffset: endOffset, maxBytes: 1, minOneBatch: true });

@@ -1,9 +1,9 @@
 /**
- * Metadata v0–13: the brokers of the client's listener, and topics with their leaders and replicas.
+ * Metadata v0–13: returns the brokers on the client's listener, and topics with their leaders and replicas.
  *
- * v0's empty list and later versions' null mean all topics. Unknown topics are created when both the client (v4+) and
- * `auto.create.topics.enable` allow it, and named once they can be used. v12+ may ask by topic id alone. The controller
- * that is named is the quorum's leader when it is a live broker; any broker takes admin requests and forwards them.
+ * An empty list in v0, or null in later versions, means all topics. Unknown topics are created if both the client (v4+) and
+ * `auto.create.topics.enable` allow it, and are returned once they are usable. v12+ can look up a topic by id alone. The
+ * reported controller is the quorum leader if that is a live broker. Any broker accepts admin requests and forwards them.
  */
 import {
   invalidTopicName,
@@ -31,7 +31,7 @@ const describeTopic = to('DESCRIBE', 'TOPIC');
 const createTopic = to('CREATE', 'TOPIC');
 const createInCluster = to('CREATE', 'CLUSTER');
 
-/** Earlier versions that carry the field may not use it. */
+/** Versions 10 and 11 have a topic id field, but must not use it. */
 const firstVersionWithTopicIds = 12;
 
 type Topics = MetadataResponseDraft['topics'];
@@ -45,7 +45,7 @@ export const metadataHandler = defineHandler({
 });
 
 function refuseAll(request: MetadataRequest, errorCode: number): MetadataResponseDraft {
-  // Not every version can say that a name is null; '' is what Kafka writes then.
+  // Not every version can encode a null name, so write '' as Kafka does.
   const topics = (request.topics ?? []).map(({ name, topicId }) => topicError({ name: name ?? '', topicId, errorCode }));
   return { throttleTimeMs: 0, brokers: [], topics, errorCode };
 }
@@ -93,18 +93,18 @@ async function handleMetadata(
   };
 }
 
-/** Versions 10 and 11 have a field for it, and no way to answer one that does not exist (KAFKA-12701). */
+/** Detects lookups by topic id. Versions 10 and 11 have the field but cannot report an unknown id (KAFKA-12701). */
 function hasTopicIds(request: MetadataRequest): boolean {
   return (request.topics ?? []).some(({ name, topicId }) => name === null || topicId !== zeroUuid);
 }
 
-/** Each topic once, as in Kafka: a long list of one name must not make an answer of many times its partitions. */
+/** Removes duplicate topics, as Kafka does, so that repeating one name cannot inflate the response. */
 function distinct(wanted: NonNullable<MetadataRequest['topics']>): NonNullable<MetadataRequest['topics']> {
   const byKey = new Map(wanted.map((topic) => [topic.topicId === zeroUuid ? `name ${topic.name}` : topic.topicId, topic]));
   return [...byKey.values()];
 }
 
-/** Of topics that do not exist, or are just being created. */
+/** Returns the requested topic names that do not exist or are still being created. */
 function missingNames(broker: BrokerServices, request: MetadataRequest): string[] {
   const isMissing = (name: string): boolean => broker.image().topicByName(name) === null || broker.topicCreation.isUnderWay(name);
   const names = new Set<string>();
@@ -114,7 +114,7 @@ function missingNames(broker: BrokerServices, request: MetadataRequest): string[
   return [...names];
 }
 
-/** Whether a client may have a topic made by asking for it. A topic that is there, or is being made, needs nobody's right. */
+/** Whether the client may auto-create the topic. If it exists or is already being created, no CREATE permission is needed. */
 function mayBeCreated(broker: BrokerServices, name: string, access: AccessGuard): boolean {
   if (!access.wouldAllow(describeTopic, name)) return false;
   if (broker.image().topicByName(name) !== null || broker.topicCreation.isUnderWay(name)) return true;
@@ -124,11 +124,11 @@ function mayBeCreated(broker: BrokerServices, name: string, access: AccessGuard)
 interface Description {
   readonly describe: (topic: TopicImage) => TopicResponse;
   readonly access: AccessGuard;
-  /** Topics that do not exist, and that the client may not have made. */
+  /** Missing topics that the client is not authorized to create. */
   readonly uncreatable: ReadonlySet<string>;
 }
 
-/** Who may not see a topic is not told whether there is one. An id is no secret, and stays without a name. */
+/** Describes one requested topic. An unauthorized client does not learn whether a name exists, or which name an id belongs to. */
 function findOrFail(
   image: MetadataImage,
   { name, topicId }: { name: string | null; topicId: string },
@@ -179,9 +179,9 @@ function partitionResponse(
   const { leader, leaderEpoch, replicas, isr } = registration;
   const isLeaderAlive = image.brokers.get(leader)?.fenced === false;
   const isReachable = isAt(image, leader, context.connection.listenerName);
-  // From v6 on, a leader without this listener is told apart from no leader at all.
+  // From v6, a leader that lacks this listener is distinguished from having no leader.
   const noListener = isLeaderAlive && context.version >= 6 ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE;
-  // Clients of version 0 look up every replica among the brokers: they are told of those that are there, and that some are not.
+  // v0 clients look up every replica in the broker list, so list only live replicas and report REPLICA_NOT_AVAILABLE.
   const isNamed = (id: number): boolean => context.version > 0 || isAt(image, id, context.connection.listenerName);
   const replicaNodes = replicas.filter(isNamed);
   const noReplica = replicaNodes.length < replicas.length ? ErrorCode.REPLICA_NOT_AVAILABLE : ErrorCode.NONE;
@@ -196,7 +196,7 @@ function partitionResponse(
   };
 }
 
-/** Whether a broker is alive, with an address on this listener. */
+/** Whether the broker is unfenced and has an endpoint on this listener. */
 function isAt(image: MetadataImage, brokerId: number, listenerName: string): boolean {
   return image.brokers.get(brokerId)?.fenced === false && endpointOf(image, brokerId, listenerName) !== null;
 }

@@ -1,9 +1,9 @@
 /**
- * OffsetCommit v0–10: a group stores how far it has read; v10 names topics by id. v0, which knows no members, is stored like
- * any other; Kafka 3 kept it in ZooKeeper.
+ * OffsetCommit v0–10: commits a group's offsets. v10 identifies topics by id. v0 has no member id and is stored like the other
+ * versions; Kafka 3 kept such offsets in ZooKeeper.
  *
- * The shard checks topics and the member (`@jackdaw/coordinator`); a group id may be empty here, for old consumers that
- * only store offsets. Errors stand at each partition: the response has no other place for them.
+ * The coordinator shard validates the topics and the member (`@jackdaw/coordinator`). The group id may be empty, for old
+ * consumers that only store offsets. The response has no top-level error code, so errors are reported per partition.
  */
 import { apis } from '@jackdaw/protocol';
 import type { OffsetCommitRequest, OffsetCommitResponseDraft } from '@jackdaw/protocol';
@@ -31,7 +31,7 @@ export const offsetCommitHandler = defineHandler({
   refuse: (request, { errorCode }) => offsetCommitError(request, errorCode),
 });
 
-/** Offsets of a group that was copied from another cluster, and has no members here. */
+/** Commits offsets for a group that is mirrored from another cluster and has no members here. */
 export async function commitForBroker(
   broker: BrokerServices,
   request: OffsetCommitRequest,

@@ -1,8 +1,8 @@
 /**
- * OffsetFetch v1–10: the stored positions of one group (v1–7) or of many (v8+), each from the shard that has it.
+ * OffsetFetch v1–10: returns the committed offsets of one group (v1–7) or several (v8+), each from its coordinator shard.
  *
- * A group id may be empty. v1 has no place for an error but the partitions, later versions one for each group. Consumers
- * older than Kafka 3.9 give up on COORDINATOR_NOT_AVAILABLE here, so that becomes NOT_COORDINATOR, as in Kafka.
+ * The group id may be empty. v1 reports errors per partition, and later versions per group. Consumers older than Kafka 3.9
+ * treat COORDINATOR_NOT_AVAILABLE as fatal here, so it is mapped to NOT_COORDINATOR, as in Kafka.
  */
 import { Slices } from '@jackdaw/base';
 import { offsetFetchGroupsOf, offsetFetchResponseOf, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
@@ -18,7 +18,7 @@ type GroupAnswer = OffsetFetchResponse['groups'][number];
 const describeGroup = to('DESCRIBE', 'GROUP');
 const describeTopic = to('DESCRIBE', 'TOPIC');
 
-/** From this version on a group has an error of its own. */
+/** The first version with a group-level error code. */
 const groupErrorVersion = 2;
 /** Each group may wait for its coordinator's pending writes, which takes memory. */
 const maxConcurrentGroups = 256;
@@ -48,7 +48,7 @@ export const offsetFetchHandler = defineHandler({
   },
 });
 
-/** Positions in topics that the client may not see are left out, or refused where it has named the topic. */
+/** Fetches a group's offsets. Unauthorized topics are omitted, or get an error if the client requested them by name. */
 async function fetchAllowed(broker: BrokerServices, wanted: OffsetFetchOfGroup, context: RequestContext): Promise<GroupAnswer> {
   const { access, version } = context;
   const { group } = wanted;

@@ -1,12 +1,13 @@
 /**
- * FindCoordinator v0–6: which broker coordinates a group or a transactional id, on the listener that the client came by; v4+ asks
- * for many keys.
+ * FindCoordinator v0–6: returns the coordinator of a group or transactional id, on the client's listener. v4+ batches several
+ * keys.
  *
- * The first client that asks brings the internal topic into being and is told COORDINATOR_NOT_AVAILABLE until its partition
- * has a live leader. A transactional producer is told the same, with a text that says why, while the cluster's feature level
- * allows no transactions: every client tries again for as long as it is configured to, and goes on once the level is raised.
- * Share coordinators, which version 6 knows, are for brokers to find. While the level of `share.version` allows no share groups,
- * there is none: Kafka would create its topic all the same.
+ * The first request creates the internal topic. Clients get COORDINATOR_NOT_AVAILABLE until the partition has a live leader.
+ * Transactional producers get the same error, with an explanation, while the cluster's feature level does not allow
+ * transactions. Every client retries it until its own timeout, and so continues once the level is raised.
+ *
+ * Share coordinators (v6) are looked up only by brokers. While `share.version` disables share groups, no share coordinator
+ * exists; Kafka would create its topic anyway.
  */
 import { partitionFor } from '@jackdaw/coordinator';
 import { aliveBrokers, allCoordinatorTopics, coordinatorTopics } from '@jackdaw/metadata';
@@ -22,11 +23,11 @@ import { transactionsRefused } from './transaction-requests.ts';
 
 const firstBatchedVersion = 4;
 const firstShareVersion = 6;
-/** By key type: what a client must be allowed. The coordinators of share groups are for brokers to find. */
+/** The required permission, indexed by key type. Only brokers may look up share coordinators. */
 const needs = [to('DESCRIBE', 'GROUP'), to('DESCRIBE', 'TRANSACTIONAL_ID'), to('CLUSTER_ACTION', 'CLUSTER')] as const;
 type Rule = AccessRule<FindCoordinatorRequest, FindCoordinatorResponseDraft>;
 
-/** By key type. */
+/** The access rules for single and batched requests, indexed by key type. */
 const rules = needs.map((need) => {
   const nameOf = need.resourceType === AclResource.CLUSTER ? (): string => clusterResourceName : (key: string): string => key;
   const ofOne: Rule = requires(need, ({ key }) => nameOf(key));
@@ -39,13 +40,13 @@ const findsCoordinator: Rule = {
   enforce: (attempt) => {
     const { body, context } = attempt;
     const rule = rules[body.keyType];
-    // The handler refuses what is no type in this version.
+    // The handler rejects key types that this version does not have.
     if (rule === undefined || !hasKeyType(body.keyType, context.version)) return attempt.proceed(body);
     return (context.version >= firstBatchedVersion ? rule.ofMany : rule.ofOne).enforce(attempt);
   },
 };
 
-/** Group, topic id and partition. */
+/** A share coordinator key has the form `group:topicId:partition`. */
 const shareKeyPattern = /^.*\S.*:[\w-]{22}:\d{1,10}$/s;
 
 interface Coordinator {
@@ -66,7 +67,7 @@ export const findCoordinatorHandler = defineHandler({
     const topicName = coordinatorOfType(request.keyType)?.name ?? '';
     if (broker.image().topicByName(topicName) === null) await broker.topicCreation.create([topicName]);
     const alive = new Map(aliveBrokers(broker.image(), connection.listenerName).map((address) => [address.brokerId, address]));
-    // What Kafka says of a success.
+    // Match the message that Kafka returns on success.
     const errorMessage = version >= firstBatchedVersion ? '' : errorName(ErrorCode.NONE);
     return toResponse(keys, version, (key) => coordinatorOf(broker, { key, topicName }, { alive, errorMessage }));
   },

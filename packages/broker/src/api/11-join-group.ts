@@ -1,8 +1,8 @@
 /**
- * JoinGroup v0–9: a member enters a classic group; the answer comes when the rebalance is complete.
+ * JoinGroup v0–9: a member joins a classic group. The response is sent when the join phase of the rebalance completes.
  *
- * Here only the way to the coordinator is found; everything else is the shard's (`@jackdaw/coordinator`). A broker that
- * does not lead the group's partition answers NOT_COORDINATOR.
+ * This handler only routes the request to the coordinator shard (`@jackdaw/coordinator`). A broker that does not lead the
+ * group's partition returns NOT_COORDINATOR.
  */
 import { apis, type JoinGroupResponseDraft } from '@jackdaw/protocol';
 import { answerToMember, coordinatorContext, managedShardOf } from './group-requests.ts';
@@ -10,7 +10,7 @@ import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
 import { checkGroupGrowth } from './state-growth.ts';
 
-/** From this version on "no protocol" is null, before it was ''. */
+/** From this version on, a missing protocol name is encoded as null instead of ''. */
 const nullProtocolVersion = 7;
 
 export const joinGroupHandler = defineHandler({
@@ -21,7 +21,7 @@ export const joinGroupHandler = defineHandler({
     if (typeof shard === 'number') return joinGroupError(shard, { memberId: request.memberId, version: context.version });
     const refusal = checkGroupGrowth(broker, context, { kind: 'join', request, clientId: context.clientId });
     if (refusal !== null) return joinGroupError(refusal.errorCode, { memberId: request.memberId, version: context.version });
-    // The group keeps the metadata. A view would keep the whole request in memory with it.
+    // Copy the metadata, because the group retains it and a view would keep the whole request buffer alive.
     const protocols = request.protocols.map(({ name, metadata }) => ({ name, metadata: new Uint8Array(metadata) }));
     return answerToMember<JoinGroupResponseDraft>(context, (reply) => {
       shard.joinGroup({ ...request, protocols }, coordinatorContext(broker, context), reply);

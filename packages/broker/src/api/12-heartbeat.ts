@@ -1,7 +1,7 @@
 /**
- * Heartbeat v0–4: a member of a classic group is alive; REBALANCE_IN_PROGRESS tells it to join again.
+ * Heartbeat v0–4: keeps a classic group member's session alive. REBALANCE_IN_PROGRESS tells the member to rejoin.
  *
- * Here only the way to the coordinator is found; everything else is the shard's (`@jackdaw/coordinator`).
+ * This handler only routes the request to the coordinator shard (`@jackdaw/coordinator`).
  */
 import { apis, type HeartbeatResponseDraft } from '@jackdaw/protocol';
 import { coordinatorContext, managedShardOf } from './group-requests.ts';

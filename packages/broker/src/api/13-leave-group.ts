@@ -1,7 +1,8 @@
 /**
- * LeaveGroup v0–5: one member (v0–2) or several (v3+, an administrator may remove static members) leave a classic group.
+ * LeaveGroup v0–5: removes one member (v0–2) or several (v3+) from a classic group. Administrators use v3+ to remove static
+ * members.
  *
- * Here only the way to the coordinator is found; everything else is the shard's (`@jackdaw/coordinator`).
+ * This handler only routes the request to the coordinator shard (`@jackdaw/coordinator`).
  */
 import { apis, type LeaveGroupResponseDraft } from '@jackdaw/protocol';
 import { coordinatorContext, managedShardOf } from './group-requests.ts';

@@ -1,8 +1,8 @@
 /**
- * SyncGroup v0–5: the leader of a classic group hands out the assignment, every member waits for its own part.
+ * SyncGroup v0–5: the leader of a classic group submits the assignment, and each member waits for its part of it.
  *
- * From v5 on a member must say which protocol it takes the group to have: without it INCONSISTENT_GROUP_PROTOCOL, before
- * anything else, as in Kafka. Everything else is the shard's (`@jackdaw/coordinator`).
+ * From v5, the request must name the group's protocol. As in Kafka, INCONSISTENT_GROUP_PROTOCOL is returned before any other
+ * check if it does not. The coordinator shard does the rest (`@jackdaw/coordinator`).
  */
 import { apis, ErrorCode, type SyncGroupResponseDraft } from '@jackdaw/protocol';
 import { answerToMember, coordinatorContext, managedShardOf } from './group-requests.ts';
@@ -22,7 +22,7 @@ export const syncGroupHandler = defineHandler({
     if (typeof shard === 'number') return syncGroupError(shard);
     const refusal = checkGroupGrowth(broker, context, { kind: 'sync', request });
     if (refusal !== null) return syncGroupError(refusal.errorCode);
-    // The group keeps the assignments. A view would keep the whole request in memory with them.
+    // Copy the assignments, because the group retains them and a view would keep the whole request buffer alive.
     const assignments = request.assignments.map(({ memberId, assignment }) => ({
       memberId,
       assignment: new Uint8Array(assignment),

@@ -1,8 +1,8 @@
 /**
- * DescribeGroups v0–6: state and members of classic groups, each from the shard that has it.
+ * DescribeGroups v0–6: returns the state and members of classic groups, each from its coordinator shard.
  *
- * v3+ may ask for the authorised operations, which are told of groups that have no error. The shard answers an unknown
- * group as "Dead", from v6 on with GROUP_ID_NOT_FOUND (KIP-1043).
+ * v3+ can request authorized operations, which are included for groups without an error. An unknown group is reported as
+ * "Dead", and from v6 with GROUP_ID_NOT_FOUND (KIP-1043).
  */
 import type { RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
 import { apis, type DescribeGroupsRequest, type DescribeGroupsResponseDraft, ErrorCode } from '@jackdaw/protocol';
@@ -37,7 +37,7 @@ export const describeGroupsHandler = defineHandler({
   refuse: (request, { errorCode }) => ({ groups: request.groups.map((groupId) => groupError(groupId, errorCode)) }),
 });
 
-/** For its schema registry, which must know whether another one writes. */
+/** Describes groups for a broker's schema registry, which needs to know whether another registry is writing. */
 export function describeGroupsForBroker(
   broker: BrokerServices,
   request: DescribeGroupsRequest,
@@ -48,7 +48,7 @@ export function describeGroupsForBroker(
 }
 
 function describe(broker: BrokerServices, { groups }: DescribeGroupsRequest, context: CoordinatorContext): Group[] {
-  // Each group once: its members may be a thousand times as long as its name.
+  // Deduplicate the ids, because a group's description can be a thousand times larger than its id.
   return [...groupsByShard(broker, [...new Set(groups)])].flatMap(([shard, groupIds]): Group[] =>
     typeof shard === 'number' ? groupIds.map((groupId) => groupError(groupId, shard)) : shard.describeGroups(groupIds, context),
   );

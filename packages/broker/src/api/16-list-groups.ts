@@ -1,8 +1,8 @@
 /**
- * ListGroups v0–5: the groups of all shards on this broker, filtered by state (v4+) and type (v5+).
+ * ListGroups v0–5: lists the groups of all coordinator shards on this broker, filtered by state (v4+) and type (v5+).
  *
- * While one shard is loading the whole answer is COORDINATOR_LOAD_IN_PROGRESS, as in Kafka: a list with holes would look
- * complete. Shards of partitions that have just moved away are other brokers' to list.
+ * As in Kafka, the whole request fails with COORDINATOR_LOAD_IN_PROGRESS while any shard is loading, because a partial list
+ * would look complete. Groups whose partition has just moved are listed by the new coordinator.
  */
 import { apis, clusterResourceName, ErrorCode, type ListGroupsResponseDraft } from '@jackdaw/protocol';
 import { coordinatorContext } from './group-requests.ts';
@@ -11,7 +11,7 @@ import { describeCluster } from './authorized-operations.ts';
 import { defineHandler } from './handler.ts';
 
 const describeGroup = to('DESCRIBE', 'GROUP');
-/** The states and types of groups. */
+/** Matches the valid group states and types. */
 const filterWords =
   /^\s*(empty|preparingrebalance|completingrebalance|assigning|reconciling|stable|dead|classic|consumer|share)\s*$/i;
 
@@ -35,7 +35,7 @@ export const listGroupsHandler = defineHandler({
   refuse: (_request, { errorCode }) => ({ errorCode, groups: [] }),
 });
 
-/** Every shard reads the filters, so all words that can match nothing are replaced with one. */
+/** Normalizes a filter and collapses all invalid values into one, because every shard has to process the list. */
 function shortened(filter: readonly string[]): string[] {
   return [...new Set(filter.map((word) => (filterWords.test(word) ? word.toLowerCase().trim() : 'unknown')))];
 }

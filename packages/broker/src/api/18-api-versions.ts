@@ -1,13 +1,13 @@
 /**
- * ApiVersions v0–5: which APIs are served, and in which versions.
+ * ApiVersions v0–5: lists the supported APIs and their version ranges.
  *
- * Derived from the table of handlers, so nothing is advertised that is not there. Produce states 0 as its oldest version
- * for a librdkafka bug (KAFKA-18659). A request in an unknown version is answered in version 0 by the dispatcher.
- * v3+ names the client's software (KIP-511), which must be plain: INVALID_REQUEST otherwise. v5 may name the node and the cluster
- * that the client means to speak to; another one tells it to start again from its bootstrap servers (KIP-1242).
+ * The list is derived from the handler table, so only implemented APIs are advertised. Produce advertises a minimum version of
+ * 0 to work around a librdkafka bug (KAFKA-18659). The dispatcher responds in v0 to a request with an unknown version. v3+
+ * carries the client's software name and version (KIP-511); invalid characters cause INVALID_REQUEST. v5 can name the expected
+ * node and cluster, and a mismatch tells the client to rebootstrap (KIP-1242).
  *
- * Features whose lowest level is 0 are listed from version 4 only: Java clients 3.3 to 3.7 ask in version 3 and close the
- * connection when they read a 0 (KAFKA-17011, KAFKA-17492).
+ * Features with a minimum level of 0 are listed only from v4. Java clients 3.3 to 3.7 use v3 and close the connection when they
+ * read a 0 (KAFKA-17011, KAFKA-17492).
  */
 import { apiDefinitions, ApiKey, apis, ErrorCode } from '@jackdaw/protocol';
 import type { ApiVersionsRequest, ApiVersionsResponseDraft } from '@jackdaw/protocol';
@@ -20,10 +20,10 @@ const softwarePattern = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
 const firstVersionWithSoftware = 3;
 const unknownNode = -1;
-/** Clients that ask in an older version cannot read a supported feature whose lowest level is 0. */
+/** Clients that use an older version cannot parse a supported feature with a minimum level of 0. */
 const firstVersionWithLevelZero = 4;
 
-/** `served` are the keys of all handlers, this one among them: so they are asked for when a client asks. */
+/** Creates the handler. `served` returns all API keys; it is called lazily because the table includes this handler. */
 export const apiVersionsHandler = (served: () => readonly number[]): ApiHandler =>
   defineHandler({
     api: apis.apiVersions,
@@ -52,12 +52,12 @@ function isValid({ clientSoftwareName, clientSoftwareVersion, clusterId, nodeId 
   return (clusterId === null) === (nodeId === unknownNode);
 }
 
-/** Whether the client has reached whom it expected, if it said so: addresses are given to other brokers at times. */
+/** Whether this is the node and cluster that the client expected, if it named them. Addresses can be reused by other brokers. */
 function isMeant(broker: BrokerServices, { clusterId, nodeId }: ApiVersionsRequest): boolean {
   return clusterId === null || (clusterId === broker.clusterId() && nodeId === broker.nodeId);
 }
 
-/** What this build can run, as far as a client that asks in this version can read it. A feature with level 0 only is none. */
+/** Returns the supported features that a client of this version can parse. Features that only have level 0 are omitted. */
 function featuresFor(version: number): ApiVersionsResponseDraft['supportedFeatures'] {
   return supportedFeatures
     .filter((feature) => feature.maxSupportedVersion > 0)
@@ -67,7 +67,7 @@ function featuresFor(version: number): ApiVersionsResponseDraft['supportedFeatur
     });
 }
 
-/** The answer to a version that we do not know: ours, so that the client can ask again (F7). */
+/** The response to an unknown ApiVersions version. It lists the supported range so that the client can retry (F7). */
 export function apiVersionsForUnknownVersion(): ApiVersionsResponseDraft {
   return {
     errorCode: ErrorCode.UNSUPPORTED_VERSION,

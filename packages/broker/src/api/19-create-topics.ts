@@ -1,9 +1,9 @@
 /**
- * CreateTopics v2–7: carried out by the controller, answered in the client's version.
+ * CreateTopics v2–7: forwarded to the controller.
  *
- * The answer waits until this broker's own image shows the topics, so that a client that asks here next finds them; a
- * topic that is not there within the client's timeout is REQUEST_TIMED_OUT, although it will still come, as in Kafka.
- * v5+ tells partitions, replication factor and configuration of what was created, v7 its id.
+ * The response waits until this broker's metadata image contains the topics, so that the client's next request here finds them.
+ * As in Kafka, a topic that does not appear within the client's timeout gets REQUEST_TIMED_OUT, although it is still created.
+ * v5+ returns the partition count, replication factor and configs, and v7 the topic id.
  */
 import { creationInParts, type MetadataImage } from '@jackdaw/metadata';
 import { apis, type CreateTopicsRequest, type CreateTopicsResponse, ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
@@ -64,7 +64,7 @@ export const createTopicsHandler = defineHandler({
 
 type Creatable = CreateTopicsRequest['topics'][number];
 
-/** Some topic configs need more than the right to create the topic. */
+/** Rejects topics whose configs need more than the CREATE permission, unless the client has it. */
 function authorizeConfigs(
   topics: readonly Creatable[],
   access: AccessGuard,
@@ -82,7 +82,10 @@ function authorizeConfigs(
   return { authorized, denied };
 }
 
-/** The controller's answer tells all settings of each topic: those of a thousand would be read in one turn. */
+/**
+ * Forwards the request in chunks. The controller returns every config of each topic, so a response for a thousand topics would
+ * block the event loop.
+ */
 async function createInParts(broker: BrokerServices, request: CreateTopicsRequest, deadlineMs: number): Promise<CreatedTopic[]> {
   const topics: CreatedTopic[] = [];
   for (const part of creationInParts.divide(broker.image(), request, () => broker.config.view)) {
@@ -101,7 +104,7 @@ function partitionsOf(broker: BrokerServices): (topic: Creatable) => number {
   };
 }
 
-/** What was made is told with its settings, but not to whoever may not see those of the topic. */
+/** Removes the configs from a created topic's result if the client lacks DESCRIBE_CONFIGS on it. */
 function withoutHiddenConfigs(topic: CreatedTopic, access: AccessGuard): CreatedTopic {
   if (topic.errorCode !== ErrorCode.NONE || access.wouldAllow(describeConfigs, topic.name)) return topic;
   const topicConfigErrorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;

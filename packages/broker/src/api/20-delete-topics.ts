@@ -1,8 +1,8 @@
 /**
- * DeleteTopics v1–6: carried out by the controller; v6 may name a topic by its id.
+ * DeleteTopics v1–6: forwarded to the controller. v6 can identify a topic by id.
  *
- * As with creation, the answer waits until this broker's own image shows it, within the client's timeout. Brokers speak
- * v6 to each other; what older clients must be told differently is put back here.
+ * The response waits, up to the client's timeout, until this broker's metadata image reflects the deletion. Brokers always
+ * forward v6, so errors are mapped back here for older clients.
  */
 import type { MetadataImage } from '@jackdaw/metadata';
 import { apis, clusterResourceName, type DeleteTopicsRequest, ErrorCode, refusalFor, zeroUuid } from '@jackdaw/protocol';
@@ -21,7 +21,7 @@ const describeTopic = to('DESCRIBE', 'TOPIC');
 type Targets = DeleteTopicsRequest['topics'];
 type Refused = Targets[number] & { readonly errorCode: number; readonly errorMessage?: string };
 
-/** From this version on clients know TOPIC_DELETION_DISABLED. */
+/** Clients understand TOPIC_DELETION_DISABLED from this version on. */
 const deletionDisabledVersion = 3;
 
 export const deleteTopicsHandler = defineHandler({
@@ -65,8 +65,8 @@ function partitionsOf(broker: BrokerServices): (target: Targets[number]) => numb
 }
 
 /**
- * A topic that is not there may be said to be missing to whoever may see it. A name that the client has not given is told to
- * nobody who may not see the topic (`ControllerApis.deleteTopics`).
+ * Splits the targets by authorization, like Kafka's `ControllerApis.deleteTopics`. A client needs DESCRIBE to learn that a
+ * topic does not exist, or to learn the name of a topic that it gave by id.
  */
 function permitted(broker: BrokerServices, targets: Targets, access: AccessGuard): { allowed: Targets; refused: Refused[] } {
   if (access.isOpen || access.wouldAllow(deleteInCluster, clusterResourceName)) return { allowed: targets, refused: [] };

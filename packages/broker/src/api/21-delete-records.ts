@@ -1,11 +1,12 @@
 /**
- * DeleteRecords v0–2: raises the start of partitions that this broker leads; offset -1 means the high watermark.
+ * DeleteRecords v0–2: advances the log start offset of partitions that this broker leads. Offset -1 means the high watermark.
  *
- * The answer waits until every live replica has the new start on its disk, within the client's timeout: none of them will
- * bring the records back as a leader, killed or not. Fenced ones are not waited for, as in Kafka: a member of the ELR that
- * is elected before it hears of the start has the records still. Followers report their start with their position, so their
- * word is looked for again at short intervals. Internal topics are refused, and topics whose cleanup policy never deletes
- * or that a mirror fills (POLICY_VIOLATION).
+ * The response waits, up to the client's timeout, until every live replica has persisted the new log start offset. None of them
+ * can then resurrect the records as leader, even after a crash. As in Kafka, fenced replicas are not waited for, so an ELR
+ * member that is elected before it learns of the deletion still has the records. Followers report their log start offset along
+ * with their position, which this handler polls.
+ *
+ * Internal topics are rejected. So are compact-only topics and mirrored topics (POLICY_VIOLATION).
  */
 import { isInternalTopic } from '@jackdaw/metadata';
 import { apis, ErrorCode } from '@jackdaw/protocol';
@@ -33,7 +34,7 @@ export const deleteRecordsHandler = defineHandler({
     ),
   handle: async (broker, request, { connection }) => {
     const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
-    // All starts are raised before the first wait.
+    // Advance all log start offsets before waiting for any of them.
     const topics = request.topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map((wanted) => deleteBefore(broker, name, wanted)),
@@ -72,7 +73,7 @@ function deleteBefore(broker: BrokerServices, name: string, { partitionIndex, of
   if (typeof led === 'number') return failed(partitionIndex, led);
   const { isDeleting, isCompacting, mirrored } = broker.topicConfigs.of(name);
   if ((isCompacting && !isDeleting) || mirrored !== null) return failed(partitionIndex, ErrorCode.POLICY_VIOLATION);
-  // What waits for its time was not there to be deleted.
+  // Delayed records that consumers cannot see yet are not deleted.
   const startOffset = offset === highWatermarkOffset ? (led.hosted.readableEnd ?? -1) : offset;
   if (startOffset < 0) return failed(partitionIndex, ErrorCode.OFFSET_OUT_OF_RANGE);
   const error = led.hosted.deleteBefore(led.leader, startOffset);
@@ -96,7 +97,7 @@ async function whenReplicated(
   }
 }
 
-/** The lowest start of all replicas on live brokers; a follower that has not reported yet counts as having everything. */
+/** Returns the lowest log start offset among live replicas. A follower that has not reported yet counts as -1. */
 function lowWatermarkOf(broker: BrokerServices, { leader, log }: LedPartition): number {
   const image = broker.image();
   return leader.replicas

@@ -1,9 +1,9 @@
 /**
- * InitProducerId v0–5: an id for an idempotent producer, from a block that the controller has committed (C4); with a
- * transactional id, the coordinator's word that every other producer with it is fenced.
+ * InitProducerId v0–5: assigns a producer id from a block that the controller has committed (C4). With a transactional id, the
+ * coordinator also fences all earlier producers that used it.
  *
- * A producer that gives the id and epoch it has gets a fresh pair as well, as in Kafka: without a transactional id there is
- * nobody who remembers the old one.
+ * As in Kafka, a non-transactional producer that sends its current id and epoch gets a new pair, because no coordinator tracks
+ * the old one.
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { InitProducerIdRequest, InitProducerIdResponseDraft } from '@jackdaw/protocol';

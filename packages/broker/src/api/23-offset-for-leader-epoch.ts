@@ -1,9 +1,8 @@
 /**
- * OffsetForLeaderEpoch v2–4: where a leader epoch ends in this leader's log, so that a consumer sees whether the records
- * that it has read are still there (KIP-320).
+ * OffsetForLeaderEpoch v2–4: returns the end offset of a leader epoch, so that a consumer can detect log truncation (KIP-320).
  *
- * An epoch that the log does not know is answered -1/-1. Consumers say replica id -1 or -2; one that poses as a broker
- * ends its connection, because brokers replicate over gRPC here.
+ * An unknown epoch returns -1/-1. Consumers send replica id -1 or -2. A broker's replica id closes the connection, because
+ * Jackdaw's brokers replicate over gRPC.
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponseDraft } from '@jackdaw/protocol';

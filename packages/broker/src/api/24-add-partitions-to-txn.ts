@@ -1,6 +1,6 @@
 /**
- * AddPartitionsToTxn v0–5: partitions become part of a transaction. Clients name one transaction; from v4 on brokers ask about
- * many, before they append (KIP-890).
+ * AddPartitionsToTxn v0–5: adds partitions to a transaction. Clients send one transaction per request. Brokers use v4+ to
+ * verify several transactions before they append (KIP-890).
  */
 import type { TopicPartition } from '@jackdaw/coordinator';
 import { ErrorCode, type AddPartitionsToTxnRequest, type AddPartitionsToTxnResponseDraft, apis } from '@jackdaw/protocol';
@@ -91,7 +91,7 @@ interface Result {
   readonly topicResults: TopicResults;
 }
 
-/** `errorOf` is asked for each partition in the order of the request. */
+/** Builds one transaction's result, calling `errorOf` once per partition in request order. */
 function resultOf({ transactionalId, topics }: Transaction, errorOf: () => number): Result {
   const topicResults = topics.map(({ name, partitions }) => ({
     name,

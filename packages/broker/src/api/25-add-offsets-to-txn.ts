@@ -1,5 +1,5 @@
 /**
- * AddOffsetsToTxn v0–4: the partition of `__consumer_offsets` that has a group's offsets becomes part of a transaction.
+ * AddOffsetsToTxn v0–4: adds the group's `__consumer_offsets` partition to a transaction.
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { AddOffsetsToTxnResponseDraft } from '@jackdaw/protocol';
@@ -20,7 +20,7 @@ export const addOffsetsToTxnHandler = defineHandler({
   handle: async (broker, { transactionalId, producerId, producerEpoch, groupId }, { version }) => {
     const shard = broker.transactions.shardOf(transactionalId);
     if (typeof shard === 'number') return answer(shard);
-    // A producer may name a group before anybody has looked for its coordinator.
+    // The offsets topic does not exist yet if no client has looked up a group coordinator.
     if (broker.groups.partitionOf(groupId) === null) await broker.topicCreation.create([offsetsTopic]);
     const partition = broker.groups.partitionOf(groupId);
     if (partition === null) return answer(ErrorCode.COORDINATOR_NOT_AVAILABLE);

@@ -1,5 +1,5 @@
 /**
- * EndTxn v0–5: commits or aborts a transaction. With v5 the answer has the identity for the next one (KIP-890).
+ * EndTxn v0–5: commits or aborts a transaction. v5 returns the producer id and epoch for the next transaction (KIP-890).
  */
 import { apis } from '@jackdaw/protocol';
 import type { EndTxnResponseDraft } from '@jackdaw/protocol';
@@ -8,7 +8,7 @@ import { defineHandler } from './handler.ts';
 import { fencedFor } from './transaction-requests.ts';
 
 const firstVersionWithFenced = 2;
-/** Clients of this version take a new epoch with each transaction. */
+/** From this version on, the producer epoch is bumped after every transaction. */
 const firstVersionWithOwnEpochs = 5;
 
 export const endTxnHandler = defineHandler({

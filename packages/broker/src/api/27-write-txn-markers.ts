@@ -1,6 +1,6 @@
 /**
- * WriteTxnMarkers v1–2 for administrators: `kafka-transactions.sh abort` ends a hanging transaction with it. Coordinators use
- * their own channel.
+ * WriteTxnMarkers v1–2, for administrators: `kafka-transactions.sh abort` uses it to end a hanging transaction. Coordinators
+ * send their markers over the inter-broker channel instead.
  */
 import { apis } from '@jackdaw/protocol';
 import { writeMarkers } from '../transactions/write-markers.ts';

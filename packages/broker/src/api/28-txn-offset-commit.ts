@@ -1,8 +1,8 @@
 /**
- * TxnOffsetCommit v0–6: a group's positions as part of a transaction; v6 names topics by id.
+ * TxnOffsetCommit v0–6: commits a group's offsets as part of a transaction. v6 identifies topics by id.
  *
- * The first one of a transaction in its partition of `__consumer_offsets` is checked like any other first batch: v5+ leaves it to
- * the broker to make the partition part of the transaction (KIP-890).
+ * A transaction's first commit to a `__consumer_offsets` partition is verified like any other first batch. From v5, the broker
+ * also adds the partition to the transaction (KIP-890).
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { TxnOffsetCommitRequest, TxnOffsetCommitResponseDraft } from '@jackdaw/protocol';
@@ -18,7 +18,7 @@ import { checkGroupGrowth } from './state-growth.ts';
 
 const firstVersionWithAbortable = 4;
 const firstVersionThatAdds = 5;
-/** Older producers stop when they hear that a coordinator is loading. */
+/** Older producers treat COORDINATOR_LOAD_IN_PROGRESS as fatal. */
 const firstVersionWithLoading = 2;
 
 export const txnOffsetCommitHandler = defineHandler({
@@ -51,7 +51,10 @@ export const txnOffsetCommitHandler = defineHandler({
   refuse: (request, { errorCode }) => offsetsRefused(request, errorCode),
 });
 
-/** 0, or why the offsets cannot be part of the transaction. After this returns they are appended in the same turn (C7). */
+/**
+ * Verifies that the offsets partition is in the transaction, or adds it, and returns an error code. The caller must append in
+ * the same event-loop turn (C7).
+ */
 async function maybeEnlist(broker: BrokerServices, request: TxnOffsetCommitRequest, version: number): Promise<number> {
   const { transactionalId, producerId, producerEpoch, groupId } = request;
   const partition = broker.groups.partitionOf(groupId);
@@ -67,7 +70,7 @@ async function maybeEnlist(broker: BrokerServices, request: TxnOffsetCommitReque
     const [error = ErrorCode.NONE] = await enlist(broker, { transactionalId, producerId, producerEpoch, partitions, mayAdd });
     if (error !== ErrorCode.NONE) return error;
     if (!verification.isOver || log.hasOpenTransaction(producerId, producerEpoch)) return ErrorCode.NONE;
-    // A marker has come meanwhile. It may be of the transaction before: see `transactions/first-batches.ts`.
+    // A marker was written during verification. It may belong to the previous transaction: see `transactions/first-batches.ts`.
     if (!mayAdd) return ErrorCode.INVALID_TXN_STATE;
   }
 }

@@ -1,8 +1,8 @@
 /**
- * DescribeAcls v1–3: the entries that a filter finds, by the pattern that they are for, from this broker's metadata.
+ * DescribeAcls v1–3: returns the ACLs that match a filter, grouped by resource pattern, from this broker's metadata.
  *
- * Without an authorizer the answer is SECURITY_DISABLED: MirrorMaker 2 then copies no entries, and consoles hide the page.
- * Our own command asks for entries that were prepared.
+ * Without an authorizer it returns SECURITY_DISABLED, which makes MirrorMaker 2 skip ACL sync and consoles hide their ACL page.
+ * Jackdaw's CLI can still list ACLs that were created in advance.
  */
 import { apiError, invalidAclFilter, matchesFilter, type AclEntry } from '@jackdaw/metadata';
 import { apis, ErrorCode } from '@jackdaw/protocol';

@@ -1,7 +1,7 @@
 /**
- * CreateAcls v1–3: new entries of access control lists; carried out by the controller.
+ * CreateAcls v1–3: forwarded to the controller.
  *
- * The answer waits until this broker goes by them: who asks here next finds them in force.
+ * The response waits until this broker enforces the new ACLs, so that they apply to the client's next request.
  */
 import { AclResource, apis, clusterResourceName, ErrorCode } from '@jackdaw/protocol';
 import type { CreateAclsRequest } from '@jackdaw/protocol';
@@ -40,7 +40,7 @@ export const createAclsHandler = defineHandler({
   refuse: ({ creations }, refusal) => ({ throttleTimeMs: 0, results: creations.map(() => refusal) }),
 });
 
-/** The cluster has one resource, whose name is fixed (`AclApis`). */
+/** Validates the resource name, like Kafka's `AclApis`. The cluster resource has one fixed name. */
 function checkResource({ resourceType, resourceName }: Creation): ApiError | null {
   if (resourceType === AclResource.CLUSTER && resourceName !== clusterResourceName) {
     return apiError('INVALID_REQUEST', `The only valid name for the CLUSTER resource is ${clusterResourceName}`);

@@ -1,7 +1,7 @@
 /**
- * DeleteAcls v1–3: removes the entries that filters find, and tells which they were; carried out by the controller.
+ * DeleteAcls v1–3: deletes the ACLs that match the filters, and returns them. Forwarded to the controller.
  *
- * The answer waits until this broker does not go by them any more.
+ * The response waits until this broker no longer enforces them.
  */
 import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';

@@ -1,8 +1,9 @@
 /**
- * DescribeConfigs v1–4: settings of topics, groups, client metrics, all brokers ('') and this broker, log levels included.
+ * DescribeConfigs v1–4: returns the configs of topics, groups, client metrics, the cluster default ('') and this broker,
+ * including its log levels.
  *
- * Every entry comes with where its value is from and, if asked, with every other place that could have said it. A broker
- * only tells its own settings: another one's are INVALID_REQUEST, clients ask that broker itself.
+ * Each entry has its source and, on request, its synonyms. Asking for another broker's configs returns INVALID_REQUEST; clients
+ * must ask that broker.
  */
 import {
   apiError,
@@ -27,7 +28,10 @@ type Result = DescribeConfigsResponseDraft['results'][number];
 
 const knownTypes: ReadonlySet<number> = new Set(Object.values(configResourceTypes));
 
-/** Resources that any name describes: nothing bounds their number but this. Topics and brokers must be there. */
+/**
+ * Resource types that can be described under any name, so a request needs its own limit for them. Topics and brokers must
+ * exist.
+ */
 const nameableTypes: ReadonlySet<number> = new Set([
   ...[configResourceTypes.group, configResourceTypes.clientMetrics, configResourceTypes.mirror],
 ]);
@@ -53,7 +57,7 @@ export const describeConfigsHandler = defineHandler({
   refuse: (request, refusal) => refuseAll(request, refusal),
 });
 
-/** Each resource once: a description is ten thousand times as long as the name of what is described. */
+/** Removes duplicate resources, because a description can be ten thousand times larger than the resource's name. */
 function distinct(resources: readonly Resource[]): Resource[] {
   return [...new Map(resources.map((resource) => [`${resource.resourceType}/${resource.resourceName}`, resource])).values()];
 }
@@ -62,7 +66,7 @@ function refuseAll(request: DescribeConfigsRequest, error: ApiError): DescribeCo
   return { throttleTimeMs: 0, results: request.resources.map((resource) => failed(resource, error)) };
 }
 
-/** Topics on which nothing is set, which are most, have the same entries: they are made once, not ten thousand times. */
+/** Describes the resources. Most topics have no overrides and identical entries, so those entries are built only once. */
 function describeAll(broker: BrokerServices, wanted: readonly Resource[], request: DescribeConfigsRequest): Promise<Result[]> {
   let common: readonly ConfigEntry[] | null = null;
   return mapInSlices({ work: 'DescribeConfigs', loop: broker }, wanted, (resource) => {
@@ -79,7 +83,7 @@ function describeAll(broker: BrokerServices, wanted: readonly Resource[], reques
 function describe(resource: Resource, found: readonly ConfigEntry[] | ApiError): Result {
   if ('errorCode' in found) return failed(resource, found);
   const { resourceType, resourceName } = resource;
-  // Kafka says '' where it has nothing to say.
+  // Kafka returns an empty message on success, not null.
   return { errorCode: ErrorCode.NONE, errorMessage: '', resourceType, resourceName, configs: found };
 }
 

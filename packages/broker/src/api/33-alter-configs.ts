@@ -1,7 +1,8 @@
 /**
- * AlterConfigs v0–2: replaces all overrides of resources; the older way, which does not know log levels.
+ * AlterConfigs v0–2: replaces all config overrides of each resource. This legacy API does not support log levels.
  *
- * A broker's own resource is taken by that broker only; the controller validates and stores (`ConfigAdminManager`).
+ * A per-broker resource is accepted only by that broker. The controller validates and stores the changes (Kafka's
+ * `ConfigAdminManager`).
  */
 import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';

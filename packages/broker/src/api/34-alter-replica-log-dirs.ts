@@ -1,9 +1,9 @@
 /**
- * AlterReplicaLogDirs v1–2: where the replicas of this broker are to lie (KIP-113).
+ * AlterReplicaLogDirs v1–2: moves this broker's replicas between log directories (KIP-113).
  *
- * The answer comes when a copy has been begun in the other directory; DescribeLogDirs shows how far it is. Of a replica that is
- * not here yet the directory is remembered, and the answer is REPLICA_NOT_AVAILABLE: so tools say where a replica shall be before
- * they move it to this broker. Codes are those of Kafka's `ReplicaManager.alterReplicaLogDirs`.
+ * The response is sent once the copy has started; DescribeLogDirs shows its progress. If the replica is not on this broker yet,
+ * the directory is remembered and REPLICA_NOT_AVAILABLE is returned. Tools use that to choose a directory before a
+ * reassignment. Error codes follow Kafka's `ReplicaManager.alterReplicaLogDirs`.
  */
 import { resolve } from 'node:path';
 import { hasRoomForFuture, StorageError, type LogDirectory } from '@jackdaw/log';

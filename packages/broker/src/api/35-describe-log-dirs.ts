@@ -1,8 +1,8 @@
 /**
- * DescribeLogDirs v1–5: the log directories of this broker, the size of each partition in them, and the disk's room.
+ * DescribeLogDirs v1–5: returns this broker's log directories, their disk space and the size of each partition.
  *
- * A failed directory is KAFKA_STORAGE_ERROR on its own. The lag of a replica is how far its end is behind the high
- * watermark that it knows, as in Kafka; that of a copy which is to take its place in another directory, how far it is behind it.
+ * A failed directory gets its own KAFKA_STORAGE_ERROR. As in Kafka, a replica's lag is the distance from its log end offset to
+ * its high watermark, and a future replica's lag is its distance from the current replica.
  */
 import { statfs } from 'node:fs/promises';
 import { Slices } from '@jackdaw/base';

@@ -1,7 +1,7 @@
 /**
- * CreatePartitions v0–3: raises topics to a new number of partitions; carried out by the controller.
+ * CreatePartitions v0–3: increases the partition count of topics. Forwarded to the controller.
  *
- * The answer waits until this broker's own image shows the partitions, within the client's timeout.
+ * The response waits, up to the client's timeout, until this broker's metadata image contains the partitions.
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { MetadataImage } from '@jackdaw/metadata';
@@ -35,7 +35,7 @@ export const createPartitionsHandler = defineHandler({
     giveBack(context, { allowed, partitionsOf: addedTo }, response.results);
     const wantedCounts = new Map(request.topics.map(({ name, count }) => [name, count]));
     const isMissing = (image: MetadataImage, { name, errorCode }: { name: string; errorCode: number }): boolean => {
-      // A topic that was deleted meanwhile will not get there.
+      // Do not wait for a topic that has been deleted in the meantime.
       const count = image.topicByName(name)?.partitions.size ?? Number.POSITIVE_INFINITY;
       return errorCode === ErrorCode.NONE && count < (wantedCounts.get(name) ?? 0);
     };

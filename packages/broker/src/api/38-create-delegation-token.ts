@@ -1,7 +1,7 @@
 /**
- * CreateDelegationToken v1–3: a short-lived secret for the workers of a client, who log in with it as the client (KIP-48).
+ * CreateDelegationToken v1–3: creates a short-lived secret with which a client's workers authenticate as that client (KIP-48).
  *
- * v3 may ask for somebody else, which needs CREATE_TOKENS on that user (KIP-373).
+ * v3 can create a token for another user, which requires CREATE_TOKENS on that user (KIP-373).
  */
 import { apis, type CreateDelegationTokenRequest, type CreateDelegationTokenResponseDraft, ErrorCode } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
@@ -27,7 +27,7 @@ export const createDelegationTokenHandler = defineHandler({
     }
     const answer = await askForClient(broker, context, { api: controllerApis.createDelegationToken, request });
     if (answer.errorCode !== ErrorCode.NONE) return answer;
-    // Its workers may log in here next.
+    // Wait until this broker knows the token, because the client may authenticate with it right away.
     const deadlineMs = broker.clock.monotonicMs() + imageWaitMs;
     await whenImageShows(broker, (image) => image.access.tokens.has(answer.tokenId), deadlineMs);
     return answer;

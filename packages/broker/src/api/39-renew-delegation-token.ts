@@ -1,5 +1,5 @@
 /**
- * RenewDelegationToken v1–2: its owner, or whom the owner has named as a renewer, makes a token live longer (KIP-48).
+ * RenewDelegationToken v1–2: lets a token's owner or one of its renewers extend its lifetime (KIP-48).
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';

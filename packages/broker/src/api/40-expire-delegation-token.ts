@@ -1,5 +1,6 @@
 /**
- * ExpireDelegationToken v1–2: its owner, or whom the owner has named as a renewer, ends a token at once or earlier (KIP-48).
+ * ExpireDelegationToken v1–2: lets a token's owner or one of its renewers expire it immediately or shorten its lifetime
+ * (KIP-48).
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';

@@ -1,7 +1,8 @@
 /**
- * DescribeDelegationToken v1–3: the tokens that the client owns or may renew, and others that it may see (KIP-48, KIP-373).
+ * DescribeDelegationToken v1–3: lists the tokens that the client owns, may renew or is authorized to describe (KIP-48,
+ * KIP-373).
  *
- * An answer holds their secrets, as in Kafka: whoever may renew a token has to name it.
+ * As in Kafka, the response includes each token's HMAC, because a renewer needs it to identify the token.
  */
 import type { DelegationToken } from '@jackdaw/metadata';
 import {

@@ -1,6 +1,6 @@
 /**
- * DeleteGroups v0–3: empty groups go, and their committed offsets with them; each is the business of its own shard. The error
- * text of v3 is for groups of Kafka Streams, which there are none of.
+ * DeleteGroups v0–3: deletes empty groups and their committed offsets, each on its coordinator shard. v3's error message is
+ * only for Kafka Streams groups, which Jackdaw does not have.
  */
 import type { GroupShard } from '@jackdaw/coordinator';
 import { apis, type DeleteGroupsResponseDraft } from '@jackdaw/protocol';

@@ -1,7 +1,7 @@
 /**
- * ElectLeaders v0–2: preferred leaders, or from v1 on any leader at all (KIP-460); carried out by the controller.
+ * ElectLeaders v0–2: triggers preferred or, from v1, unclean leader elections (KIP-460). Forwarded to the controller.
  *
- * v0 knows preferred elections only, which is the default of the field that it lacks.
+ * v0 has no election type field, and its default means a preferred election.
  */
 import { Slices } from '@jackdaw/base';
 import { electionInParts, isElectionNeeded } from '@jackdaw/metadata';
@@ -13,7 +13,7 @@ import { to } from '../security/access-guard.ts';
 import { defineHandler, type Refusal } from './handler.ts';
 import { boundedTimeoutMs } from './image-waits.ts';
 
-/** 0 preferred, 1 unclean. */
+/** The election types are 0 (preferred) and 1 (unclean). */
 const lastElectionType = 1;
 
 export const electLeadersHandler = defineHandler({
@@ -31,7 +31,7 @@ export const electLeadersHandler = defineHandler({
 
 type Partitions = NonNullable<ElectLeadersRequest['topicPartitions']>;
 
-/** Partitions in one call to the controller. An answer about all would be written and read in one turn, here and there. */
+/** The number of partitions per controller request. A single large response would block the event loop on both nodes. */
 const maxElectionsInCall = 1_000;
 
 async function electInParts(
@@ -44,7 +44,7 @@ async function electInParts(
     const leftMs = Math.max(1, deadlineMs - broker.clock.monotonicMs());
     return broker.controller.call(controllerApis.electLeaders, asked, leftMs);
   };
-  // Few are left to the controller, whose metadata is the newest.
+  // Forward a small request unchanged, because the controller has the newest metadata.
   if (parts.length <= 1) return call(request);
   const answers: ElectLeadersResponseDraft[] = [];
   for (const topicPartitions of parts) answers.push(await call({ ...request, topicPartitions }));

@@ -1,8 +1,8 @@
 /**
- * IncrementalAlterConfigs v0–1: sets, deletes, appends to or subtracts from single settings (KIP-339).
+ * IncrementalAlterConfigs v0–1: sets, deletes, appends to or subtracts from individual configs (KIP-339).
  *
- * A broker's own resource is taken by that broker only, its log level never leaves it; the controller validates and stores
- * everything else (`ConfigAdminManager`).
+ * A per-broker resource is accepted only by that broker, and log levels are applied locally. The controller validates and
+ * stores everything else (Kafka's `ConfigAdminManager`).
  */
 import { configResourceTypes, type ApiError } from '@jackdaw/metadata';
 import { apis } from '@jackdaw/protocol';

@@ -1,8 +1,8 @@
 /**
- * OffsetDelete v0: an administrator makes a group forget offsets (KIP-496).
+ * OffsetDelete v0: deletes a group's committed offsets (KIP-496).
  *
- * Partitions that do not exist are told apart here as in Kafka; what the group may not forget is the shard's to say
- * (`@jackdaw/coordinator`). An error of the group as a whole comes without any partition.
+ * As in Kafka, unknown partitions are filtered out here. The coordinator shard decides which offsets may be deleted
+ * (`@jackdaw/coordinator`). A group-level error is returned without partition results.
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { OffsetDeleteRequest, OffsetDeleteResponse, OffsetDeleteResponseDraft } from '@jackdaw/protocol';
@@ -60,7 +60,7 @@ function splitByExistence(
   return { known, missing };
 }
 
-/** One entry a topic, whichever part of it exists. */
+/** Merges the results for existing and missing partitions into one entry per topic. */
 function merged(answered: readonly ResponseTopic[], missing: readonly ResponseTopic[]): ResponseTopic[] {
   const byName = new Map<string, ResponseTopic>();
   for (const { name, partitions } of [...missing, ...answered]) {

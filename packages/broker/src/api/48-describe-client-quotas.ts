@@ -1,5 +1,5 @@
 /**
- * DescribeClientQuotas v0–1: the quotas that a filter finds, from this broker's metadata (KIP-546).
+ * DescribeClientQuotas v0–1: returns the quotas that match a filter, from this broker's metadata (KIP-546).
  */
 import { apiError, quotaEntityTypes, type ApiError, type EntityQuotas } from '@jackdaw/metadata';
 import { apis, type DescribeClientQuotasRequest, ErrorCode } from '@jackdaw/protocol';
@@ -26,7 +26,7 @@ export const describeClientQuotasHandler = defineHandler({
   refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal, entries: null }),
 });
 
-/** Each component must find a part of the entity; a strict filter, an entity without any other part. */
+/** Every component must match a part of the entity. With a strict filter, the entity must have no other parts. */
 function matches(entity: EntityQuotas['entity'], { components, strict }: DescribeClientQuotasRequest): boolean {
   if (strict && entity.length !== components.length) return false;
   return components.every(({ entityType, matchType, match }) =>
@@ -36,7 +36,7 @@ function matches(entity: EntityQuotas['entity'], { components, strict }: Describ
   );
 }
 
-/** What is wrong with a filter, or null (ClientQuotasImage.describe). */
+/** Validates a filter like Kafka's `ClientQuotasImage.describe`. Returns null if it is valid. */
 function filterError(components: readonly Component[]): ApiError | null {
   const types = new Set<string>();
   for (const component of components) {

@@ -1,5 +1,5 @@
 /**
- * AlterClientQuotas v0–1: sets and removes quotas; carried out by the controller, in force on every broker soon after.
+ * AlterClientQuotas v0–1: sets and removes quotas. Forwarded to the controller; each broker applies them shortly afterwards.
  */
 import { jackdawLevels } from '@jackdaw/metadata';
 import { apis } from '@jackdaw/protocol';

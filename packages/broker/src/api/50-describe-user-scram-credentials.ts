@@ -1,5 +1,5 @@
 /**
- * DescribeUserScramCredentials v0: which users log in with SCRAM, and how (KIP-554). Nothing of their passwords is told.
+ * DescribeUserScramCredentials v0: lists SCRAM users with their mechanisms and iteration counts, but no secrets (KIP-554).
  */
 import { apiError, noError } from '@jackdaw/metadata';
 import { apis, type DescribeUserScramCredentialsResponseDraft, ErrorCode } from '@jackdaw/protocol';
@@ -15,7 +15,7 @@ export const describeUserScramCredentialsHandler = defineHandler({
   handle: (broker, { users }) => {
     const counts = new Map<string, number>();
     for (const { name } of users ?? []) counts.set(name, (counts.get(name) ?? 0) + 1);
-    // An empty list means everybody, as null does.
+    // Both null and an empty list mean all users.
     if (counts.size === 0) for (const name of broker.image().access.users.keys()) counts.set(name, 1);
     const results = Array.from(counts, ([user, count]) => describe(broker, user, count));
     return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: '', results };

@@ -1,7 +1,7 @@
 /**
- * AlterUserScramCredentials v0: gives users passwords or takes them away; carried out by the controller (KIP-554).
+ * AlterUserScramCredentials v0: creates, updates or deletes SCRAM credentials (KIP-554). Forwarded to the controller.
  *
- * The answer waits until this broker knows the change, so that a new user can log in here at once.
+ * The response waits until this broker has applied the change, so that a new user can authenticate here immediately.
  */
 import { jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
 import {
@@ -25,7 +25,7 @@ export const alterUserScramCredentialsHandler = defineHandler({
   handle: async (broker, request) => {
     const refusal = refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'changing users');
     if (refusal !== null) return refuse(request, refusal);
-    // After a deletion no first users are taken any more: those of this broker come before.
+    // The controller accepts no bootstrap users after a deletion, so register this broker's first.
     if (request.deletions.length > 0) await broker.configuredUsers.handOver();
     const answer = await broker.controller.call(controllerApis.alterUserScramCredentials, request, controllerTimeoutMs(broker));
     const done = new Set(answer.results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ user }) => user));

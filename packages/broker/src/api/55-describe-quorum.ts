@@ -1,8 +1,8 @@
 /**
- * DescribeQuorum v0–2: who votes on the metadata and how far each node is, as the quorum's leader sees it.
+ * DescribeQuorum v0–2: returns the metadata quorum's voters and observers, and their replication progress.
  *
- * Only the leader knows, so the request goes there over the controller link (quorum/describe-quorum.ts answers it) and
- * any broker may be asked. Exactly `__cluster_metadata`-0 can be described.
+ * Only the quorum leader has this information, so any broker forwards the request to it (quorum/describe-quorum.ts). Only
+ * `__cluster_metadata`-0 can be described.
  */
 import { apis, errorName } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';

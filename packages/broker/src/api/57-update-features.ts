@@ -1,8 +1,8 @@
 /**
- * UpdateFeatures v0–2: raises or lowers the levels of features; carried out by the controller.
+ * UpdateFeatures v0–2: upgrades or downgrades feature levels. Forwarded to the controller.
  *
- * A controller of 0.1.0 does not know the call. Nobody asks it: while a registered broker does not know `jackdaw.version`, the
- * answer is given here.
+ * A 0.1.0 controller does not implement this API, so the request is rejected locally while any registered broker does not
+ * support `jackdaw.version`.
  */
 import { failedUpdateFeatures, invalidUpdate, jackdawVersionFeature, type MetadataImage } from '@jackdaw/metadata';
 import { apis, type UpdateFeaturesRequest } from '@jackdaw/protocol';
@@ -12,7 +12,7 @@ import { defineHandler } from './handler.ts';
 import { boundedTimeoutMs, whenImageShows } from './image-waits.ts';
 
 const [upgrade, safeDowngrade] = [1, 2];
-/** For news of the controller's to reach this broker. */
+/** How long to wait for recent metadata changes to reach this broker. */
 const updateMs = 1_000;
 
 export const updateFeaturesHandler = defineHandler({
@@ -41,7 +41,7 @@ function brokerOfOldRelease(image: MetadataImage): number | null {
   return null;
 }
 
-/** Version 0 says only whether a downgrade is allowed. */
+/** Derives the upgrade types for a v0 request, which only has the `allowDowngrade` flag. */
 function withUpgradeTypes(request: UpdateFeaturesRequest): UpdateFeaturesRequest {
   const featureUpdates = request.featureUpdates.map((update) => {
     return { ...update, upgradeType: update.allowDowngrade ? safeDowngrade : upgrade };

@@ -1,8 +1,7 @@
 /**
- * DescribeCluster v0–2: the cluster's id, its controller and its brokers on the listener that the client came by.
+ * DescribeCluster v0–2: returns the cluster id, the controller and the brokers on the client's listener.
  *
- * A broker's listener has brokers to tell, not controllers: other endpoint types are refused (KIP-919). Fenced brokers are
- * told when asked for (v2, KIP-1073).
+ * Only the broker endpoint type is supported (KIP-919). Fenced brokers are included on request (v2, KIP-1073).
  */
 import { addressOf } from '@jackdaw/metadata';
 import { apis, ErrorCode } from '@jackdaw/protocol';

@@ -1,5 +1,5 @@
 /**
- * DescribeProducers v0: the idempotent producers that a replica remembers, be it the leader or a follower (KIP-664).
+ * DescribeProducers v0: returns the active idempotent producers of a leader or follower replica (KIP-664).
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeProducersResponseDraft } from '@jackdaw/protocol';
@@ -21,7 +21,7 @@ export const describeProducersHandler = defineHandler({
       naming(to('READ', 'TOPIC'), ({ name }) => name),
     ),
   handle: async (broker, request) => {
-    // Each partition once: it may remember thousands of producers.
+    // Deduplicate the partitions, because each may have thousands of producers.
     const wanted = new Map<string, Set<number>>();
     for (const { name, partitionIndexes } of request.topics) {
       const indexes = wanted.get(name) ?? new Set();

@@ -1,5 +1,5 @@
 /**
- * UnregisterBroker v0: an operator says that a broker will not come back; carried out by the controller.
+ * UnregisterBroker v0: removes the registration of a decommissioned broker. Forwarded to the controller.
  */
 import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';

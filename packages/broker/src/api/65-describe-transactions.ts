@@ -1,5 +1,5 @@
 /**
- * DescribeTransactions v0: the state of transactional ids, from the coordinator of each (KIP-664).
+ * DescribeTransactions v0: returns the state of transactional ids, each from its coordinator shard (KIP-664).
  */
 import { transactionError } from '@jackdaw/coordinator';
 import { apis, ErrorCode } from '@jackdaw/protocol';
@@ -19,7 +19,7 @@ export const describeTransactionsHandler = defineHandler({
     ),
   handle: (broker, { transactionalIds }, { access }) => ({
     throttleTimeMs: 0,
-    // Each id once: its partitions may be a thousand times as long as its name.
+    // Deduplicate the ids, because a transaction's partition list can be a thousand times larger than its id.
     transactionStates: [...new Set(transactionalIds)].map((id) => {
       if (id === '') return transactionError(id, ErrorCode.INVALID_REQUEST);
       const shard = broker.transactions.shardOf(id);

@@ -1,6 +1,6 @@
 /**
- * ListTransactions v0–2: the transactional ids that this broker coordinates (KIP-664); v1 filters by age, v2 by a pattern of the
- * id.
+ * ListTransactions v0–2: lists the transactional ids that this broker coordinates (KIP-664). v1 can filter by duration, and v2
+ * by an id pattern.
  */
 import { transactionStatuses } from '@jackdaw/coordinator';
 import { apis, ErrorCode } from '@jackdaw/protocol';
@@ -10,7 +10,7 @@ import { idPattern } from '../transactions/id-pattern.ts';
 import { defineHandler } from './handler.ts';
 import { mapInSlices } from '../time/map-in-slices.ts';
 
-/** Kafka has two more, in which no transaction is ever seen. */
+/** The valid state filters. They include two of Kafka's states that never occur here. */
 const states: ReadonlySet<string> = new Set([...transactionStatuses, 'Dead', 'PrepareEpochFence']);
 
 const describeTransaction = to('DESCRIBE', 'TRANSACTIONAL_ID');

@@ -1,8 +1,8 @@
 /**
- * ConsumerGroupHeartbeat v0–1: a member of a consumer group of KIP-848 joins, stays and leaves, and learns its partitions.
+ * ConsumerGroupHeartbeat v0–1: a member joins, stays in or leaves a KIP-848 consumer group, and receives its assignment.
  *
- * Whoever subscribes to a topic by name must be allowed to describe it, or the whole request is refused. A regular expression
- * finds only topics that the member may describe.
+ * The client needs DESCRIBE on every topic that it subscribes to by name, or the whole request is rejected. A regular
+ * expression matches only topics that the member may describe.
  */
 import { Slices, type EventLoop } from '@jackdaw/base';
 import type { GroupShard } from '@jackdaw/coordinator';
@@ -15,7 +15,7 @@ import { checkGroupGrowth } from './state-growth.ts';
 
 const readGroup = to('READ', 'GROUP');
 const describeTopic = to('DESCRIBE', 'TOPIC');
-/** The longest that a heartbeat's response waits for matching. Later heartbeats continue it. */
+/** The maximum time that one heartbeat spends on regex matching. Later heartbeats continue the work. */
 const maxMatchingMs = 500;
 
 export const consumerGroupHeartbeatHandler = defineHandler({

@@ -1,5 +1,5 @@
 /**
- * ConsumerGroupDescribe v0–1: state, members and assignments of consumer groups of KIP-848.
+ * ConsumerGroupDescribe v0–1: returns the state, members and assignments of KIP-848 consumer groups.
  */
 import { apis, type ConsumerGroupDescribeResponseDraft } from '@jackdaw/protocol';
 import { hasConsumerGroups } from '../groups/consumer-groups.ts';

@@ -1,7 +1,7 @@
 /**
- * ListConfigResources v0–1: the names of everything that has settings; v0 lists client metrics only (KIP-1142).
+ * ListConfigResources v0–1: lists the resources that have configs. v0 lists only client metrics (KIP-1142).
  *
- * Topics and brokers have settings from the start, groups and client metrics once somebody has set something.
+ * Topics and brokers are always listed. Groups and client metrics are listed once a config has been set for them.
  */
 import { addressOf, configResourceTypes, type MetadataImage } from '@jackdaw/metadata';
 import { apis, ErrorCode } from '@jackdaw/protocol';
@@ -10,9 +10,9 @@ import { defineHandler } from './handler.ts';
 
 const { topic, broker: brokerType, brokerLogger, clientMetrics, group, mirror } = configResourceTypes;
 
-/** In the order in which Kafka lists them. */
+/** The standard resource types, in the order in which Kafka lists them. */
 const allTypes = [group, clientMetrics, brokerLogger, brokerType, topic];
-/** Ours are for who asks for them by name: other clients do not know the type. */
+/** Jackdaw-specific resource types. They are listed only when requested explicitly, because other clients do not know them. */
 const ownTypes = [mirror];
 
 export const listConfigResourcesHandler = defineHandler({

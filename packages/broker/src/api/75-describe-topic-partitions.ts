@@ -1,9 +1,8 @@
 /**
- * DescribeTopicPartitions v0: topics in the order of their names, page by page, eligible leader replicas included
- * (KIP-966).
+ * DescribeTopicPartitions v0: describes topics in name order with pagination, including eligible leader replicas (KIP-966).
  *
- * An empty list means all topics. A page ends after `responsePartitionLimit` partitions or the broker's own limit; the
- * cursor says where the next one begins, and a cursor for a topic that is gone goes on with the one after it.
+ * An empty list means all topics. A page ends after `responsePartitionLimit` partitions, or at the broker's own limit. The
+ * cursor marks the start of the next page; if its topic has been deleted, the page starts at the following topic.
  */
 import { Slices } from '@jackdaw/base';
 import { invalidTopicName, isInternalTopic, partitionStatus, type MetadataImage, type TopicImage } from '@jackdaw/metadata';
@@ -43,7 +42,7 @@ export const describeTopicPartitionsHandler = defineHandler({
   refuse: (request, { errorCode }) => failedAll(request, errorCode),
 });
 
-/** Topics that the client may see, and errors for others that it has named. */
+/** Splits the names into authorized topics, and errors for unauthorized topics that were requested by name. */
 async function divide(
   names: readonly string[],
   { access, isForAll, slices }: { access: AccessGuard; isForAll: boolean; slices: Slices },
@@ -58,11 +57,11 @@ async function divide(
   return { seen, hidden };
 }
 
-/** The wanted names from the cursor on, sorted; null when the cursor's topic is none of those asked for. */
+/** Returns the requested names from the cursor onward, sorted. Returns null if the cursor's topic was not requested. */
 function namesFrom(image: MetadataImage, { topics, cursor }: DescribeTopicPartitionsRequest): string[] | null {
   const asked = topics.length === 0 ? image.topicIdsByName.keys() : topics.map(({ name }) => name);
   const first = cursor?.topicName ?? '';
-  // Java's order of strings is that of their UTF-16 units, which is that of JavaScript.
+  // Java and JavaScript both order strings by UTF-16 code unit.
   const names = [...new Set(asked)].filter((name) => name >= first).toSorted((a, b) => (a < b ? -1 : 1));
   return topics.length > 0 && cursor !== null && !names.includes(first) ? null : names;
 }
@@ -113,7 +112,7 @@ function describeTopic(
     if (registration === undefined) continue;
     const { leaderId, leaderEpoch, replicas, isr, offlineReplicas } = partitionStatus(image, registration, listenerName);
     partitions.push({
-      // Kafka gives no error here, only a leader of -1.
+      // For a partition without a leader, Kafka returns leader -1 and no error.
       errorCode: ErrorCode.NONE,
       partitionIndex,
       leaderId,
@@ -148,7 +147,7 @@ function unknownTopic(name: string, access: AccessGuard): Topic {
   };
 }
 
-/** Whether it exists is not said. */
+/** The result for an unauthorized topic. It does not reveal whether the topic exists. */
 function hiddenTopic(name: string): Topic {
   return { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, name, topicId: zeroUuid, isInternal: false, partitions: [] };
 }

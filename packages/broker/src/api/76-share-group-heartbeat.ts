@@ -1,7 +1,7 @@
 /**
- * ShareGroupHeartbeat v1: a member of a share group joins, stays and leaves, and learns which partitions it shall read.
+ * ShareGroupHeartbeat v1: a member joins, stays in or leaves a share group, and receives its assignment.
  *
- * Whoever subscribes to a topic must be allowed to describe it, or the whole request is refused.
+ * The client needs DESCRIBE on every subscribed topic, or the whole request is rejected.
  */
 import { apis, ErrorCode, refusalFor, type ShareGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';

@@ -1,8 +1,8 @@
 /**
- * ShareFetch v1–2: a member of a share group gets records for itself for a while, and says what became of earlier ones (KIP-932).
+ * ShareFetch v1–2: a share group member acquires records, and acknowledges earlier ones (KIP-932).
  *
- * Acknowledgements are dealt with first, so that what they release can be handed out by the same request. One that renews locks
- * asks for no records (KIP-1222), and neither does the one that closes the session.
+ * Acknowledgements are processed first, so that the same request can acquire the records that they release. A request that
+ * renews locks (KIP-1222) or closes the session fetches no records.
  */
 import { maxMemberIdLength } from '@jackdaw/coordinator';
 import { apis, ErrorCode, type ShareFetchRequest, type ShareFetchResponseDraft } from '@jackdaw/protocol';
@@ -14,7 +14,7 @@ import type { BrokerServices } from './broker-services.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 import { byTopic, partitionsOf, readableTopics, readGroup, readTopic } from './share-requests.ts';
 
-/** The other one is 0. */
+/** The `record_limit` acquire mode. The only other mode, `batch_optimized`, is 0. */
 const recordLimitMode = 1;
 
 export const shareFetchHandler = defineHandler({
@@ -55,11 +55,11 @@ function sessionOf(broker: BrokerServices, request: ShareFetchRequest, context: 
   const { groupId, memberId, isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs, shareSessionEpoch: epoch } = request;
   if (groupId === null || memberId === null || memberId === '') return ErrorCode.INVALID_REQUEST;
   if (groupId.length > maxMemberIdLength || memberId.length > maxMemberIdLength) return ErrorCode.INVALID_REQUEST;
-  // So says Kafka.
+  // Kafka returns this error for an unknown acquire mode.
   if (request.shareAcquireMode < 0 || request.shareAcquireMode > recordLimitMode) return ErrorCode.UNKNOWN_SERVER_ERROR;
   if (isRenewAck && (maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0)) return ErrorCode.INVALID_REQUEST;
   const added = partitionsOf(request.topics);
-  // Whoever begins has got nothing yet.
+  // A new session has no records to acknowledge.
   if (epoch === 0 && added.some(({ batches }) => batches.length > 0)) return ErrorCode.INVALID_REQUEST;
   const forgotten = request.forgottenTopicsData.flatMap(({ topicId, partitions }) =>
     partitions.map((partition) => ({ topicId, partition })),
@@ -97,7 +97,7 @@ interface Outcome {
   readonly fetched: ShareAnswer;
 }
 
-/** A partition with records, and one with an answer to acknowledgements, may be the same. */
+/** Builds the response, merging the fetch result and the acknowledgement result of each partition. */
 function toResponse(broker: BrokerServices, { session, context, acknowledged, fetched }: Outcome): ShareFetchResponseDraft {
   const parts = new Map<string, { read: PartitionAnswer; acknowledgeErrorCode: number }>();
   for (const read of fetched.partitions) parts.set(`${read.topicId}-${read.partition}`, { read, acknowledgeErrorCode: 0 });

@@ -1,8 +1,8 @@
 /**
- * ShareAcknowledge v1–2: a member of a share group says what became of records, without asking for more (KIP-932).
+ * ShareAcknowledge v1–2: a share group member acknowledges records without fetching more (KIP-932).
  *
- * Each partition has its own answer, once the persister has what was said. With the last epoch the session ends, and others get
- * what the member still had.
+ * Each partition gets its own result once the acknowledgements are persisted. The final epoch closes the session and releases
+ * the member's remaining records.
  */
 import { apis, ErrorCode, type ShareAcknowledgeResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';

@@ -1,7 +1,7 @@
 /**
- * AddRaftVoter v0–1: an operator makes a node a voter of the metadata quorum (KIP-853); its leader carries it out.
+ * AddRaftVoter v0–1: adds a voter to the metadata quorum (KIP-853). Forwarded to the quorum leader.
  *
- * A leader of 0.1.0 does not know the call. Nobody asks it: below `jackdaw.version` 1 the answer is given here.
+ * A 0.1.0 leader does not implement this API, so the request is rejected locally below `jackdaw.version` 1.
  */
 import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
@@ -11,7 +11,7 @@ import { refusalOfVoterChange } from '../quorum/feature-level.ts';
 import { boundedTimeoutMs } from './image-waits.ts';
 import { changeVoter } from './voter-changes.ts';
 
-/** The leader gives up first, and says why. */
+/** Added to the timeout, so that the leader times out first and can return the reason. */
 const graceMs = 1_000;
 
 export const addRaftVoterHandler = defineHandler({

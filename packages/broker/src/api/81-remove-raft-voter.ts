@@ -1,5 +1,5 @@
 /**
- * RemoveRaftVoter v0: an operator takes a voter out of the metadata quorum (KIP-853); its leader carries it out.
+ * RemoveRaftVoter v0: removes a voter from the metadata quorum (KIP-853). Forwarded to the quorum leader.
  */
 import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
@@ -8,7 +8,7 @@ import { defineHandler } from './handler.ts';
 import { refusalOfVoterChange } from '../quorum/feature-level.ts';
 import { changeVoter } from './voter-changes.ts';
 
-/** A little longer than the leader waits for the others. */
+/** Slightly longer than the leader's own timeout for the change. */
 const timeoutMs = 16_000;
 
 export const removeRaftVoterHandler = defineHandler({

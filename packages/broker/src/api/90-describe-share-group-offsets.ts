@@ -1,8 +1,7 @@
 /**
- * DescribeShareGroupOffsets v0–1: where share groups start in partitions, and from v1 on how many records they have yet to
- * deliver.
+ * DescribeShareGroupOffsets v0–1: returns the start offsets of share groups and, from v1, their lag.
  *
- * Where a group is not, or where nobody could say, its start is −1, as in Kafka.
+ * As in Kafka, the start offset is −1 if the group has no state for the partition or the state could not be read.
  */
 import { Slices } from '@jackdaw/base';
 import { apis, ErrorCode, errorName, refusalFor, zeroUuid } from '@jackdaw/protocol';
@@ -21,7 +20,7 @@ type Group = DescribeShareGroupOffsetsResponseDraft['groups'][number];
 type Topic = Group['topics'][number];
 type Partition = Topic['partitions'][number];
 
-/** Each group takes requests to share coordinators and to partition leaders. */
+/** Each group requires requests to share coordinators and partition leaders. */
 const maxConcurrentGroups = 64;
 
 export const describeShareGroupOffsetsHandler = defineHandler({
@@ -63,7 +62,7 @@ async function describeGroup(broker: BrokerServices, asked: Asked, context: Requ
   if (typeof wanted === 'number') return groupError(groupId, wanted);
   const mayDescribe = ({ topicName }: { readonly topicName: string }): boolean => context.access.allows(describeTopic, topicName);
   const known = await describeTopics(broker, groupId, wanted.filter(mayDescribe));
-  // Of what was not asked for by name, a client does not learn that it is there.
+  // Unauthorized topics are reported only if the client requested them by name.
   const hidden = asked.topics === null ? [] : wanted.filter((topic) => !mayDescribe(topic)).map(refusedTopic);
   return { groupId, topics: [...known, ...hidden], errorCode: ErrorCode.NONE };
 }

@@ -1,9 +1,9 @@
 /**
- * UnregisterController v0: an operator says that a controller will not come back.
+ * UnregisterController v0: unregisters a decommissioned controller.
  *
- * Kafka's controllers register in the metadata, and their registrations stay until this call removes them. Jackdaw's do not
- * register: the quorum knows a controller by its vote, and forgets it with RemoveRaftVoter. So nothing is left to remove of a
- * node without a vote. One that votes is refused, because it would stay a controller.
+ * Kafka's controllers register in the metadata log and stay there until this API removes them. Jackdaw's controllers do not
+ * register: they are simply the quorum's voters, and RemoveRaftVoter removes them. So there is nothing to do for a non-voter,
+ * and a voter is rejected because it would remain a controller.
  */
 import { internalTopics } from '@jackdaw/metadata';
 import { apis, type DescribeQuorumResponse, ErrorCode, errorName } from '@jackdaw/protocol';
@@ -18,7 +18,7 @@ export const unregisterControllerHandler = defineHandler({
   api: apis.unregisterController,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, { controllerId }) => {
-    // Only the leader of the quorum knows for certain who votes now.
+    // Only the quorum leader is sure to know the current voters.
     const quorum = await broker.controller.call(controllerApis.describeQuorum, metadataQuorum, controllerTimeoutMs(broker));
     return { throttleTimeMs: 0, ...verdict(controllerId, quorum, broker.image().brokers) };
   },

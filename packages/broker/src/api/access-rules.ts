@@ -1,9 +1,10 @@
 /**
- * What a client must be allowed before an API does anything for it. Each handler says it in its declaration; the dispatcher
- * holds every request to it before the handler sees it, so that nothing is looked up for somebody who may not know of it.
+ * Declarative authorization rules for APIs. Each handler declares a rule, and the dispatcher enforces it before calling the
+ * handler, so that nothing is looked up for an unauthorized client.
  *
- * A rule refuses a request as a whole or takes out of it what the client may not have: then the handler works on the rest, and
- * the answer gets the refusals beside its results. Handlers whose answers depend on what a client may see ask by themselves.
+ * A rule either rejects the whole request or removes its unauthorized elements. In the second case the handler processes the
+ * rest, and the authorization errors are merged into its response. Handlers whose response depends on what the client may see
+ * do their own checks.
  */
 import { clusterResourceName, refusalFor } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
@@ -11,7 +12,7 @@ import type { Need } from '../security/access-guard.ts';
 import { closeConnection, noResponse, type AccessRule, type Answer, type Outcome } from './request-context.ts';
 import type { Refusal } from '../quorum/feature-level.ts';
 
-/** The rules as a handler's declaration gets them, for its own request and response. */
+/** The rule builders that are passed to a handler's declaration, typed for its request and response. */
 export interface AccessRules<B, RD> {
   readonly everybody: (because: string) => AccessRule<B, RD>;
   readonly askedByHandler: (...needs: readonly Need[]) => AccessRule<B, RD>;
@@ -26,17 +27,17 @@ export interface AccessRules<B, RD> {
 
 export const accessRules = { everybody, askedByHandler, requires, requiresOfEach, inTurn };
 
-/** Whoever has a connection may call it; `because` is for readers. */
+/** Allows any connected client. The argument only documents the reason. */
 export function everybody<B, RD>(_because: string): AccessRule<B, RD> {
   return { needs: [], enforce: ({ body, proceed }) => proceed(body) };
 }
 
-/** The handler asks the guard of its context, because its answer depends on what the client may see. */
+/** Declares permissions that the handler checks itself, because its response depends on what the client may see. */
 export function askedByHandler<B, RD>(...needs: readonly Need[]): AccessRule<B, RD> {
   return { needs, enforce: ({ body, proceed }) => proceed(body) };
 }
 
-/** The whole request or nothing: the resource is the one that it names, or the cluster. */
+/** Requires one permission for the whole request, on the resource that `nameOf` returns (by default, the cluster). */
 export function requires<B, RD>(need: Need, nameOf: (body: B) => string = () => clusterResourceName): AccessRule<B, RD> {
   return {
     needs: [need],
@@ -45,7 +46,7 @@ export function requires<B, RD>(need: Need, nameOf: (body: B) => string = () => 
   };
 }
 
-/** What one element of a list needs. */
+/** The permission and resource name that one element of a request requires. */
 export interface Demand {
   readonly need: Need;
   readonly name: string;
@@ -53,9 +54,9 @@ export interface Demand {
 
 export interface ElementRule<E> {
   readonly needs: readonly Need[];
-  /** Null where there is nothing to protect, such as an id that no topic has: the handler tells what is wrong with it. */
+  /** Returns null if there is no resource to authorize, such as for an unknown topic id. The handler reports that error. */
   readonly demandOf: (element: E, broker: BrokerServices) => Demand | null;
-  /** Whoever may do this with the cluster is asked for nothing else. */
+  /** A cluster-level permission that makes the per-element checks unnecessary. */
   readonly unless?: Need;
 }
 
@@ -71,7 +72,7 @@ export function naming<E>(need: Need, nameOf: (element: E, broker: BrokerService
 
 type ElementOf<L> = L extends readonly (infer E)[] ? E : never;
 
-/** Each element of the list `items` for itself; refusals join the list `results` of the answer. */
+/** Authorizes each element of the request's `items` list separately, and adds the errors to the response's `results` list. */
 export function requiresOfEach<B, RD, I extends keyof B, R extends keyof RD>(
   items: I,
   results: R,
@@ -97,7 +98,7 @@ export function requiresOfEach<B, RD, I extends keyof B, R extends keyof RD>(
   };
 }
 
-/** First one rule, then the other for what it has let through. */
+/** Applies the first rule, then applies the second to the part of the request that was allowed. */
 export function inTurn<B, RD>(first: AccessRule<B, RD>, then: AccessRule<B, RD>): AccessRule<B, RD> {
   return {
     needs: [...first.needs, ...then.needs],
@@ -105,7 +106,7 @@ export function inTurn<B, RD>(first: AccessRule<B, RD>, then: AccessRule<B, RD>)
   };
 }
 
-/** Almost always nothing is denied: then nothing is copied. */
+/** Splits the elements into allowed and denied. In the usual case that nothing is denied, the list is not copied. */
 function divided<E>(
   elements: readonly E[],
   refusalOf: (element: E) => Refusal | null,
@@ -137,7 +138,7 @@ function isNone<RD>(answer: Answer<RD>): answer is typeof noResponse | typeof cl
   return answer === noResponse || answer === closeConnection;
 }
 
-/** Changes an answer once it is there. */
+/** Transforms a response that may be synchronous or a promise. */
 export function afterwards<RD>(outcome: Outcome<RD>, finish: (answer: Answer<RD>) => Answer<RD>): Outcome<RD> {
   return outcome instanceof Promise ? outcome.then(finish) : finish(outcome);
 }

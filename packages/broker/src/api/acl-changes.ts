@@ -1,6 +1,7 @@
 /**
- * What CreateAcls and DeleteAcls share: both need a cluster that knows such records, and answer once this broker itself goes by
- * what was changed. Without an authorizer Kafka's clients are told so; ours may prepare entries for the time when there is one.
+ * Checks shared by CreateAcls and DeleteAcls. Both need a feature level that supports ACL records, and respond once this broker
+ * has applied the change. Without an authorizer, Kafka clients get SECURITY_DISABLED, but Jackdaw's tools may create ACLs in
+ * advance.
  */
 import { jackdawLevels } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -8,15 +9,15 @@ import type { BrokerServices } from './broker-services.ts';
 import { refusalBelow } from '../quorum/feature-level.ts';
 import type { Refusal } from './handler.ts';
 
-/** Another client may have undone the change before this broker saw it: nobody waits for that for long. */
+/** Bounds the wait for this broker's metadata, because another client may undo the change before it is seen here. */
 export const imageWaitMs = 5_000;
 
 interface AclRequest {
-  /** Entries can be prepared before there is an authorizer: whoever asks knows that they have no effect yet. */
+  /** Allows the change without an authorizer. The caller knows that the ACLs have no effect yet. */
   readonly withoutAuthorizer: boolean;
 }
 
-/** Null when entries can be changed here. */
+/** Returns the reason why ACLs cannot be changed, or null if they can. */
 export function refusalOfAclChange(broker: BrokerServices, { withoutAuthorizer }: AclRequest): Refusal | null {
   if (!broker.access.isEnabled && !withoutAuthorizer) {
     return { errorCode: ErrorCode.SECURITY_DISABLED, errorMessage: 'No Authorizer is configured.' };

@@ -1,16 +1,16 @@
 /**
- * What a client may do, in answers that it has asked to say so: bit n stands for AclOperation n (KIP-430). Without an authorizer
- * that is everything that the resource knows.
+ * Computes the authorized-operations field of responses, in which bit n stands for AclOperation n (KIP-430). Without an
+ * authorizer, all operations of the resource type are set.
  */
 import { AclResource, clusterResourceName } from '@jackdaw/protocol';
 import { to, type AccessGuard } from '../security/access-guard.ts';
 
-/** "Not asked for". */
+/** The value that means the client did not request authorized operations. */
 export const noOperations = -0x8000_0000;
 
 export const describeCluster = to('DESCRIBE', 'CLUSTER');
 
-/** Who may not describe the cluster is told of no operation at all, as in Kafka. */
+/** As in Kafka, returns no operations if the client may not describe the cluster. */
 export function clusterOperations(access: AccessGuard): number {
   const mayDescribe = access.allows(describeCluster, clusterResourceName);
   return mayDescribe ? access.operationsOn(AclResource.CLUSTER, clusterResourceName) : 0;

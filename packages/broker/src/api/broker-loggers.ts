@@ -1,6 +1,6 @@
 /**
- * The log levels of this broker as Kafka's tools see them: the BROKER_LOGGER resource (KIP-412). Level names are log4j's, in
- * capitals; which loggers there are is in `observability/loggers.ts`.
+ * Exposes this broker's log levels as the BROKER_LOGGER config resource (KIP-412). Levels use log4j's uppercase names. The
+ * loggers are defined in `logging/loggers.ts`.
  */
 import { apiError, configSources, noError, type ApiError, type ConfigEntry } from '@jackdaw/metadata';
 import type { IncrementalAlterConfigsRequest } from '@jackdaw/protocol';
@@ -32,7 +32,7 @@ export function describeLoggers(loggers: Loggers, names: readonly string[] | nul
   });
 }
 
-/** Carries out all alterations of one resource, or none. */
+/** Applies all alterations of one resource, or none if any is invalid. */
 export function alterLoggers(
   loggers: Loggers,
   alterations: readonly Alteration[],

@@ -1,5 +1,5 @@
 /**
- * What handlers see of a broker: its parts, each behind its own type. Assembled in broker.ts.
+ * The broker's components, as request handlers see them. They are assembled in broker.ts.
  */
 import type { Clock, EventLoop, NodeId, Timers } from '@jackdaw/base';
 import type { LogManager } from '@jackdaw/log';
@@ -41,31 +41,31 @@ import type { CredentialStore } from '../security/credentials.ts';
 import type { TlsIdentity } from '../security/tls-identity.ts';
 
 export interface HeldMoves {
-  /** What this broker gives to replicas that are being moved; null while producers notice nothing. */
+  /** The rate that this broker allows for reassignment traffic. Null while producers are unaffected and no throttle applies. */
   readonly bytesPerSecond: number | null;
-  /** Of the moves that the balancer may begin, those that it does; null while the controller is elsewhere. */
+  /** The fraction of its allowed reassignments that the balancer starts. Null if the active controller is on another node. */
   readonly share: number | null;
 }
 
 export interface BrokerServices extends EventLoop {
   readonly nodeId: NodeId;
-  /** Of this process, as it registers. */
+  /** The id with which this process registers with the controller. */
   readonly incarnationId: string;
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** The newest committed image; read it again after every await. */
+  /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
-  /** Resolves when the image shows what the controller has answered with. */
+  /** Resolves when the metadata image includes the given log index. */
   readonly whenApplied: (index: number) => Promise<void>;
-  /** The active controller's id, −1 when none is known. */
+  /** The active controller's id, or −1 if it is unknown. */
   readonly controllerId: () => NodeId;
   readonly clusterId: () => string;
   readonly controller: ControllerClient;
   readonly quorum: QuorumDriver;
-  /** What the controller in this process has decided on, committed or not; null while it is not active. To be looked at. */
+  /** The local controller's image, including uncommitted records, for inspection only. Null unless that controller is active. */
   readonly decidedImage: () => MetadataImage | null;
-  /** How far moves are held back for the sake of producers. */
+  /** How much reassignments are currently throttled to protect producer latency. */
   readonly heldMoves: () => HeldMoves;
   readonly lifecycle: BrokerLifecycle;
   readonly logManager: LogManager;
@@ -74,16 +74,16 @@ export interface BrokerServices extends EventLoop {
   readonly topicConfigs: TopicConfigs;
   readonly groups: GroupService;
   readonly transactions: TransactionService;
-  /** Records that members of share groups get one by one. */
+  /** Delivers records to share group members. */
   readonly shares: ShareService;
-  /** How far share groups are, as far as this broker keeps it; the client finds the rest. */
+  /** The share coordinator shards on this broker. `shareStateClient` reaches those on any broker. */
   readonly shareStates: ShareStateService;
   readonly shareStateClient: ShareStateClient;
-  /** What brokers ask each other. */
+  /** Sends requests to other brokers. */
   readonly peers: PeerClient;
-  /** Topics that are copied from other clusters. */
+  /** Mirrors topics from other clusters. */
   readonly mirrors: MirrorService;
-  /** Records that wait until they are due. */
+  /** Delivers scheduled records when they are due. */
   readonly schedules: ScheduleService;
   readonly firstBatches: FirstBatches;
   readonly registry: RegistryService;
@@ -98,17 +98,16 @@ export interface BrokerServices extends EventLoop {
   readonly topicCreation: TopicCreation;
   readonly codecs: Codecs;
   readonly traffic: TrafficCounters;
-  /** Users of the metadata and their tokens, as SCRAM asks for them. */
+  /** SCRAM credentials for the users and delegation tokens in the metadata. */
   readonly credentials: CredentialStore;
-  /** Those that the configuration names. */
+  /** The users defined in the broker's static configuration. */
   readonly configuredUsers: ConfiguredUsers;
-  /** Who may do what. */
   readonly access: AccessControl;
-  /** What clients have used up of their quotas. */
+  /** Tracks clients' quota usage. */
   readonly budgets: ClientBudgets;
   readonly tokens: TokenSecrets;
-  /** The certificates that a listener shows now; null without TLS. */
+  /** Returns a listener's current certificates, or null if it does not use TLS. */
   readonly identityOf: (listener: string) => TlsIdentity | null;
-  /** The broker's log by parts, whose levels kafka-configs can change. */
+  /** The per-component loggers, whose levels can be changed with kafka-configs. */
   readonly loggers: Loggers;
 }

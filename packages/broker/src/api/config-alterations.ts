@@ -1,8 +1,8 @@
 /**
- * What AlterConfigs and IncrementalAlterConfigs share: a broker settles some resources itself, the controller the others.
+ * Logic shared by AlterConfigs and IncrementalAlterConfigs: the broker handles some resources locally and forwards the others.
  *
- * A broker's own configuration is only taken by that broker, because it alone can tell whether the values work there, and
- * log levels live in the process. Everything else goes to the controller in one request, answers keep the request's order.
+ * A per-broker config is accepted only by that broker, because only it can validate the values, and log levels exist only in
+ * its process. Everything else goes to the controller in one request. Results keep the order of the request.
  */
 import { apiError, configKey, configResourceTypes, noError, type ApiError, type ConfigResource } from '@jackdaw/metadata';
 import type { NodeId } from '@jackdaw/base';
@@ -19,7 +19,10 @@ const ofTheCluster: ReadonlySet<number> = new Set([
   configResourceTypes.mirror,
 ]);
 
-/** Topics and groups have settings of their own; everything else is the cluster's (`ConfigHelper`, `ControllerApis`). */
+/**
+ * Authorizes topic and group configs on those resources, and all others on the cluster (Kafka's `ConfigHelper`,
+ * `ControllerApis`).
+ */
 export function configAccess(operation: 'ALTER_CONFIGS' | 'DESCRIBE_CONFIGS'): ElementRule<ConfigResource> {
   const [ofTopic, ofGroup, ofCluster] = [to(operation, 'TOPIC'), to(operation, 'GROUP'), to(operation, 'CLUSTER')];
   return {
@@ -42,9 +45,9 @@ export interface ResourceOutcome extends ApiError {
 }
 
 export interface AlterationRoute<R extends AlteredResource> {
-  /** The outcome when this broker settles the resource, null when the controller does. */
+  /** Returns the result if this broker handles the resource itself, or null to forward it to the controller. */
   readonly settle: (resource: R) => ApiError | null;
-  /** The controller's outcomes for what is left, in the same order. */
+  /** Forwards the remaining resources to the controller, and returns their results in the same order. */
   readonly forward: (left: readonly R[]) => Promise<readonly ApiError[]>;
 }
 
@@ -66,7 +69,7 @@ export function refuseAlterations(resources: readonly AlteredResource[], refusal
   return resources.map((resource) => outcomeOf(resource, refusal));
 }
 
-/** What is wrong with a resource whatever the operation, or null. */
+/** Runs the checks that are common to both APIs. Returns null if the resource is valid. */
 export function checkResource(nodeId: NodeId, { resourceType, resourceName, configs }: AlteredResource): ApiError | null {
   if (new Set(configs.map(({ name }) => name)).size !== configs.length) {
     return apiError('INVALID_REQUEST', 'Error due to duplicate config keys');
@@ -84,7 +87,7 @@ export function checkResource(nodeId: NodeId, { resourceType, resourceName, conf
   }
 }
 
-/** What only the broker itself can tell: whether a value names log directories of its own. Null when it does. */
+/** Checks that the cordoned paths are log directories of this broker, which only it can know. Returns null if they are. */
 export function checkCordon(
   { resourceType, resourceName, configs }: AlteredResource,
   logDirs: readonly string[],
@@ -98,14 +101,14 @@ export function checkCordon(
   return wrong === null ? null : apiError('INVALID_REQUEST', `Invalid value ${value} for configuration ${cordonedKey}: ${wrong}`);
 }
 
-/** A resource that lives in one broker must name the broker that is asked. `what`: Kafka has a wording for each type. */
+/** Checks that a per-broker resource names this broker. `what` selects Kafka's wording for the resource type. */
 export function checkNodeId(nodeId: NodeId, name: string, what: 'broker id, expected' | 'node id. Expected'): ApiError | null {
   const id = intOf(name);
   if (id === null) return apiError('INVALID_REQUEST', `Node id must be an integer, but it is: ${name}`);
   return id === nodeId ? null : apiError('INVALID_REQUEST', `Unexpected ${what} ${nodeId}, but received ${name}`);
 }
 
-/** The number that a resource's name is, or null. */
+/** Parses a resource name as an integer. Returns null if it is not one. */
 export function intOf(name: string): number | null {
   return /^[+-]?\d{1,10}$/.test(name) ? Number(name) : null;
 }

@@ -1,6 +1,6 @@
 /**
- * What ConsumerGroupDescribe and ShareGroupDescribe have in common: each group comes from the shard that has it, and one with a
- * topic that the client may not describe is refused as a whole, because half of it would look like all.
+ * Logic shared by ConsumerGroupDescribe and ShareGroupDescribe. Each group is described by its coordinator shard. If the client
+ * may not describe one of a group's topics, the whole group gets an error, because a partial description would look complete.
  */
 import type { GroupShard, RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
 import { ErrorCode, refusalFor } from '@jackdaw/protocol';
@@ -17,7 +17,7 @@ interface DescribedGroup {
   readonly authorizedOperations?: number | undefined;
 }
 
-/** How groups of one kind are described. */
+/** The operations that differ between group types. */
 export interface GroupDescription<Group extends DescribedGroup> {
   readonly isServed: boolean;
   readonly describe: (shard: GroupShard, groupIds: readonly string[], context: CoordinatorContext) => readonly Group[];

@@ -1,8 +1,8 @@
 /**
- * From a frame to a handler and back to a frame.
+ * Decodes request frames, calls their handlers and encodes the responses.
  *
- * A frame that is no valid request closes its connection, as in Kafka, whose clients cannot make sense of an answer they
- * cannot parse; the one exception is ApiVersions in a version that we do not know, which is answered in version 0 (F7).
+ * As in Kafka, an invalid frame closes the connection, because the client could not parse any response to it. The exception is
+ * an ApiVersions request with an unknown version, which gets a v0 response (F7).
  */
 import { beginWork, endWork, settleWork, Slices } from '@jackdaw/base';
 import {
@@ -37,7 +37,7 @@ interface ReceivedRequest {
   readonly reader: Reader;
   readonly slot: ResponseSlot;
   readonly frame: Buffer;
-  /** The request has waited for its memory, and is being decoded for the second time. */
+  /** True if the request had to wait for memory and is now being decoded a second time. */
   readonly isAdmitted: boolean;
 }
 
@@ -47,17 +47,17 @@ interface Call {
   readonly frameBytes: number;
 }
 
-/** One answered request. */
+/** A completed request, as reported to metrics and logs. */
 export interface AnsweredRequest {
   readonly apiKey: number;
   readonly version: number;
-  /** Until the handler returned, with what it did before its first wait. */
+  /** The time spent in the handler before its first await. */
   readonly localMs: number;
-  /** What it waited for: replicas, data, a group, the controller. */
+  /** The time spent waiting for replicas, data, a group or the controller. */
   readonly remoteMs: number;
-  /** For how long the client is told to pause. */
+  /** The throttle time returned to the client. */
   readonly throttleMs: number;
-  /** Of a request that failed as a whole; 0 also when parts of it failed. */
+  /** The error code if the whole request failed. It is 0 if only parts of it failed. */
   readonly errorCode: number;
   readonly context: RequestContext;
 }
@@ -65,24 +65,27 @@ export interface AnsweredRequest {
 export interface RequestObserver {
   onResponse(request: AnsweredRequest): void;
   onError(apiKey: number, error: unknown): void;
-  /** `header` is null when it could not be read. */
+  /** `header` is null if it could not be parsed. */
   onRejected(connection: Connection, reason: string, header: RequestHeader | null): void;
   onClosed(connection: Connection, reason: string): void;
 }
 
-/** Requests to one API that wait for something. */
+/** A summary of one API's requests that are waiting to complete. */
 export interface WaitingRequests {
   readonly request: string;
   readonly count: number;
-  /** Of the one that came first. */
+  /** The age of the oldest request. */
   readonly ageMs: number;
 }
 
-/** The decoding of thousands of elements takes a turn of its own. */
+/** A request of this size takes a whole event-loop turn to decode, so its handler runs in a later turn. */
 const longRequestBytes = 131_072;
-/** For every API but the fetches, which `fetch.max.bytes` limits. */
+/** The response size limit for all APIs except fetches, which are limited by `fetch.max.bytes`. */
 const maxResponseBytes = 128 * 1024 * 1024;
-/** A response is counted only once it is complete, so larger ones are encoded one at a time, when there is memory for them. */
+/**
+ * A response's memory is counted only once it is fully encoded, so larger responses are encoded one at a time, when memory is
+ * available.
+ */
 const largeResponseBytes = 1024 * 1024;
 
 export class Dispatcher implements ConnectionHandler {
@@ -91,7 +94,7 @@ export class Dispatcher implements ConnectionHandler {
   readonly #observer: RequestObserver;
   readonly #largeResponses = new FairTaskQueue();
   #open = 0;
-  /** Those of them that wait for something, in the order in which they came. */
+  /** The open requests whose handlers are waiting asynchronously, in arrival order. */
   readonly #waiting = new Set<RequestContext>();
 
   constructor(broker: BrokerServices, handlers: readonly ApiHandler[], observer: RequestObserver) {
@@ -100,12 +103,12 @@ export class Dispatcher implements ConnectionHandler {
     this.#observer = observer;
   }
 
-  /** Requests that are decoded and not answered yet. */
+  /** The number of requests that have been decoded and have no response yet. */
   get openRequests(): number {
     return this.#open;
   }
 
-  /** Those that wait for something, by API. */
+  /** The requests that are waiting to complete, grouped by API. */
   get waitingRequests(): readonly WaitingRequests[] {
     const nowMs = this.#broker.clock.monotonicMs();
     const byApi = new Map<number, { request: string; count: number; ageMs: number }>();
@@ -123,7 +126,7 @@ export class Dispatcher implements ConnectionHandler {
     return apiKey === ApiKey.Fetch || apiKey === ApiKey.ShareFetch || apiKey === ApiKey.OffsetFetch;
   }
 
-  /** Appends happen before the first wait of a Produce, so that the next one need not wait for the replicas. */
+  /** Only Produce requests are pipelined. They append before their first await, so the next one need not wait for replication. */
   mayOverlap(frame: Buffer): boolean {
     return frame.readInt16BE(0) === ApiKey.Produce;
   }
@@ -188,7 +191,7 @@ export class Dispatcher implements ConnectionHandler {
       const admitted = request.isAdmitted ? slot : this.#admit(connection, request, body);
       if (admitted === null) return;
       const call = (): void => this.#call(handler, body, { context, slot: admitted, frameBytes: frame.length });
-      // Only writes have to begin before the connection's next request, and most of them is bytes that nobody decodes.
+      // Only Produce must start before the connection's next request. It is cheap to decode, being mostly opaque record bytes.
       if (frame.length < longRequestBytes || header.apiKey === ApiKey.Produce) call();
       else new Slices(definition.name, this.#broker, { owner: connection.owner }).next(call);
     } finally {
@@ -196,7 +199,10 @@ export class Dispatcher implements ConnectionHandler {
     }
   }
 
-  /** Returns the slot to answer through, or null if the request must wait. A request that waits keeps only its frame. */
+  /**
+   * Reserves memory for the request. Returns its response slot, or null if it must wait; a waiting request retains only its
+   * frame.
+   */
   #admit(connection: Connection, { header, reader, slot, frame }: ReceivedRequest, body: unknown): ResponseSlot | null {
     const cost = this.#broker.admission.costOf(header, body, reader.elements);
     if (cost === null) return slot;
@@ -230,7 +236,7 @@ export class Dispatcher implements ConnectionHandler {
     const { clock } = this.#broker;
     const producePauseMs = this.#pauseAfterProduce(handler.apiKey, context, frameBytes);
     let returnedMs: number | null = null;
-    // The answer goes first: one that cannot be encoded throws, and `fail` then finishes the request in its place.
+    // Send the response before the bookkeeping: if encoding throws, `fail` completes the request instead.
     const finish = (answer: Answer<unknown>, errorCode: number = ErrorCode.NONE, otherwise = fail): void => {
       const { apiKey } = handler;
       const answeredMs = clock.monotonicMs();
@@ -278,8 +284,8 @@ export class Dispatcher implements ConnectionHandler {
   }
 
   /**
-   * Produce requests overlap: were their bytes counted with the answers, a client could send whatever it has before its first
-   * pause, and would then have to wait for all of it at once.
+   * Charges the produce quota when the request arrives. Produce requests are pipelined, so if they were charged at response
+   * time, a client could send everything before it is first throttled and would then face one long delay.
    */
   #pauseAfterProduce(apiKey: number, { budget, connection }: RequestContext, frameBytes: number): number {
     if (apiKey !== ApiKey.Produce || budget === null) return 0;
@@ -288,13 +294,13 @@ export class Dispatcher implements ConnectionHandler {
     return pauseMs;
   }
 
-  /** Tells a client that has used up its quota for how long to pause, and listens to it again only then. */
+  /** Sets the throttle time in the response if the client has exceeded its quota, and mutes the connection for that long. */
   #slowedDown(
     answer: Answer<unknown>,
     { context, producePauseMs, busyMs }: { context: RequestContext; producePauseMs: number; busyMs: number },
   ): Answer<unknown> {
     const { budget, connection } = context;
-    // A producer that expects no answer could not be told: it pays with its bytes only, as in Kafka.
+    // With acks=0 there is no response to carry a throttle time, so only the byte quota applies, as in Kafka.
     if (budget === null || answer === closeConnection || answer === noResponse) return answer;
     const pauseMs = Math.max(budget.worked(busyMs), throttleTimeOf(answer));
     this.#pause(connection, pauseMs);
@@ -366,7 +372,7 @@ export class Dispatcher implements ConnectionHandler {
   }
 }
 
-/** A slot that releases the request's memory when it is answered. */
+/** Wraps a slot so that the request's memory is released when the request completes. */
 function releasingSlot(slot: ResponseSlot, admission: Admission): ResponseSlot {
   const releasing =
     <T extends unknown[]>(settle: (...args: T) => void) =>
@@ -381,7 +387,7 @@ function releasingSlot(slot: ResponseSlot, admission: Admission): ResponseSlot {
   };
 }
 
-/** What a handler has found out itself: Fetch about its bytes, others about changes of the metadata. */
+/** Returns the throttle time that the handler set, for the fetch quota or the controller mutation quota. */
 function throttleTimeOf(answer: unknown): number {
   const { throttleTimeMs } = answer as { readonly throttleTimeMs?: number };
   return throttleTimeMs ?? 0;

@@ -1,5 +1,5 @@
 /**
- * Where partitions end, whoever leads them: asked of the brokers that do.
+ * Looks up the end offsets of partitions by sending ListOffsets to their leaders.
  */
 import type { NodeId } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -12,7 +12,7 @@ interface NamedPartition {
   readonly partition: number;
 }
 
-/** As `latest` of ListOffsets: what consumers may read ends there. */
+/** The ListOffsets timestamp that requests the end of what consumers can read. */
 const latest = -1;
 const consumer = -1;
 
@@ -20,7 +20,7 @@ export function endOffsetKey(topicName: string, partition: number): string {
   return `${partition}:${topicName}`;
 }
 
-/** Without those that nobody could tell. */
+/** Returns the end offsets by `endOffsetKey`. Partitions whose lookup failed are omitted. */
 export async function endOffsetsOf(
   broker: BrokerServices,
   partitions: readonly NamedPartition[],

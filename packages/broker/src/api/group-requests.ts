@@ -1,7 +1,8 @@
 /**
- * What the handlers of group requests share: the way to the shard that coordinates a group, and the moment of a call.
+ * Helpers for the group handlers: finding a group's coordinator shard and building the request context for it.
  *
- * A group lives in one partition of `__consumer_offsets`; the broker that leads it answers, every other one says so.
+ * Each group maps to one partition of `__consumer_offsets`. Its leader is the coordinator, and other brokers return
+ * NOT_COORDINATOR.
  */
 import type { GroupShard, RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -13,8 +14,8 @@ export function coordinatorContext(broker: BrokerServices, context: RequestConte
 }
 
 /**
- * The answer to a member that waits for the others of its group; nobody's, when its client has gone before. What it has asked for
- * happens all the same: a member that has joined is in the next generation, and out of it when it is silent for too long.
+ * Waits for a response that depends on the other group members, and resolves with `noResponse` if the client disconnects first.
+ * The request still takes effect: a member that joined is part of the next generation until its session times out.
  */
 export function answerToMember<Response>(
   { connection }: RequestContext,
@@ -43,12 +44,12 @@ function replyTo<T>(pending: PendingReply<T>): (answer: T) => void {
   return (answer) => pending.settle?.(answer);
 }
 
-/** The shard of a group that has members: unlike for plain offsets, its id may not be empty. */
+/** Finds the shard for a group with members. Unlike a group that only stores offsets, it must have a non-empty id. */
 export function managedShardOf(broker: BrokerServices, groupId: string): GroupShard | number {
   return groupId === '' ? ErrorCode.INVALID_GROUP_ID : broker.groups.shardOf(groupId);
 }
 
-/** The groups of a request, each named once, by the shard that has them here or the error of those that are elsewhere. */
+/** Groups the ids by their local coordinator shard, or by error code if this broker cannot serve them. */
 export function groupsByShard(broker: BrokerServices, groupIds: Iterable<string>): Map<GroupShard | number, string[]> {
   const byShard = new Map<GroupShard | number, string[]>();
   for (const groupId of groupIds) {
@@ -61,7 +62,7 @@ export function groupsByShard(broker: BrokerServices, groupIds: Iterable<string>
 }
 
 /**
- * Drops repeated entries that ask for all offsets of the same group. Each takes a few bytes, and its answer may take megabytes.
+ * Drops repeated entries that request all offsets of the same group. Each takes a few bytes, but its result may take megabytes.
  */
 export function withoutRepeatedListings<G extends { readonly groupId: string; readonly topics: unknown }>(
   groups: readonly G[],

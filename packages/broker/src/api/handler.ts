@@ -1,9 +1,9 @@
 /**
- * What a handler of one Kafka API is: its tables, what it does, and how it says that it failed.
+ * Defines the handler of a Kafka API: its schemas, its authorization rule, its logic and its error response.
  *
- * A handler is called synchronously in the order of its connection's requests; what it does before its first await
- * happens in that order (a Produce appends there). Whatever it throws becomes a response with an error code and a log
- * line, never an end of the process (F9).
+ * Handlers are called synchronously in the order of a connection's requests, so everything before the first await happens in
+ * that order; Produce appends there. An exception from a handler becomes an error response and a log line, and never ends the
+ * process (F9).
  */
 import { assert } from '@jackdaw/base';
 import type { Api, MessageSchema } from '@jackdaw/protocol';
@@ -28,7 +28,7 @@ export interface ApiHandler {
   readonly request: MessageSchema;
   readonly response: MessageSchema;
   readonly needs: readonly Need[];
-  /** The handler behind its access rule. */
+  /** Enforces the access rule, then calls the handler. */
   readonly admit: (broker: BrokerServices, body: unknown, context: RequestContext) => Outcome<unknown>;
   readonly handle: (broker: BrokerServices, body: unknown, context: RequestContext) => Outcome<unknown>;
   readonly refuse: (body: unknown, refusal: Refusal, context: RequestContext) => unknown;
@@ -42,21 +42,21 @@ export interface Beginning<B, RD> {
 
 export interface HandlerDefinition<B, RD> {
   readonly api: Api<string, number, B, unknown, unknown, RD>;
-  /** What a client must be allowed; without it no broker starts. */
+  /** The API's authorization rule. The broker fails to start if it is missing. */
   readonly access: (rules: AccessRules<B, RD>) => AccessRule<B, RD>;
-  /** Decides when the request proceeds to its access rule and to `handle`; by default at once. */
+  /** Can delay authorization and `handle`. By default the request proceeds immediately. */
   readonly begin?: (broker: BrokerServices, attempt: Beginning<B, RD>) => Outcome<RD>;
   readonly handle: (broker: BrokerServices, body: B, context: RequestContext) => Outcome<RD>;
   /**
-   * The response that carries one error for everything that was asked: Kafka's `getErrorResponse`. A client that expects no
-   * response loses its connection instead.
+   * Builds a response with the same error for every item in the request, like Kafka's `getErrorResponse`. If the client expects
+   * no response, the connection is closed instead.
    */
   readonly refuse: (body: B, refusal: Refusal, context: RequestContext) => RD | typeof closeConnection;
 }
 
 /**
- * Checks a handler's types against its tables and forgets them: the dispatcher holds handlers of all APIs. Throws when the
- * handler does not say what a client must be allowed: no broker starts with one that was forgotten.
+ * Type-checks a handler against its schemas and erases the types, so that the dispatcher can hold all handlers in one table.
+ * Throws if the handler declares no access rule, so that the broker cannot start with an unprotected API.
  */
 export function defineHandler<B, RD>(definition: HandlerDefinition<B, RD>): ApiHandler {
   const { api, handle, refuse, begin = (_broker, { proceed }) => proceed() } = definition;

@@ -158,5 +158,5 @@ export const handlers: readonly ApiHandler[] = [
   importUsersHandler,
 ];
 
-/** What the broker says that it serves. */
+/** The API keys that ApiVersions advertises. */
 export const servedApiKeys: readonly number[] = handlers.map(({ apiKey }) => apiKey);

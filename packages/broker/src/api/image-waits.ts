@@ -1,15 +1,15 @@
 /**
- * Waiting until this broker's own image shows what the controller has answered with.
+ * Waits until this broker's metadata image reflects a change that the controller has confirmed.
  *
- * Kafka answers as soon as the controller has committed; a client that then asks a broker that is a moment behind does not
- * find its topic. Here the broker that took the request waits for its image, within the time that the client gave.
+ * Kafka responds as soon as the controller commits, so a client may not find its new topic on a broker that lags slightly. Here
+ * the broker that received the request waits for its own image, up to the client's timeout.
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ClientPresence } from '../net/connection.ts';
 
-/** A broker as far as its image is waited for. */
+/** The parts of a broker that are needed to wait for its metadata image. */
 export interface ImageWatcher {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -19,12 +19,15 @@ export interface ImageWatcher {
 
 type IsShown = (image: MetadataImage) => boolean;
 
-/** True when the image came to show it before the deadline on the monotonic clock. */
+/** Resolves to true if the image satisfies `isShown` before the deadline, which is on the monotonic clock. */
 export function whenImageShows(broker: ImageWatcher, isShown: IsShown, deadlineMs: number): Promise<boolean> {
   return whenClientFinds(broker, isShown, { deadlineMs, connection: null });
 }
 
-/** The same for a client with a long patience, which may go before. Another client may have undone what it waits for. */
+/**
+ * Like `whenImageShows`, but also stops when the client disconnects. The timeout may be long, and the change may have been
+ * undone.
+ */
 export async function whenClientFinds(
   broker: ImageWatcher,
   isShown: IsShown,
@@ -48,14 +51,14 @@ export async function whenClientFinds(
   return isShown(broker.image());
 }
 
-/** Time for the controller's answer to requests that bring none of their own. */
+/** The controller timeout for requests that have no timeout field. */
 export function controllerTimeoutMs(broker: { readonly config: BrokerConfig }): number {
   return broker.config.view.number('request.timeout.ms');
 }
 
 const maxTimeoutMs = 300_000;
 
-/** What a client gave as its timeout, within bounds: a request of no time at all still gets one try. */
+/** Clamps a client's timeout. The lower bound gives a request with a timeout of 0 one attempt. */
 export function boundedTimeoutMs(timeoutMs: number): number {
   return Math.min(Math.max(timeoutMs, 100), maxTimeoutMs);
 }

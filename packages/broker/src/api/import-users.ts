@@ -1,7 +1,7 @@
 /**
- * ImportUsers v0, which only Jackdaw has: takes over users of another cluster; carried out by the controller.
+ * ImportUsers v0, a Jackdaw-specific API: imports users from another cluster. Forwarded to the controller.
  *
- * The answer waits until this broker knows the change, so that the users can log in here at once.
+ * The response waits until this broker has applied the change, so that the users can authenticate here immediately.
  */
 import { hasImportedUser, jackdawLevels } from '@jackdaw/metadata';
 import { apis, userImportOutcomes } from '@jackdaw/protocol';
@@ -20,7 +20,7 @@ export const importUsersHandler = defineHandler({
   handle: async (broker, request) => {
     const refusal = refusalBelow(jackdawLevels.guarded, broker.image(), 'importing users');
     if (refusal !== null) return { throttleTimeMs: 0, ...refusal, results: [] };
-    // The users of this broker's configuration exist already, and must not lose their names to imported ones.
+    // Register this broker's configured users first, so that imported users cannot take their names.
     await broker.configuredUsers.handOver();
     const answer = await broker.controller.call(controllerApis.importUsers, request, controllerTimeoutMs(broker));
     const changed = request.validateOnly ? [] : request.users.filter((_user, i) => changes.has(answer.results[i]?.outcome));

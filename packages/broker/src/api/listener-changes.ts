@@ -1,8 +1,9 @@
 /**
- * Changes of a listener's own settings, looked at by the broker that they are for: it alone knows what it was started with.
+ * Validates dynamic changes to a listener's configs on the affected broker, which alone knows its static configuration.
  *
- * Certificates are tried before they are stored, as in Kafka. Files are not taken from clients: a broker opens only those that
- * its own configuration names (CVE-2024-31141). The same file may be named again, for so Kafka is told to read it again.
+ * As in Kafka, certificates are test-loaded before the change is stored. Clients cannot supply file paths: a broker opens only
+ * files that its static configuration names (CVE-2024-31141). Setting the same path again is allowed, because that is how Kafka
+ * users trigger a reload.
  */
 import { apiError, brokerKeyNamed, configResourceTypes, ConfigView, listenerKeyOf, type ApiError } from '@jackdaw/metadata';
 import { expectReplacement } from '../security/certificate-rules.ts';
@@ -25,7 +26,7 @@ export function checkListenerChanges(
   if (resourceType !== configResourceTypes.broker) return null;
   for (const { name, value } of configs) {
     if (value === null || brokerKeyNamed(name)?.sensitive !== true || view.references.inDynamic(value).ok) continue;
-    // Not why: who may change configurations does not have to know which files this machine has.
+    // Omit the cause, so that a client that may alter configs cannot probe which files exist on this machine.
     const remedy = "the broker's own configuration must name its provider in config.providers, and that must have the value";
     return apiError('INVALID_REQUEST', `${name}: a reference in it leads nowhere; ${remedy}`);
   }

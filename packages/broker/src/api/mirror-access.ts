@@ -1,8 +1,9 @@
 /**
- * Authorization of config changes that make a mirror act, in addition to the ACL on the changed resource.
+ * Extra authorization for config changes that control a mirror, on top of the ACL on the changed resource.
  *
- * A mirror reads its source with its own login and changes this cluster with the broker's privileges. So a topic's `mirror.*`
- * configs need ALTER_CONFIGS on the cluster, like the mirror itself, and a mirror that copies ACLs needs what CreateAcls needs.
+ * A mirror reads its source with its own credentials and changes this cluster with the broker's privileges. A topic's
+ * `mirror.*` configs therefore require ALTER_CONFIGS on the cluster, like the mirror itself, and a mirror that copies ACLs
+ * requires the same permission as CreateAcls.
  */
 import { JaasError, parseJaasLine, pemProblem } from '@jackdaw/client/security';
 import { apiError, configResourceTypes, isMirrorConnectionKey, mirrorTokenUrlKey, type ApiError } from '@jackdaw/metadata';
@@ -29,7 +30,7 @@ interface Requester {
   readonly replacesAll: boolean;
 }
 
-/** For AlterConfigs and IncrementalAlterConfigs. Null if the change is allowed. */
+/** Checks an AlterConfigs or IncrementalAlterConfigs resource. Returns null if the change is allowed. */
 export function checkMirrorChange(
   broker: Pick<BrokerServices, 'image' | 'config'>,
   { resourceType, resourceName, configs }: AlteredResource,
@@ -57,7 +58,7 @@ export function checkMirrorChange(
   return problem === null ? null : apiError('INVALID_CONFIG', problem);
 }
 
-/** The message does not quote the value, which holds a password. */
+/** Validates a JAAS line. The error message does not quote the value, which contains a password. */
 function jaasProblem(text: string): string | null {
   try {
     if (text.trim() !== '') parseJaasLine(text);
@@ -77,7 +78,7 @@ function malformedPem(given: ReadonlyMap<string, string | null>): string | null 
   return null;
 }
 
-/** `names` are the topic configs that a request sets or deletes. Null if the client may do so. */
+/** Authorizes setting or deleting the topic configs in `names`. Returns null if that is allowed. */
 export function checkMirroredTopicKeys(names: readonly string[], access: AccessGuard): ApiError | null {
   const name = names.find((one) => one.startsWith('mirror.'));
   if (name === undefined || access.allows(alterClusterConfigs, clusterResourceName)) return null;

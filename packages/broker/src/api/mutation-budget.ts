@@ -1,8 +1,9 @@
 /**
- * The quota of metadata changes (`controller_mutation_rate`, KIP-599): how many partitions a client may create and delete.
+ * Enforces the controller mutation quota (`controller_mutation_rate`, KIP-599), which limits how fast a client creates and
+ * deletes partitions.
  *
- * Clients of newer versions know THROTTLING_QUOTA_EXCEEDED and wait before they ask again; for older ones the change is made,
- * and they are slowed down.
+ * Newer clients get THROTTLING_QUOTA_EXCEEDED and retry later. For older clients the change is made and the connection is
+ * throttled.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Refusal, RequestContext } from './handler.ts';
@@ -15,7 +16,7 @@ export const overBudget: Refusal = {
 interface Changes<T> {
   readonly changes: readonly T[];
   readonly partitionsOf: (change: T) => number;
-  /** The first version of the API whose clients know the error. */
+  /** The first API version whose clients understand THROTTLING_QUOTA_EXCEEDED. */
   readonly strictSince: number;
 }
 
@@ -23,13 +24,13 @@ interface Split<T> {
   readonly allowed: readonly T[];
   readonly refused: readonly T[];
   /**
-   * For the answer: how long the client should wait from now on. Clients that know the error are told only with it: what was
-   * allowed may overspend the budget, and they may do something else meanwhile.
+   * Returns the throttle time for the response. Clients that understand the error are throttled only if a change was rejected:
+   * an accepted change may exceed the quota, and must not delay their other requests.
    */
   readonly pauseMs: () => number;
 }
 
-/** Takes from the budget what it allows; the changes that it does not are refused. */
+/** Charges the changes to the quota, and splits them into allowed and rejected. */
 export function withinBudget<T>(
   { budget, version }: RequestContext,
   { changes, partitionsOf, strictSince }: Changes<T>,
@@ -40,14 +41,14 @@ export function withinBudget<T>(
   for (const change of changes) {
     const partitions = partitionsOf(change);
     if (version < strictSince) budget.changed(partitions);
-    // What changes nothing has an error of its own, and the controller says it.
+    // Forward a change that affects no partitions, so that the controller returns the specific error.
     if (version < strictSince || partitions === 0 || budget.mayChange(partitions)) allowed.push(change);
     else refused.push(change);
   }
   return { allowed, refused, pauseMs: () => (version < strictSince || refused.length > 0 ? budget.changePauseMs() : 0) };
 }
 
-/** Changes that were not made after all cost nothing: programs that create their topics at each start usually find them there. */
+/** Refunds the quota for failed changes. Applications that create their topics at every start usually find that they exist. */
 export function giveBack<T extends { readonly name: string }>(
   { budget }: RequestContext,
   { allowed, partitionsOf }: { allowed: readonly T[]; partitionsOf: (change: T) => number },

@@ -1,10 +1,10 @@
 /**
- * Produce requests for partitions that this broker is about to lead.
+ * Briefly delays Produce requests for partitions that this broker is about to lead.
  *
- * Whoever has created a topic learns its leaders from any broker, and may write to one that has not heard of the topic yet, or is
- * still opening a log. Refused for one partition, clients send the whole request again, and the records of the others are there
- * twice unless the producer is idempotent. So such a request waits a moment, before its access is checked, and what follows it on
- * its connection waits behind it.
+ * A client that has just created a topic can learn its leaders from any broker, and may produce to a leader that has not seen
+ * the topic yet or is still opening the log. If one partition fails, clients resend the whole request, which duplicates the
+ * other partitions' records unless the producer is idempotent. Such a request therefore waits briefly before authorization, and
+ * later requests on the connection queue behind it.
  */
 import { sometimes } from '@jackdaw/base';
 import type { ProduceRequest } from '@jackdaw/protocol';
@@ -13,9 +13,9 @@ import { sleep } from '../time/sleep.ts';
 import type { BrokerServices } from './broker-services.ts';
 import type { Answer, Outcome, RequestContext } from './request-context.ts';
 
-/** Metadata needs some milliseconds to every broker; a topic that is not there after these is not coming. */
+/** How long to wait for an unknown topic or partition. Metadata reaches every broker within milliseconds. */
 const unheardOfMs = 200;
-/** Logs of many new topics are opened one after the other. */
+/** How long to wait for a log to open. When many topics are created, their logs are opened sequentially. */
 const openingMs = 2_000;
 const lookMs = 5;
 
@@ -27,10 +27,10 @@ interface Attempt<RD> {
   readonly proceed: () => Outcome<RD>;
 }
 
-/** By connection: what the last request that came waits for. */
+/** The promise that each connection's most recent delayed request is waiting for. */
 const waiting = new WeakMap<RequestContext['connection'], Promise<void>>();
 
-/** Proceeds at once, unless the request or one before it on its connection has to wait. */
+/** Proceeds immediately, unless this request or an earlier one on the connection has to wait. */
 export function whenLed<RD>(broker: Broker, attempt: Attempt<RD>): Outcome<RD> {
   const isReady = !waiting.has(attempt.connection);
   return isReady && longestWaitMs(broker, attempt.request) === 0 ? attempt.proceed() : proceedInTurn(broker, attempt);
@@ -40,7 +40,7 @@ async function proceedInTurn<RD>(broker: Broker, { request, connection, proceed 
   const before = waiting.get(connection) ?? Promise.resolve();
   const isReady = before.then(() => untilLed(broker, request));
   waiting.set(connection, isReady);
-  // Whoever comes next waits for the same promise from later on, and so proceeds after this one.
+  // The next request chains onto this promise later, so it proceeds after this one.
   await isReady;
   if (waiting.get(connection) === isReady) waiting.delete(connection);
   return proceed();
@@ -56,7 +56,7 @@ async function untilLed(broker: Broker, request: Attempt<unknown>['request']): P
   sometimes('broker: produce came before its partition was led');
 }
 
-/** 0 when every partition either is led here or will not be. */
+/** Returns the maximum wait for the request, or 0 if every partition is either ready here or led by another broker. */
 function longestWaitMs(broker: Broker, { topicData }: Attempt<unknown>['request']): number {
   let longest = 0;
   for (const { name, topicId, partitionData } of topicData) {

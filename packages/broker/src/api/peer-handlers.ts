@@ -1,7 +1,7 @@
 /**
- * What this broker does for others: markers into the partitions that it leads, partitions into the transactions that it
- * coordinates, the progress and the dead letters of share groups into its logs. It also tells where the partitions end that it
- * leads, the members of its groups, how far mirrors are, and what only the leader of `_schemas` knows.
+ * Handles requests from other brokers: writing transaction markers, adding partitions to transactions, and storing share group
+ * state and dead-letter records. It also serves end offsets, group descriptions, mirror progress, and requests for the leader
+ * of `_schemas`.
  */
 import { produceForBroker } from './00-produce.ts';
 import { listOffsets } from './02-list-offsets.ts';

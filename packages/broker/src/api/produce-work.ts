@@ -1,8 +1,8 @@
 /**
- * Bounds the work of a Produce request in each turn of the event loop, and in total.
+ * Limits the work that a Produce request does per event-loop turn and in total.
  *
- * A usual request is appended in the turn in which it arrives. One with more bytes, more partitions or batches that decompress to
- * more continues in later turns, and later requests of its connection wait behind it.
+ * A typical request is appended in the turn in which it arrives. One with many bytes, many partitions or highly compressed
+ * batches continues in later turns, and later requests on its connection queue behind it.
  */
 import { Slices, type EventLoop } from '@jackdaw/base';
 import {
@@ -16,9 +16,9 @@ import {
 import type { Platform } from '../platform/platform.ts';
 import { FairTaskQueue, TaskQueue } from './task-queue.ts';
 
-/** Bytes that one request may check or decompress in one turn. A batch that decompresses to more is a large batch. */
+/** The bytes that one request may validate or decompress per turn. A batch that decompresses to more counts as large. */
 const maxBytesPerTurn = 4 * 1024 * 1024;
-/** A partition takes about as long as checking this many bytes. */
+/** The fixed cost of one partition, expressed as the number of bytes that take as long to validate. */
 const partitionBytes = 2048;
 /** Compressing takes about this many times as long as decompressing. */
 const compressionFactor = 8;
@@ -43,7 +43,7 @@ interface CompressedBatch {
   readonly maxBytes: number;
 }
 
-/** What the Produce requests of one broker share. */
+/** The queues that all Produce requests on a broker share. */
 export class ProduceQueues {
   readonly platform: EventLoop & Pick<Platform, 'decompressGzip'>;
   /** Only one large batch is in memory at a time. */
@@ -88,7 +88,7 @@ export class ProduceWork implements Codecs {
     return this.#turnBytes >= maxBytesPerTurn;
   }
 
-  /** Why the rest of the request is rejected; null while it is within its limit. */
+  /** The reason to reject the rest of the request, or null while it is within its decompression limit. */
   get limitMessage(): string | null {
     if (this.#decompressedBytes < this.#maxDecompressedBytes) return null;
     const limit = `the limit for a request of this size is ${this.#maxDecompressedBytes}`;
@@ -106,12 +106,12 @@ export class ProduceWork implements Codecs {
     this.#turnBytes = 0;
   }
 
-  /** Decompresses the first batch of `records` once, whatever its size, for all that `use` does with it. */
+  /** Decompresses the first batch of `records`, whatever its size, and keeps the result cached while `use` runs. */
   async withDecompressed(records: Uint8Array, maxDecompressedBytes: number, use: () => Promise<void>): Promise<void> {
     try {
       if (records.length >= batchHeaderBytes) uncompressedRecords(records, this, { maxDecompressedBytes });
     } catch (error) {
-      // Validation finds every other error again, and reports it to the producer.
+      // Ignore other errors: validation will hit them again and report them to the producer.
       if (error instanceof LargeBatchError) {
         return this.#queues.largeBatches.run(this.#owner, () => this.#useLargeBatch(error.input, use));
       }
@@ -146,7 +146,7 @@ export class ProduceWork implements Codecs {
   decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array {
     const current = this.#current;
     if (current?.bytes.buffer === bytes.buffer && current.bytes.byteOffset === bytes.byteOffset) return current.result();
-    // A batch that fails may have used its whole allowance before it did.
+    // If decompression fails, assume that it used the whole allowance.
     let spentBytes = Math.min(maxBytes, maxBytesPerTurn);
     try {
       const records = this.#codecs.decompress(codec, bytes, spentBytes);
@@ -162,7 +162,7 @@ export class ProduceWork implements Codecs {
     }
   }
 
-  /** Forgets the decompressed records, so that a request that waits does not hold them. */
+  /** Drops the decompressed records, so that a waiting request does not keep them in memory. */
   endBatch(): void {
     this.#current = null;
   }

@@ -1,8 +1,8 @@
 /**
- * Producer ids for idempotent producers: handed out from blocks that the controller has committed before use (C4).
+ * Assigns ids to idempotent producers, from blocks that the controller has committed (C4).
  *
- * A block is asked for when the current one runs out; requests that come meanwhile wait for it together. Ids of a block
- * that is not used up are lost with the process, never given twice.
+ * A new block is requested when the current one runs out, and concurrent requests wait for it together. Unused ids are lost
+ * when the process exits; no id is ever assigned twice.
  */
 import type { NodeId } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -11,7 +11,7 @@ import { controllerApis } from '../quorum/controller-apis.ts';
 import type { ControllerClient } from '../quorum/controller-client.ts';
 import { ControllerError } from '../quorum/controller-driver.ts';
 
-/** The broker whose clients want ids. */
+/** The parts of the broker that are needed to request a block of ids. */
 interface IdOwner {
   readonly nodeId: NodeId;
   readonly controller: ControllerClient;
@@ -31,9 +31,9 @@ export class ProducerIds {
   }
 
   /**
-   * A fresh producer id. Rejects with {@link ControllerError} when the controller gives no block in time, always with
-   * COORDINATOR_LOAD_IN_PROGRESS: that one every client takes for a reason to try again, which older ones do not do after
-   * REQUEST_TIMED_OUT (Kafka's RPCProducerIdManager).
+   * Returns a new producer id. If the controller does not allocate a block in time, it rejects with a {@link ControllerError}
+   * whose code is always COORDINATOR_LOAD_IN_PROGRESS. Every client retries that error, whereas older ones do not retry
+   * REQUEST_TIMED_OUT (see Kafka's RPCProducerIdManager).
    */
   async next(): Promise<number> {
     while (this.#next >= this.#end) {

@@ -1,8 +1,8 @@
 /**
- * ListPartitionReassignments v0, AlterPartitionReassignments v0–1: replicas that are on their way to other brokers.
+ * ListPartitionReassignments v0 and AlterPartitionReassignments v0–1.
  *
- * The controller decides; the list is read from this broker's metadata. So whoever asks for the list next must find the move in
- * it: the answer waits for that, but not for long, because another change may have taken its place by then.
+ * The controller makes the changes, but the list is served from this broker's metadata. The alter response therefore waits
+ * until the reassignment is visible here. The wait is short, because another change may already have replaced it.
  */
 import { isReassigning, jackdawLevels, type MetadataImage, type TopicImage } from '@jackdaw/metadata';
 import {
@@ -17,7 +17,7 @@ import { to } from '../security/access-guard.ts';
 import { defineHandler, type Refusal } from './handler.ts';
 import { boundedTimeoutMs, whenImageShows } from './image-waits.ts';
 
-/** Longest wait for this broker's own metadata. */
+/** The maximum time to wait for this broker's metadata to reflect the change. */
 const maxImageWaitMs = 1_000;
 
 export const listPartitionReassignmentsHandler = defineHandler({
@@ -66,7 +66,7 @@ export const alterPartitionReassignmentsHandler = defineHandler({
   refuse: refused,
 });
 
-/** Whether those that were `done` are as the request wants them, or on their way there. */
+/** Whether the image reflects the requested reassignment or cancellation for every partition in `done`. */
 function showsAll(image: MetadataImage, { topics }: AlterPartitionReassignmentsRequest, done: ReadonlySet<string>): boolean {
   return topics.every(({ name, partitions }) =>
     partitions.every(({ partitionIndex, replicas }) => {
@@ -77,7 +77,7 @@ function showsAll(image: MetadataImage, { topics }: AlterPartitionReassignmentsR
   );
 }
 
-/** Clients look at the partitions first, and take one without an answer for a broken broker. */
+/** Builds an error response with an entry for every partition, because clients treat a missing entry as a broker bug. */
 function refused(
   { allowReplicationFactorChange, topics }: AlterPartitionReassignmentsRequest,
   refusal: Refusal,

@@ -18,7 +18,7 @@ const librdkafkaPattern = /rdkafka|^confluent-kafka/i;
 export class RecentlyFencedBrokers {
   readonly #clock: Clock;
   readonly #graceMs: () => number;
-  /** When this broker saw the other one become fenced, on the monotonic clock. */
+  /** The monotonic time at which this broker saw each other broker become fenced. */
   readonly #fencedAtMs = new Map<NodeId, number>();
 
   constructor(clock: Clock, graceMs: () => number) {

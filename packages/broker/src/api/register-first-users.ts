@@ -1,7 +1,7 @@
 /**
- * Hands the users of this broker's configuration to the controller, which makes them users of the cluster.
+ * Registers the users from this broker's configuration with the controller, which makes them cluster-wide users.
  *
- * Like every change that somebody waits for, it is done when this broker itself knows of it.
+ * Like other metadata changes, the registration completes when this broker's own image reflects it.
  */
 import { errorName } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
@@ -10,10 +10,10 @@ import { imageWaitMs } from './acl-changes.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { controllerTimeoutMs, whenImageShows } from './image-waits.ts';
 
-/** The records of a request must fit an entry of the quorum's log. */
+/** A request's records must fit into one entry of the metadata log. */
 const maxUsersInRequest = 1_000;
 
-/** Rejects with what the controller says. */
+/** Returns the registration function, which rejects with the controller's error on failure. */
 export function registerFirstUsers(services: () => BrokerServices): ConfiguredUsersOptions['register'] {
   return async (users, isShown) => {
     const broker = services();

@@ -1,8 +1,8 @@
 /**
- * Limits what decoded requests and their responses take in memory, for every API.
+ * Limits the memory that decoded requests and their responses use, for every API.
  *
- * The unit is the element: one entry of an array, such as a partition. A request may have `jackdaw.max.request.elements` of them.
- * It then reserves its elements, or an estimate of its response's, from a pool that all connections share, until it is answered.
+ * The unit is the element: one array entry, such as a partition. A request may have up to `jackdaw.max.request.elements`. Until
+ * it completes, it reserves its element count, or an estimate of its response's, from a pool that all connections share.
  */
 import type { Clock, Scheduler } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
@@ -40,18 +40,21 @@ export interface RequestCost {
 }
 
 export interface Admission {
-  /** Null if the request may start at once. Otherwise resolves to true when it may, or to false if the client has gone. */
+  /**
+   * Null if the request may start immediately. Otherwise resolves to true when it may start, or to false if the client
+   * disconnects.
+   */
   readonly whenAdmitted: Promise<boolean> | null;
   release(): void;
 }
 
-/** Smaller requests reserve nothing and never wait. The number of connections bounds them. */
+/** Smaller requests reserve nothing and never wait. The connection limit bounds their total size. */
 const unreservedElements = 100;
 /** A request of this size may have a large response, so it also waits while the memory for responses is full. */
 const largeResponseElements = 2_000;
-/** The pools of fetches and of other requests each have one element for each so many bytes of the broker's memory. */
+/** The fetch pool and the general pool each hold one element per this many bytes of the broker's memory. */
 const memoryBytesPerElement = 4_096;
-/** The longest that a fetch waits for records while its pool is busy. It is the default of `fetch.max.wait.ms`. */
+/** The maximum fetch wait while the fetch pool is busy. It equals the default `fetch.max.wait.ms`. */
 const busyFetchWaitMs = 500;
 const maxConcurrentListings = 8;
 const configsPerResource = 40;
@@ -101,7 +104,7 @@ export class RequestAdmission {
     return isBusy ? Math.min(maxWaitMs, busyFetchWaitMs) : maxWaitMs;
   }
 
-  /** Null for a request that is too small to count. */
+  /** Returns what the request must reserve, or null if it is too small to count. */
   costOf(header: RequestHeader, body: unknown, decodedElements: number): RequestCost | null {
     const { apiKey } = header;
     const isListing = listingApis.has(apiKey) || (apiKey === ApiKey.OffsetFetch && wantsAllOffsets(body as OffsetFetchRequest));

@@ -1,5 +1,5 @@
 /**
- * One request on its way through the broker: who sent it, what may come of it, and what it must be allowed.
+ * The per-request context, the possible outcomes of a handler, and the types of access rules.
  */
 import type { RequestHeader } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
@@ -11,40 +11,40 @@ import type { Refusal } from '../quorum/feature-level.ts';
 export interface RequestContext {
   readonly connection: Connection;
   readonly header: RequestHeader;
-  /** '' when the client gave none. */
+  /** The client id from the header, or '' if there is none. */
   readonly clientId: string;
-  /** As Kafka's tools show it: '/' and the address. */
+  /** The client's address with a leading '/', as Kafka's tools display it. */
   readonly clientHost: string;
   readonly version: number;
-  /** Monotonic ms at which the request was read. */
+  /** The monotonic time at which the request was read. */
   readonly receivedMs: number;
-  /** What this client may do now. */
+  /** Authorizes this client's operations. */
   readonly access: AccessGuard;
-  /** What it may use up; null where it has no quota. */
+  /** The client's quota, or null if none applies. */
   readonly budget: ClientBudget | null;
 }
 
-/** In place of a response: there is none to send (acks=0), or the connection must be closed instead. */
+/** Returned instead of a response, to send nothing (acks=0) or to close the connection. */
 export const noResponse = Symbol('no response');
 export const closeConnection = Symbol('close the connection');
 
 export type Answer<RD> = RD | typeof noResponse | typeof closeConnection;
 export type Outcome<RD> = Answer<RD> | Promise<Answer<RD>>;
 
-/** A request whose access is being looked at. */
+/** A request that is being authorized. */
 export interface Attempt<B, RD> {
   readonly broker: BrokerServices;
   readonly body: B;
   readonly context: RequestContext;
-  /** The handler, for the part of the request that is allowed. */
+  /** Calls the handler with the authorized part of the request. */
   readonly proceed: (allowed: B) => Outcome<RD>;
-  /** The answer that refuses a part of the request. */
+  /** Builds the error response for the unauthorized part of the request. */
   readonly refuse: (denied: B, refusal: Refusal) => RD | typeof closeConnection;
 }
 
-/** What a client must be allowed to call an API: made in access-rules.ts. */
+/** An API's authorization rule. See access-rules.ts for the builders. */
 export interface AccessRule<B, RD> {
-  /** All that may be asked for: what the documentation lists and the tests go through. */
+  /** Every permission that the rule may check. The documentation and the tests iterate over this list. */
   readonly needs: readonly Need[];
   readonly enforce: (attempt: Attempt<B, RD>) => Outcome<RD>;
 }

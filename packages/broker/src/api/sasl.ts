@@ -1,8 +1,8 @@
 /**
- * SaslHandshake v0–1, SaslAuthenticate v0–2: carried to the login of their connection (security/sasl-login.ts).
+ * SaslHandshake v0–1 and SaslAuthenticate v0–2: passed to the connection's SASL state machine (security/sasl-login.ts).
  *
- * A listener without SASL answers ILLEGAL_SASL_STATE, as Kafka's does. That is how a client that was configured for SASL learns
- * that this listener has none.
+ * As in Kafka, a listener without SASL returns ILLEGAL_SASL_STATE, which tells a client that is configured for SASL about the
+ * mismatch.
  */
 import { Buffer } from 'node:buffer';
 import { apis, ErrorCode } from '@jackdaw/protocol';

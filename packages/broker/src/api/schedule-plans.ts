@@ -1,6 +1,7 @@
 /**
- * Records for a schedule topic, before they are appended: whether each says when it is due and where it goes, and whether its
- * writer may write there. The answer goes into the log before them, so nobody has to look at their headers again.
+ * Validates records for a schedule topic before they are appended: each needs a valid due time and target, and the producer
+ * must be authorized to write to that target. The result is stored in the log ahead of the records, so that their headers need
+ * not be parsed again.
  */
 import { clientHost, type ScheduledTopic } from '@jackdaw/metadata';
 import { batchCrc, decodeRecords, ErrorCode, isTransactionalBatch, maxRecordErrors, type RecordError } from '@jackdaw/protocol';
@@ -14,7 +15,7 @@ import type { BrokerServices } from './broker-services.ts';
 
 type Broker = Pick<BrokerServices, 'clock' | 'codecs' | 'image' | 'topicConfigs' | 'schedules'>;
 
-/** Who writes; without these it is another broker, which has nothing to schedule. */
+/** The producing client. The fields are absent if the producer is another broker, which cannot schedule records. */
 export interface SchedulingClient {
   readonly access?: AccessGuard;
   readonly connection: Partial<Pick<Connection, 'principal' | 'remoteAddress'>>;
@@ -26,7 +27,7 @@ export interface SchedulesRefused {
   readonly recordErrors: readonly RecordError[];
 }
 
-/** What stands in the log before the valid batch, or why it may not be there. */
+/** Returns the control batch to append ahead of `batch`, or the reason to reject the batch. */
 export function planSchedules(
   broker: Broker,
   batch: Uint8Array,
@@ -61,7 +62,7 @@ export function planSchedules(
     }
     if (!targets.has(target)) {
       const problem = targetProblem(target, broker);
-      // Whoever may not write to a topic learns nothing of it.
+      // Report the authorization error first, so that an unauthorized client learns nothing about the topic.
       if (!access.allows(to('WRITE', 'TOPIC'), target)) {
         const message = `the record goes to the topic ${target}, and ${principalText(principal)} may not write to it`;
         return { error: ErrorCode.TOPIC_AUTHORIZATION_FAILED, message, recordErrors: [{ batchIndex, message }] };

@@ -1,6 +1,7 @@
 /**
- * ListScheduledRecords and AlterScheduledRecords v0, which only Jackdaw has: what waits in a schedule topic, and to deliver or
- * drop some of it now. The leader of the partition answers. Where a record goes is checked when it leaves, as always.
+ * ListScheduledRecords v0 and AlterScheduledRecords v0, which are Jackdaw-specific: list the pending records of a schedule
+ * topic, and deliver or drop some of them immediately. The partition leader serves both. A record's target is still checked at
+ * delivery time.
  */
 import { jackdawLevels } from '@jackdaw/metadata';
 import { apis, ErrorCode, errorName, refusalFor, scheduledRecordActions } from '@jackdaw/protocol';
@@ -24,7 +25,7 @@ type ListedPartition = ListedTopic['partitions'][number];
 type AlteredPartition = AlterScheduledRecordsResponseDraft['topics'][number]['partitions'][number];
 
 const describeTopic = to('DESCRIBE', 'TOPIC');
-/** Of a partition in one answer. */
+/** The maximum number of records listed per partition. */
 const maxListed = 10_000;
 
 export const listScheduledRecordsHandler = defineHandler({
@@ -99,7 +100,7 @@ interface Change extends Pick<RequestContext, 'connection'> {
   readonly timeoutMs: number;
 }
 
-/** All that this broker leads and the client may know of. */
+/** Returns the schedule partitions that this broker leads and the client may describe. */
 function ledSchedules(broker: BrokerServices, access: AccessGuard): { name: string; partitions: number[] }[] {
   const topics = new Map<string, number[]>();
   for (const { topicName, partition } of broker.schedules.stats()) {
@@ -138,7 +139,7 @@ async function list(
     const listed = records.map(({ id: deliverId, ...record }) => ({ ...record, deliverId }));
     return { partitionIndex, errorCode: ErrorCode.NONE, errorMessage: null, records: listed };
   } catch (error) {
-    // The log may be read by its leader only.
+    // The read fails if this broker lost leadership in the meantime.
     if (hosted.leader !== leader) return failedList(partitionIndex, because(ErrorCode.NOT_LEADER_OR_FOLLOWER));
     throw error;
   }

@@ -1,9 +1,9 @@
 /**
- * Records of topics that take only registered schemas (`confluent.value.schema.validation`, and that of keys): which schema each
- * names, and whether the registry knows it for the topic.
+ * Broker-side schema validation (`confluent.value.schema.validation` and its key counterpart): extracts each record's schema id
+ * and checks that it is registered for the topic.
  *
- * The registry may have to read `_schemas` first, so this happens before the request proceeds; what is found waits beside the
- * records until they are to be appended.
+ * The registry may have to read `_schemas` first, so the check runs asynchronously before the append. Its result is stored with
+ * the records as the key.
  */
 import { Slices, utf8Decode } from '@jackdaw/base';
 import type { TopicConfig } from '@jackdaw/metadata';
@@ -34,10 +34,10 @@ export interface SchemaRefusal {
 const maxUnknownSchemas = 10;
 const recordsPerClockCheck = 256;
 
-/** By the records of a partition in a request; without an entry, nothing is wrong. */
+/** Validation errors, keyed by a partition's record buffer. A missing entry means that the records are valid. */
 const refusals = new WeakMap<Uint8Array, SchemaRefusal>();
 
-/** Null: no topic of the request has a say in schemas. */
+/** Returns a function that validates the request's records, or null if none of its topics has schema validation enabled. */
 export function schemaCheck(broker: Broker, { topicData }: Pick<ProduceRequest, 'topicData'>): (() => Promise<void>) | null {
   let checks: (() => Promise<void>)[] | null = null;
   for (const { name, topicId, partitionData } of topicData) {
@@ -57,7 +57,7 @@ export function schemaCheck(broker: Broker, { topicData }: Pick<ProduceRequest, 
   };
 }
 
-/** What `schemaCheck` has found. */
+/** Returns the error that `schemaCheck` found for these records, or null. */
 export function schemaRefusalOf(records: Uint8Array): SchemaRefusal | null {
   return refusals.get(records) ?? null;
 }
@@ -105,14 +105,14 @@ async function checkRecords(broker: Broker, data: Uint8Array, { topic, config }:
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     const message = `the schemas of the records cannot be checked: ${reason}`;
-    // Producers try again.
+    // Use an error code that producers retry.
     refusals.set(data, { errorCode: ErrorCode.REQUEST_TIMED_OUT, message, recordErrors: [] });
   }
 }
 
 interface CheckedPart {
   readonly name: 'key' | 'value';
-  /** Whether a subject is one of the topic. */
+  /** Whether the subject belongs to this topic under its subject name strategy. */
   readonly isMeant: (subject: string) => boolean;
 }
 
@@ -148,7 +148,10 @@ function* recordsIn({ codecs }: Broker, records: Uint8Array, config: TopicConfig
   }
 }
 
-/** An id, or a GUID from the header that the newest serializers write. Empty if there is neither; null if the data is null. */
+/**
+ * Returns the schema id, or the GUID that newer serializers put in a header. Returns '' if there is neither, and null for null
+ * data.
+ */
 function schemaNamedBy(cursor: RecordCursor, part: 'key' | 'value'): number | string | null {
   const data = cursor[part]();
   if (data === null) return null;
@@ -161,7 +164,10 @@ function schemaNamedBy(cursor: RecordCursor, part: 'key' | 'value'): number | st
   return new DataView(data.buffer, data.byteOffset, data.byteLength).getInt32(1);
 }
 
-/** The first header with this ASCII name. Creates no objects for the others, of which a record can have millions. */
+/**
+ * Returns the value of the first header with this ASCII name. It allocates nothing for other headers, which can number
+ * millions.
+ */
 function headerValue({ bytes, headersCount, headersPosition, recordEnd }: RecordCursor, name: string): Uint8Array | null {
   const reader = { bytes, position: headersPosition, end: recordEnd };
   for (let index = 0; index < headersCount; index++) {

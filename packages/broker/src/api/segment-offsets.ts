@@ -1,9 +1,8 @@
 /**
- * What ListOffsets v0 answers: the offsets at which segments began up to a point in time, newest first, and before them the
- * log's end when it is asked for (`legacyFetchOffsetsBefore` of Kafka 3.9).
+ * Implements ListOffsets v0, like `legacyFetchOffsetsBefore` in Kafka 3.9. It returns the base offsets of the segments up to a
+ * timestamp, newest first, preceded by the log end offset if that is in range.
  *
- * The time of a segment is that of its last append. Consumers see nothing above the high watermark, which stands in for what
- * lies there.
+ * A segment's timestamp is the time of its last append. Offsets above the high watermark are replaced by the high watermark.
  */
 import type { ListOffsetsRequest } from '@jackdaw/protocol';
 import type { LedPartition } from '../replica/topic-lookup.ts';
@@ -13,7 +12,7 @@ const earliestTimestamp = -2;
 
 type Wanted = Pick<ListOffsetsRequest['topics'][number]['partitions'][number], 'timestamp' | 'maxNumOffsets'>;
 
-/** Null while a new leader does not know the high watermark that it would have to name. */
+/** Returns null if the result depends on a high watermark that a new leader has not established yet. */
 export function segmentOffsets({ hosted, leader, log }: LedPartition, wanted: Wanted, nowMs: number): number[] | null {
   const points = log.segmentTimes.map(({ baseOffset, lastAppendMs }) => {
     return { offset: Math.max(baseOffset, log.logStartOffset), timeMs: lastAppendMs };

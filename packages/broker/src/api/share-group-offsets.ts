@@ -1,6 +1,6 @@
 /**
- * AlterShareGroupOffsets and DeleteShareGroupOffsets (api keys 91 and 92): where a share group without members begins anew, and
- * what it forgets.
+ * AlterShareGroupOffsets and DeleteShareGroupOffsets (API keys 91 and 92): reset or delete the start offsets of an empty share
+ * group.
  */
 import { apis, ErrorCode, errorName, refusalFor, zeroUuid } from '@jackdaw/protocol';
 import type { AlterShareGroupOffsetsResponseDraft, DeleteShareGroupOffsetsResponseDraft } from '@jackdaw/protocol';
@@ -54,7 +54,7 @@ export const deleteShareGroupOffsetsHandler = defineHandler({
     const answer = await new Promise<DeleteShareGroupOffsetsResponseDraft>((resolve) => {
       shard.deleteShareGroupOffsets(allowed, coordinatorContext(broker, context), resolve);
     });
-    // An error of the whole group says nothing of topics.
+    // A group-level error has no per-topic results.
     if (answer.errorCode !== undefined && answer.errorCode !== ErrorCode.NONE) return answer;
     const refused = hidden.map(({ topicName }) => ({ topicName, topicId: zeroUuid, ...refusal }));
     return { ...answer, responses: [...answer.responses, ...refused] };
@@ -62,7 +62,7 @@ export const deleteShareGroupOffsetsHandler = defineHandler({
   refuse: (_request, reason) => offsetsError(reason),
 });
 
-/** The request without the topics that the client may not read, and these. */
+/** Splits the request into its authorized part and the topics that the client may not read. */
 function byRights<Topic extends { readonly topicName: string }, Request extends { readonly topics: readonly Topic[] }>(
   request: Request & { readonly topics: readonly Topic[] },
   { access }: RequestContext,

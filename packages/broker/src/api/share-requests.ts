@@ -1,4 +1,4 @@
-/** What ShareFetch and ShareAcknowledge have in common: who may read, what is refused, and where partitions are led. */
+/** Helpers shared by ShareFetch and ShareAcknowledge: authorization, request parsing and leader hints. */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { AcknowledgementBatch } from '@jackdaw/share';
 import { endpointsOf, leaderHint, type LeaderHint, type NodeEndpoint } from '../replica/topic-lookup.ts';
@@ -11,7 +11,7 @@ import type { RequestContext } from './handler.ts';
 export const readGroup = to('READ', 'GROUP');
 export const readTopic = to('READ', 'TOPIC');
 
-/** Topics that nobody knows are not secret: whoever names one hears that it is unknown. */
+/** Returns a READ check by topic id. Unknown ids pass, so that the client gets UNKNOWN_TOPIC_ID. */
 export function readableTopics(broker: BrokerServices, { access }: RequestContext): (topicId: string) => boolean {
   return (topicId) => {
     const name = broker.image().topicsById.get(topicId)?.name;
@@ -33,7 +33,7 @@ export function partitionsOf(topics: readonly Topic[]): PartitionWords[] {
   );
 }
 
-/** An answer by topics, with the new leaders of partitions that are led elsewhere. */
+/** Groups the results by topic, and adds leader hints for partitions whose leader has moved. */
 export function byTopic<T extends { readonly partitionIndex: number }>(
   broker: BrokerServices,
   results: readonly (TopicPartitionId & { readonly errorCode: number })[],

@@ -1,7 +1,7 @@
 /**
- * InitializeShareGroupState, ReadShareGroupState, WriteShareGroupState, DeleteShareGroupState and ReadShareGroupStateSummary (api
- * keys 83–87): what a share coordinator keeps, for clients that may act for the cluster. Brokers ask each other over their own
- * channel.
+ * InitializeShareGroupState, ReadShareGroupState, WriteShareGroupState, DeleteShareGroupState and ReadShareGroupStateSummary
+ * (API keys 83–87): the share coordinator's APIs, for clients with CLUSTER_ACTION. Brokers use the inter-broker channel
+ * instead.
  */
 import { apis } from '@jackdaw/protocol';
 import { to } from '../security/access-guard.ts';

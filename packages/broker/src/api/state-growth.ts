@@ -6,7 +6,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import type { Refusal, RequestContext } from './handler.ts';
 
-/** Null if the request may proceed. */
+/** Returns an error if the request would exceed the budget, and otherwise null. */
 export function checkGroupGrowth(broker: BrokerServices, { connection }: RequestContext, growth: GroupGrowth): Refusal | null {
   const { groupId } = growth.request;
   const bytes = broker.groups.growthOf(growth);

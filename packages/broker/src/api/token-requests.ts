@@ -1,8 +1,8 @@
 /**
- * What the calls about delegation tokens share: who may make them, and how they reach the controller.
+ * Helpers shared by the delegation token APIs: checking the caller and forwarding to the controller.
  *
- * A token stands for whoever has asked for it, so only clients that have said who they are may; and not with a token, or a stolen
- * one could be renewed for ever (KIP-48).
+ * A token represents the principal that requested it, so the caller must be authenticated. It must not have authenticated with
+ * a token, or a stolen token could be renewed forever (KIP-48).
  */
 import { jackdawLevels } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -13,13 +13,13 @@ import { refusalBelow } from '../quorum/feature-level.ts';
 import type { RequestContext } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 
-/** The error code with which the request is refused, or NONE. */
+/** Returns the error code to reject the request with, or NONE. */
 export function refusalOfTokenRequest(broker: BrokerServices, { connection: { principal } }: RequestContext): number {
   if (principal === anonymous || principal.isTokenAuthenticated) return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
   return refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'delegation tokens')?.errorCode ?? ErrorCode.NONE;
 }
 
-/** Asks the controller on behalf of the client. */
+/** Forwards the request to the controller with the client's principal. */
 export function askForClient<RequestDraft, Response>(
   broker: BrokerServices,
   { connection }: RequestContext,
@@ -29,7 +29,7 @@ export function askForClient<RequestDraft, Response>(
   return broker.controller.call({ ...api, principal }, request, controllerTimeoutMs(broker));
 }
 
-/** Before there is a time, and after an error. */
+/** The timestamp in error responses. */
 export const noTime = -1;
 
 export function partsOf(principal: string): { principalType: string; principalName: string } {

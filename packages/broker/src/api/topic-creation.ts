@@ -1,11 +1,9 @@
 /**
- * Topics that the broker creates by itself: those that clients ask for by name, and the internal ones for offsets and
- * transactions.
+ * Automatic topic creation, for topics that clients request by name and for the internal offsets and transaction topics.
  *
- * The creation goes to the controller like any other; a topic is asked for once however many clients want it at the same time.
- * Kafka tells them UNKNOWN_TOPIC_OR_PARTITION and leaves it to them to ask again, which kafkajs' consumers do not. Here they wait
- * a moment, until the leaders of the topic have had time to hear of it: named earlier, it would send clients to a broker that
- * does not know it.
+ * The request goes to the controller, once per topic however many clients are waiting. Kafka returns UNKNOWN_TOPIC_OR_PARTITION
+ * and expects a retry, which kafkajs consumers do not perform. Here clients wait briefly instead, until the partition leaders
+ * have had time to learn of the topic. Responding earlier would send clients to a broker that does not know it.
  */
 import { configResourceTypes, coordinatorTopicNamed, minCoordinatorSegmentBytes, invalidTopicName } from '@jackdaw/metadata';
 import type { CoordinatorTopic, MetadataImage } from '@jackdaw/metadata';
@@ -16,7 +14,7 @@ import { controllerApis } from '../quorum/controller-apis.ts';
 import type { ControllerClient } from '../quorum/controller-client.ts';
 import { whenImageShows, type ImageWatcher } from './image-waits.ts';
 
-/** The broker whose clients want topics. */
+/** The parts of the broker that are needed to create topics. */
 interface TopicCreator extends ImageWatcher {
   readonly config: BrokerConfig;
   readonly controller: ControllerClient;
@@ -24,12 +22,12 @@ interface TopicCreator extends ImageWatcher {
 
 type NewTopic = CreateTopicsRequestDraft['topics'][number];
 
-/** Longest wait of a request for the topics that it caused. */
+/** The maximum time that a request waits for the topics that it auto-creates. */
 const waitMs = 1_000;
-/** From the moment at which this broker hears of a topic to that at which all others have, with much to spare. */
+/** A generous estimate of how long after this broker all other brokers learn of a new topic. */
 const spreadMs = 100;
 const controllerTimeoutMs = 5_000;
-/** Topics that may be on their way at once; more are refused until some are there. */
+/** The maximum number of concurrent creations. Further ones are skipped until some complete. */
 const maxPending = 1_000;
 
 export class TopicCreation {
@@ -37,7 +35,7 @@ export class TopicCreation {
   readonly #onRefused: (internalTopic: string, reason: string) => void;
   readonly #pending = new Map<string, Promise<void>>();
 
-  /** Clients hear only that a coordinator is not available: an operator has to be told why. */
+  /** The callback reports why an internal topic could not be created. Clients only see COORDINATOR_NOT_AVAILABLE. */
   constructor(broker: () => TopicCreator, onRefused: (internalTopic: string, reason: string) => void = () => undefined) {
     this.#broker = broker;
     this.#onRefused = onRefused;
@@ -48,8 +46,8 @@ export class TopicCreation {
   }
 
   /**
-   * Creates the topics that do not exist; resolves when they can be used, or after a moment. What keeps one from being created
-   * may pass, as a want of brokers does: the next client that asks begins again.
+   * Creates the missing topics, and resolves when they are usable or after a short timeout. A failure may be temporary, such as
+   * too few brokers, so the next client request tries again.
    */
   async create(names: readonly string[], configs: NewTopic['configs'] = []): Promise<void> {
     const creations = names.map((name) => this.#createOne(name, configs));
@@ -62,7 +60,10 @@ export class TopicCreation {
     });
   }
 
-  /** One that the broker itself needs in a certain form. Resolves with the reason when it is not there and led in time. */
+  /**
+   * Creates a topic with explicit settings for the broker's own use. Resolves to null once it has leaders, or to the failure
+   * reason.
+   */
   async createAs(topic: NewTopic): Promise<string | null> {
     const broker = this.#broker();
     try {
@@ -106,10 +107,10 @@ export class TopicCreation {
         return;
       }
       await whenImageShows(broker, (image) => hasLeaders(image, name), broker.clock.monotonicMs() + waitMs);
-      // Whoever looks for a coordinator asks again by itself.
+      // No delay is needed for an internal topic, because clients retry FindCoordinator.
       if (!isInternal) await sleep(broker.timers, spreadMs);
     } catch {
-      // Nobody could be asked: whoever wants the topic asks again.
+      // The controller is unreachable. The next request for the topic retries.
     }
   }
 }
@@ -125,14 +126,14 @@ function newTopic(broker: TopicCreator, name: string): NewTopic {
   const { view, voters } = broker.config;
   const coordinator = coordinatorTopicNamed(name);
   if (coordinator === undefined) {
-    // Those of the broker that was asked, not of whoever is the controller.
+    // Use this broker's defaults, not the controller's.
     const numPartitions = view.number('num.partitions');
     return { name, numPartitions, replicationFactor: view.number('default.replication.factor'), assignments: [], configs: [] };
   }
   const { settings, compressionType, cleanup } = coordinator;
   const overrides = broker.image().overridesOf(configResourceTypes.broker, '');
   const wanted = Number(overrides.get(settings.replicationFactor) ?? view.number(settings.replicationFactor));
-  // A cluster that can never have so many brokers would wait for them for ever.
+  // Cap the replication factor at the cluster size, or a small cluster could never create the topic.
   const replicationFactor = Math.min(wanted, Math.max(voters.length, broker.image().brokers.size));
   return {
     name,
@@ -148,7 +149,7 @@ function newTopic(broker: TopicCreator, name: string): NewTopic {
   };
 }
 
-/** With fewer replicas than were wanted, one of them may still be away, as long as there are two. */
+/** Caps min.insync.replicas. If the replication factor was reduced but is at least 2, one replica may still be offline. */
 function minIsrOf(
   { minIsr }: CoordinatorTopic['settings'],
   { replicationFactor, wanted, view }: { replicationFactor: number; wanted: number; view: BrokerConfig['view'] },

@@ -1,5 +1,5 @@
 /**
- * What the calls of transactional producers require, where it is more than one question.
+ * Authorization rules for the transactional APIs that need more than a single check.
  */
 import {
   clusterResourceName,
@@ -23,7 +23,7 @@ const writeTransactions = to('WRITE', 'TRANSACTIONAL_ID');
 const writeTopics = to('WRITE', 'TOPIC');
 const actAsBroker = to('CLUSTER_ACTION', 'CLUSTER');
 
-/** Records of a transaction are written under the name of a transactional id only. */
+/** A transactional batch requires a transactional id on which the client has WRITE. */
 export const producesInTransaction: AccessRule<ProduceRequest, ProduceResponseDraft> = {
   needs: [writeTransactions],
   enforce: ({ body, context, proceed, refuse }) => {
@@ -40,7 +40,7 @@ export const producesInTransaction: AccessRule<ProduceRequest, ProduceResponseDr
 
 const writeIdempotently = to('IDEMPOTENT_WRITE', 'CLUSTER');
 
-/** Producer ids are for whoever may write somewhere (KIP-679). */
+/** Without a transactional id, InitProducerId requires IDEMPOTENT_WRITE on the cluster or WRITE on any topic (KIP-679). */
 export const initialisesProducer: AccessRule<InitProducerIdRequest, InitProducerIdResponseDraft> = {
   needs: [writeTransactions, writeIdempotently, writeTopics],
   enforce: ({ body, context: { access }, proceed, refuse }) => {
@@ -59,7 +59,7 @@ type PartitionsOutcome = Outcome<AddPartitionsToTxnResponseDraft>;
 
 const changeCluster = to('ALTER', 'CLUSTER');
 
-/** Brokers write markers, and administrators who end a hanging transaction. */
+/** Allows brokers (CLUSTER_ACTION), and administrators who abort a hanging transaction (ALTER). */
 export const writesMarkers: AccessRule<WriteTxnMarkersRequest, WriteTxnMarkersResponseDraft> = {
   needs: [changeCluster, actAsBroker],
   enforce: (attempt) =>
@@ -68,10 +68,10 @@ export const writesMarkers: AccessRule<WriteTxnMarkersRequest, WriteTxnMarkersRe
       : requires<WriteTxnMarkersRequest, WriteTxnMarkersResponseDraft>(actAsBroker).enforce(attempt),
 };
 
-/** Versions from this one on are sent by brokers, for producers that have said it to them. */
+/** This and later versions are sent only by brokers, on behalf of producers. */
 const firstVersionOfBrokers = 4;
 
-/** A client adds all its partitions or none (`KafkaApis.handleAddPartitionsToTxnRequest`). */
+/** If any topic is unauthorized, no partition is added (Kafka's `KafkaApis.handleAddPartitionsToTxnRequest`). */
 export const addsPartitionsToTransaction: AccessRule<AddPartitionsToTxnRequest, AddPartitionsToTxnResponseDraft> = {
   needs: [writeTransactions, writeTopics, actAsBroker],
   enforce: (attempt) => {

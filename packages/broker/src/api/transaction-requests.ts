@@ -1,5 +1,5 @@
 /**
- * What the handlers of transactional requests share: the way to the shard that coordinates an id, and the errors of old clients.
+ * Helpers shared by the transactional APIs: the feature level check, and error mapping for old clients.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { jackdawLevels } from '@jackdaw/metadata';
@@ -8,10 +8,10 @@ import { refusalBelow } from '../quorum/feature-level.ts';
 import type { Refusal } from './handler.ts';
 
 /**
- * While a broker of 0.1.0 may be in the cluster, nobody begins a transaction: it could not write the markers.
+ * Rejects transactions while the cluster may contain a 0.1.0 broker, which cannot write transaction markers.
  *
- * The error is one that every client takes for a reason to try again, within its own limits: a producer that starts during an
- * upgrade begins once the level is raised. Few clients show the text, so the log has it, too.
+ * Every client retries the returned error until its own timeout, so a producer that starts during an upgrade continues once the
+ * feature level is raised. Few clients display the message, so it is also logged.
  */
 export function transactionsRefused({ image, transactions }: Pick<BrokerServices, 'image' | 'transactions'>): Refusal | null {
   const refusal = refusalBelow(jackdawLevels.elasticAndSecure, image(), 'a transactional producer');
@@ -20,7 +20,7 @@ export function transactionsRefused({ image, transactions }: Pick<BrokerServices
   return { ...refusal, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE };
 }
 
-/** Clients before `firstVersion` do not know that a producer can be fenced, and take an invalid epoch for that. */
+/** Maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for clients older than `firstVersion`, which do not know the former. */
 export function fencedFor(errorCode: number, { version, firstVersion }: { version: number; firstVersion: number }): number {
   return errorCode === ErrorCode.PRODUCER_FENCED && version < firstVersion ? ErrorCode.INVALID_PRODUCER_EPOCH : errorCode;
 }

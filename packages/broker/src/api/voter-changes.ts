@@ -1,13 +1,14 @@
 /**
- * Changes of voters are asked for again when the controller changes under them. The first leader may have made the change before
- * it went, as one does that is removed itself: then the next one answers that there is nothing to do, and that is no error.
+ * Makes voter changes safe to retry. A request is resent when the controller changes, but the old leader may already have made
+ * the change, as it does when it removes itself. The new leader then reports a duplicate or unknown voter, which must count as
+ * success.
  */
 import type { NodeId } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { votingIds } from '@jackdaw/raft';
 import type { BrokerServices } from './broker-services.ts';
 
-/** How long this node may take to learn who votes now. */
+/** How long to wait for this node to learn the new voter set. */
 const patienceMs = 500;
 const pauseMs = 20;
 
@@ -18,11 +19,11 @@ interface Verdict {
 
 export interface WantedVoter {
   readonly id: NodeId;
-  /** Whether it is to vote. */
+  /** True to add the voter, false to remove it. */
   readonly votes: boolean;
 }
 
-/** The answer of `ask`, or success where it is refused because the change has been made since this was called. */
+/** Sends the request and returns its response. Turns the error into success if the change took effect during this call. */
 export async function changeVoter<Answer extends Verdict>(
   { quorum, timers }: Pick<BrokerServices, 'timers'> & { readonly quorum: Pick<BrokerServices['quorum'], 'voters'> },
   { id, votes }: WantedVoter,

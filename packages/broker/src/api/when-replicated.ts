@@ -1,8 +1,8 @@
 /**
- * The wait of a Produce with acks=all: until every partition is replicated or has failed.
+ * Implements the acks=all wait of a Produce request: waits until every partition has replicated or failed.
  *
- * Whatever is neither at the timeout is REQUEST_TIMED_OUT (A22). A client that is gone is waited for no longer: its request,
- * and what the partitions hold for it, end with its connection.
+ * Partitions that are still pending at the timeout get REQUEST_TIMED_OUT (A22). If the client disconnects, the wait is
+ * cancelled, which frees the request and its waiters.
  */
 import { buggify, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -10,11 +10,11 @@ import type { Timers } from '@jackdaw/base';
 import type { ClientPresence } from '../net/connection.ts';
 
 export interface ReplicationWait {
-  /** A PartitionLeader: calls once, at once or later, unless cancelled. */
+  /** The partition leader. It calls `complete` exactly once, possibly synchronously, unless the wait is cancelled. */
   readonly leader: { whenReplicated(requiredOffset: number, complete: (error: number) => void): { cancel(): void } | null };
-  /** One beyond the last offset that must be replicated. */
+  /** The offset after the last record that must be replicated. */
   readonly requiredOffset: number;
-  /** Called once with the error code; 0 when replicated. */
+  /** Called once with the error code, which is 0 on success. */
   readonly onSettled: (error: number) => void;
 }
 
@@ -31,7 +31,7 @@ interface OpenWait {
   isDone: boolean;
 }
 
-/** Resolves when each wait is settled. */
+/** Resolves when every wait has succeeded, failed or timed out. */
 export function whenAllReplicated({ waits, timeoutMs, timers, connection }: ReplicationWaits): Promise<void> {
   return new Promise((resolve) => {
     let open = waits.length;
