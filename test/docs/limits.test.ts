@@ -48,16 +48,16 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^length of a topic/, 'metadata/maxTopicNameLength'],
   [/^new partitions in one request/, 'metadata/maxPartitionsPerRequest'],
   [/^value of a configuration/, 'metadata/maxConfigValueLength'],
-  [/^further brokers/, 'raft/maxObservers'],
+  [/^non-voting nodes/, 'raft/maxObservers'],
   [/^groups$/, 'coordinator/maxGroups'],
   [/^size of a regular expression/, 'coordinator/maxPatternSize'],
   [/^partitions for which a group/, 'coordinator/maxOffsetsPerGroup'],
-  [/^changes of groups/, 'coordinator/maxPendingAppends'],
+  [/^pending group writes/, 'coordinator/maxPendingAppends'],
   [/^file descriptors/, 'broker/maxReserve'],
   [/^produce requests in progress/, 'broker/maxOpenRequestsPerConnection'],
   [/^ranges of records that are stored/, 'coordinator/maxShareStateBatches'],
   [/^partitions in all fetch sessions/, 'broker/maxSessionPartitions'],
-  [/^topics with metrics/, 'broker/maxTopics'],
+  [/^topics with per-topic metrics/, 'broker/maxTopics'],
   [/^connections to the console, shared$/, 'broker/maxConnections/console-core.ts'],
   [/^other connections to the admin port, shared$/, 'broker/maxProbeConnections'],
   [/^pipelined requests that wait on one port, shared$/, 'broker/maxPipelinedRequests'],
@@ -147,7 +147,7 @@ const inWords: readonly RegExp[] = [
   /^estimated memory of all subjects/,
   /^replicas per broker/,
   /^elements in all requests/,
-  /^delays of a topic/,
+  /^delays of a retry topic/,
 ];
 
 const units: ReadonlyMap<string, number> = new Map([
