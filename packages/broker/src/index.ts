@@ -1,5 +1,5 @@
 /**
- * A Jackdaw node: sockets, handlers, replication, the quorum's driver, configuration and what an operator sees.
+ * A Jackdaw node: networking, request handlers, replication, the quorum driver, configuration and observability.
  */
 export { startBroker, type Broker, type StartOptions } from './node/broker.ts';
 export * from './codecs/exports.ts';

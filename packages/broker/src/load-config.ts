@@ -1,6 +1,7 @@
 /**
- * The start-up loader: flags over environment over file over defaults, every key checked against the table, then the
- * keys against each other. It names all mistakes at once and starts nothing; the caller prints them and ends.
+ * Loads the configuration at startup. Flags override the environment, which overrides the file, which overrides the defaults.
+ * Each key is validated, and then the keys are checked against each other. All errors are returned together for the caller to
+ * print.
  */
 
 import { hostname } from 'node:os';
@@ -15,7 +16,7 @@ import { networkConfig } from './config/network-config.ts';
 import { checkSecurity } from './security/security-checks.ts';
 
 export interface LoadOptions extends GivenOptions {
-  /** For tests; by default the machine's. */
+  /** Overrides the machine's host name, for tests. */
   readonly hostname?: string;
 }
 
@@ -23,7 +24,7 @@ export type LoadedConfig =
   | {
       readonly ok: true;
       readonly config: BrokerConfig;
-      /** Of every key that was set; others have their default. */
+      /** The origin of every key that was set explicitly. */
       readonly sources: ReadonlyMap<string, SettingOrigin>;
       readonly warnings: readonly string[];
     }
@@ -57,10 +58,10 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   return { ok: true, config, sources: settings.origins, warnings };
 }
 
-/** One row of `print-config`: a key of the table, or what else was set, with its effective value and where that comes from. */
+/** One row of `print-config`: a key with its effective value and the source of that value. */
 export interface EffectiveSetting {
   readonly name: string;
-  /** Secrets are hidden; null is "no value". */
+  /** The value with secrets hidden, or null if the key has no value. */
   readonly value: string | null;
   readonly source: SettingSource;
   readonly place: string;
@@ -75,7 +76,7 @@ export function effectiveSettings(view: ConfigView, sources: ReadonlyMap<string,
   });
 }
 
-/** `broker.id` is the older name; a file that has only one of them has said both. */
+/** Returns `node.id`, and checks that its older synonym `broker.id` does not contradict it. */
 function nodeIdOf(view: ConfigView, complaints: Complaints): number {
   const nodeId = view.number('node.id');
   const brokerId = view.number('broker.id');

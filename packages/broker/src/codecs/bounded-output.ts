@@ -1,19 +1,19 @@
 /**
- * Where a decompressor writes: one buffer that grows by doubling and never past a limit.
+ * A decompressor's output buffer, which grows by doubling up to a limit.
  *
- * The limit is what makes a bomb harmless: the decoders ask for room before they write, so the most that is ever
- * allocated is the limit, and the refusal comes at the first byte beyond it.
+ * The limit defuses decompression bombs. Decoders reserve space before they write, so no more than the limit is ever allocated,
+ * and decompression fails at the first byte beyond it.
  */
 import { DecompressedTooLargeError, type CodecId } from '@jackdaw/protocol';
 
 import type { Match } from './match-finder.ts';
 
-/** First allocation, as a multiple of the input: what JSON usually inflates to. */
+/** The initial capacity as a multiple of the input size. It is a typical compression ratio for JSON. */
 const expectedRatio = 4;
 const minCapacityBytes = 4096;
 
 export class BoundedOutput {
-  /** Bytes `[0, length)` are written. Replaced when it grows: read it again after every `reserve`. */
+  /** The buffer, filled up to `length`. Growing replaces it, so read this field again after every `reserve`. */
   bytes: Buffer;
   length = 0;
   readonly codec: CodecId;
@@ -25,27 +25,27 @@ export class BoundedOutput {
     this.bytes = Buffer.allocUnsafe(Math.min(maxBytes, Math.max(inputBytes * expectedRatio, minCapacityBytes)));
   }
 
-  /** Throws `DecompressedTooLargeError` unless the limit leaves room for `count` bytes more. */
+  /** Throws `DecompressedTooLargeError` if `count` more bytes would exceed the limit. */
   expectRoom(count: number): void {
     if (this.length + count > this.#maxBytes) {
       throw new DecompressedTooLargeError(this.codec, this.#maxBytes, this.length + count);
     }
   }
 
-  /** Makes room for exactly `count` bytes more, or throws `DecompressedTooLargeError`. */
+  /** Reserves exactly `count` more bytes, or throws `DecompressedTooLargeError`. */
   reserve(count: number): void {
     this.expectRoom(count);
     this.#grow(this.length + count);
   }
 
-  /** Makes room for up to `count` bytes, as far as the limit allows; returns where writing must stop. */
+  /** Reserves up to `count` more bytes, as far as the limit allows. Returns the position at which writing must stop. */
   reserveUpTo(count: number): number {
     const end = Math.min(this.length + count, this.#maxBytes);
     this.#grow(end);
     return end;
   }
 
-  /** True when `end`, a result of `reserveUpTo`, is where the limit lies. */
+  /** Whether `end`, a result of `reserveUpTo`, is at the limit. */
   isLimit(end: number): boolean {
     return end === this.#maxBytes;
   }
@@ -66,18 +66,17 @@ export class BoundedOutput {
   }
 }
 
-/** Runs up to this length are copied by hand, since a call out of JavaScript costs more than that. */
+/** Runs up to this length are copied in a loop, which is cheaper than a native call. */
 export const longRunBytes = 32;
 
 /**
- * Repeats `length` bytes that lie `offset` bytes back, as LZ77 matches mean it: a match may overlap what it writes.
- * The caller has checked that there is room and that `offset` reaches no further back than it may. Returns the position
- * after the match.
+ * Copies an LZ77 match: `length` bytes from `offset` bytes back. The source may overlap the destination. The caller must have
+ * checked the available space and the offset. Returns the position after the match.
  */
 export function copyLongMatch(bytes: Uint8Array, position: number, match: Match): number {
   const start = position - match.offset;
   const end = position + match.length;
-  // Each round doubles what can be copied at once: everything since the match's start repeats with period `offset`.
+  // The bytes since the match's start repeat with period `offset`, so each round can copy twice as much as the last.
   while (position < end) {
     const count = Math.min(position - start, end - position);
     bytes.copyWithin(position, start, start + count);

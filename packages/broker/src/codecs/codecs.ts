@@ -1,9 +1,9 @@
 /**
- * Compression for Node: the implementation of `Codecs` that broker, log, CLI and console share.
+ * The Node implementation of `Codecs`, shared by the broker, the log, the CLI and the console.
  *
- * gzip and zstd come from Node (zstd from WebAssembly before 22.15), snappy and lz4 are own code. Nothing is loaded or
- * set aside before the first batch that needs it. Used when a batch is compressed on produce (to check its records),
- * when `compression.type` asks for another codec, in compaction, and when records are decoded for people.
+ * gzip and zstd use Node's zlib (zstd uses WebAssembly before Node 22.15). Snappy and LZ4 are implemented here. Nothing is
+ * loaded or allocated until a batch needs it. The codecs are used to validate compressed batches, to recompress for
+ * `compression.type`, in compaction, and to display records.
  */
 import {
   codecGzip,
@@ -21,7 +21,7 @@ import { compressLz4, decompressLz4, hasDependentBlocks } from './lz4-frame.ts';
 import { compressSnappy, decompressSnappy } from './snappy.ts';
 import { compressZstd, decompressZstd } from './zstd.ts';
 
-/** Synchronous codecs without state of their own. Levels of lz4 are accepted and have no effect: there is one. */
+/** Synchronous, stateless codecs. LZ4 has a single compression level, so its level argument is ignored. */
 export const nodeCodecs: Codecs = { compress, decompress, isReadableByAll };
 
 function compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array {
@@ -55,7 +55,7 @@ function decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8A
   }
 }
 
-/** Java clients refuse frames of lz4 whose blocks depend on each other, which some libraries write unless told otherwise. */
+/** Java clients reject LZ4 frames with dependent blocks, which some libraries write by default. */
 function isReadableByAll(codec: CodecId, bytes: Uint8Array): boolean {
   return codec !== codecLz4 || !hasDependentBlocks(bytes);
 }

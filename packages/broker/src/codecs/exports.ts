@@ -1,5 +1,5 @@
 /**
- * The public names of the broker's codecs, for the CLI and for tests.
+ * The public exports of the broker's codecs, used by the CLI and by tests.
  */
 export { nodeCodecs } from './codecs.ts';
 export { missingDependencies } from './missing-dependencies.ts';

@@ -1,5 +1,5 @@
 /**
- * gzip by Node's zlib, which stops inflating at a limit by itself.
+ * The gzip codec. It uses Node's zlib, which enforces the output limit itself.
  */
 import { promisify } from 'node:util';
 import { gunzip, gunzipSync, gzipSync } from 'node:zlib';
@@ -9,13 +9,13 @@ import { codecGzip, CorruptCompressedError, DecompressedTooLargeError } from '@j
 const minChunkBytes = 1024;
 const maxChunkBytes = 262_144;
 
-/** `level` is zlib's, 1 to 9; −1 and the default are zlib's own choice. */
+/** `level` is zlib's compression level from 1 to 9, or −1 for its default. */
 export function compressGzip(bytes: Uint8Array, level = -1): Buffer {
   return gzipSync(bytes, { level });
 }
 
 export function decompressGzip(bytes: Uint8Array, maxBytes: number): Buffer {
-  // zlib collects its output in chunks of one size; four times the input is one chunk for most batches.
+  // zlib collects output in fixed-size chunks. Four times the input size fits most batches into one chunk.
   const chunkSize = Math.min(maxChunkBytes, Math.max(minChunkBytes, bytes.length * 4));
   try {
     return gunzipSync(bytes, { maxOutputLength: Math.max(maxBytes, 1), chunkSize });
@@ -24,7 +24,7 @@ export function decompressGzip(bytes: Uint8Array, maxBytes: number): Buffer {
   }
 }
 
-/** As {@link decompressGzip}, on Node's thread pool. For large batches. */
+/** Like {@link decompressGzip}, but runs on Node's thread pool. Used for large batches. */
 export async function decompressGzipAsync(bytes: Uint8Array, maxBytes: number): Promise<Buffer> {
   // If the output fits one chunk, the event loop does not have to join chunks afterwards.
   const chunkSize = Math.max(maxChunkBytes, Math.min(claimedSize(bytes), maxBytes) + 1);
@@ -45,7 +45,7 @@ function claimedSize(bytes: Uint8Array): number {
   return bytes.length < 4 ? 0 : new DataView(bytes.buffer, bytes.byteOffset + bytes.length - 4, 4).getUint32(0, true);
 }
 
-/** What an error of Node's zlib means: too large, or malformed. */
+/** Maps a zlib error to a "too large" or a "corrupt" error. */
 export function inflateError(cause: unknown, codec: 1 | 4, maxBytes: number): Error {
   if (isTooLarge(cause)) return new DecompressedTooLargeError(codec, maxBytes);
   return new CorruptCompressedError(codec, cause instanceof Error ? cause.message : String(cause), { cause });

@@ -1,8 +1,8 @@
 /**
- * The LZ4 block format: sequences of a token, literals and a match.
+ * The LZ4 block format: sequences that each consist of a token, literals and a match.
  *
- * Own code, because a decoder for untrusted bytes must stop at a limit of the caller's choice and no library at hand
- * takes one. Format: lz4_Block_format.md of the LZ4 project.
+ * It is implemented here because a decoder for untrusted input must enforce an output limit, which no available library does.
+ * The format is specified in the LZ4 project's lz4_Block_format.md.
  */
 import { codecLz4, CorruptCompressedError } from '@jackdaw/protocol';
 
@@ -10,26 +10,26 @@ import { copyLiterals, copyLongMatch, longRunBytes } from './bounded-output.ts';
 import { findMatches, type Match, type MatchSink } from './match-finder.ts';
 
 const minMatchBytes = 4;
-/** A nibble of this value continues in further bytes. */
+/** A length nibble with this value means that more length bytes follow. */
 const longLength = 15;
 
-/** Largest size of `count` bytes when they do not compress. */
+/** Returns the worst-case compressed size of `count` bytes. */
 export function lz4BlockBound(count: number): number {
   return count + Math.ceil(count / 255) + 16;
 }
 
 export interface Lz4Target {
   bytes: Uint8Array;
-  /** Where to write, and the first byte not to write. */
+  /** The output range: writing starts at `position` and must stop before `limit`. */
   position: number;
   limit: number;
-  /** How far back a match may reach: the block's start, or the frame's when blocks depend on each other. */
+  /** The earliest position that a match may refer to: the start of the block, or of the frame if blocks are dependent. */
   historyStart: number;
 }
 
 /**
- * Inflates one block. Returns the position after the output, or −1 when the output would pass `target.limit`. Throws
- * `CorruptCompressedError` on anything that is not a block.
+ * Decompresses one block. Returns the position after the output, or −1 if the output would exceed `target.limit`. Throws
+ * `CorruptCompressedError` if the block is malformed.
  */
 export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
   const { bytes, limit, historyStart } = target;
@@ -75,7 +75,7 @@ export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
   return corrupt('a block ends without its last literals');
 }
 
-/** What the bytes from `from` on add to a length: each 255 means that another one follows. */
+/** Reads the extra length bytes at `from` and returns their sum. A byte of 255 means that another follows. */
 function readLongLength(block: Uint8Array, from: number): number {
   let end = from;
   while (block[end] === 255) end++;
@@ -87,7 +87,7 @@ function bytesOfLongLength(extra: number): number {
   return Math.floor(extra / 255) + 1;
 }
 
-/** Deflates `source[start, end)`, at most 64 KiB, into `target` at `position`; returns the position after it. */
+/** Compresses `source[start, end)`, at most 64 KiB, into `target`. Returns the position after the output. */
 export function deflateLz4Block(
   source: Uint8Array,
   range: { start: number; end: number },

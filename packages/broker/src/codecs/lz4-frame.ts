@@ -1,9 +1,9 @@
 /**
- * The LZ4 frame format, which is what Kafka calls `lz4`: a descriptor, blocks, an end mark.
+ * The LZ4 frame format, which is Kafka's `lz4` codec: a descriptor, blocks and an end mark.
  *
- * Written as Kafka's Java producer writes it: independent blocks of 64 KiB, no checksums but the descriptor's. Read more
- * widely: larger blocks, blocks that depend on each other, block and content checksums. The old clients' wrong
- * descriptor checksum was allowed only for message formats 0 and 1 and is refused here, as in Kafka.
+ * Frames are written like the Java producer's: independent 64 KiB blocks, with only the descriptor checksum. The reader also
+ * accepts larger blocks, dependent blocks, and block and content checksums. As in Kafka, it rejects the incorrect descriptor
+ * checksum of old clients, which was allowed only for message formats 0 and 1.
  */
 import { codecLz4, CorruptCompressedError } from '@jackdaw/protocol';
 
@@ -15,7 +15,7 @@ const frameMagic = 0x184d2204;
 const storedBlockFlag = 0x8000_0000;
 const writtenBlockBytes = 65_536;
 const independentBlocksFlag = 0x20;
-/** Version 1, independent blocks; blocks of at most 64 KiB. */
+/** The descriptor that is written: version 1, with independent blocks of at most 64 KiB. */
 const writtenFlags = 0x60;
 const writtenBlockDescriptor = 0x40;
 
@@ -28,7 +28,7 @@ interface FrameDescriptor {
   end: number;
 }
 
-/** `bytes` as one frame. */
+/** Compresses `bytes` into a single frame. */
 export function compressLz4(bytes: Uint8Array): Buffer {
   const blocks = Math.ceil(bytes.length / writtenBlockBytes);
   const target = Buffer.allocUnsafe(7 + blocks * 4 + 4 + lz4BlockBound(bytes.length) + blocks * 16);
@@ -54,12 +54,12 @@ export function compressLz4(bytes: Uint8Array): Buffer {
   return target.subarray(0, position + 4);
 }
 
-/** Whether a block of the frame may refer to the ones before it; asked of frames that can be read. */
+/** Whether the frame's blocks may refer to earlier blocks. The frame must be valid. */
 export function hasDependentBlocks(bytes: Uint8Array): boolean {
   return (byteAt(bytes, 4) & independentBlocksFlag) === 0;
 }
 
-/** The content of the frame that `bytes` starts with; what follows its end mark is ignored, as in Kafka. */
+/** Decompresses the frame at the start of `bytes`. As in Kafka, anything after its end mark is ignored. */
 export function decompressLz4(bytes: Uint8Array, maxBytes: number): Buffer {
   const descriptor = readDescriptor(bytes);
   const output = new BoundedOutput(codecLz4, maxBytes, bytes.length);
@@ -114,7 +114,7 @@ function readDescriptor(bytes: Uint8Array): FrameDescriptor {
   if ((flags & 0x01) !== 0) corrupt('dictionaries are not supported');
   const sizeCode = blockDescriptor >>> 4;
   if (sizeCode < 4) corrupt(`block size code ${sizeCode} is not known`);
-  // 64 KiB, 256 KiB, 1 MiB or 4 MiB. A declared content size is only a hint; the blocks say what there is.
+  // Skip the content size if there is one. It is only a hint; the blocks determine the real size.
   const checksumPosition = (flags & 0x08) === 0 ? 6 : 14;
   const checksum = byteAt(bytes, checksumPosition);
   if (checksum !== ((xxHash32(bytes, 4, checksumPosition) >>> 8) & 0xff)) corrupt('the descriptor does not match its checksum');

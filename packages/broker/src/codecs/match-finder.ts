@@ -1,11 +1,11 @@
 /**
- * The greedy LZ77 search that LZ4 and Snappy share: four-byte sequences in a hash table, the last place each was seen.
+ * The greedy LZ77 match search shared by LZ4 and Snappy. A hash table maps each four-byte sequence to its last position.
  *
- * Speed over ratio, as both formats mean it. Matches keep the distances that LZ4 demands from the end of a block;
- * Snappy does not need them and loses nothing that counts.
+ * Like both formats, it favors speed over ratio. Matches keep the distance from the end of a block that LZ4 requires. Snappy
+ * does not need that, but loses almost nothing by it.
  */
 
-/** Largest block that may be searched: offsets then fit in 16 bits. */
+/** The maximum block size, chosen so that offsets fit in 16 bits. */
 export const maxSearchBytes = 65_536;
 
 const maxHashBits = 14;
@@ -14,12 +14,12 @@ const minMatchBytes = 4;
 /** LZ4 block format: the last match starts at least 12 bytes before the end, and the last 5 bytes are literals. */
 const lastMatchDistance = 12;
 const lastLiteralBytes = 5;
-/** After this many misses in a row (as a power of two) the search takes larger steps: data that does not compress. */
+/** After every 2^skipShift consecutive misses the search takes larger steps, to get through incompressible data quickly. */
 const skipShift = 6;
 
-/** Receives what the search finds: literals, then a match of `length` bytes, `offset` back. */
+/** Receives the search results: a run of literals followed by a match. */
 export interface MatchSink {
-  /** `[literalStart, literalEnd)` in the source, then the match; a match length of 0 ends the block. */
+  /** Reports the literals `[literalStart, literalEnd)` and the match that follows. A match length of 0 ends the block. */
   onSequence(literalStart: number, literalEnd: number, match: Match): void;
 }
 
@@ -37,7 +37,7 @@ export function findMatches(source: Uint8Array, range: { start: number; end: num
   const hashBits = Math.min(maxHashBits, Math.max(minHashBits, 32 - Math.clz32(end - start)));
   const hashShift = 32 - hashBits;
   table ??= new Int32Array(1 << maxHashBits);
-  // Entries are positions relative to `start` plus one; zero is "not seen".
+  // Entries are positions relative to `start`, plus one. Zero means an empty slot.
   table.fill(0, 0, 1 << hashBits);
   let anchor = start;
   let position = start;

@@ -7,7 +7,7 @@ import { installNodeRsCrc32c } from './native-crc32c.ts';
 
 const remedy = 'Reinstall Jackdaw with its dependencies, including the optional ones.';
 
-/** One sentence for each dependency that cannot be loaded, with the consequence and the remedy. */
+/** Returns a warning for each dependency that cannot be loaded, with the consequence and the remedy. */
 export function missingDependencies(): string[] {
   const problems: string[] = [];
   if (!isInstalled('@bokuweb/zstd-wasm')) {

@@ -1,21 +1,21 @@
 /**
- * CRC-32C by @node-rs/crc32, fifteen times as fast as JavaScript on a batch of 16 KiB.
+ * Installs CRC-32C from @node-rs/crc32, which is fifteen times faster than JavaScript on a 16 KiB batch.
  *
- * Before you take another version, compare its GB/s: 1.10.8 for Linux on x64 calls a function for each processor instruction,
- * and has a fifth of 1.10.7's.
+ * Benchmark any new version before upgrading. On Linux x64, 1.10.8 makes a function call for every CRC instruction and has a
+ * fifth of the throughput of 1.10.7.
  *
- * The package is a prebuilt binary for each platform; where there is none, the JavaScript sum stays and nothing else
- * changes. Called once at start-up.
+ * The package ships a prebuilt binary per platform. Without one, the JavaScript implementation stays in use. Called once at
+ * startup.
  */
 import { createRequire } from 'node:module';
 
 import { installNativeCrc32c, type NativeCrc32c } from '@jackdaw/protocol';
 
-/** CRC-32C of the nine digits "123456789", by which CRCs are told apart. */
+/** The standard CRC check input. Its checksum verifies that the native function really computes CRC-32C. */
 const checkInput = Buffer.from('123456789');
 const checkValue = 0xe3069283;
 
-/** Installs the native sum when it loads and is right; returns whether it did. */
+/** Installs the native implementation if it loads and passes the check. Returns whether it was installed. */
 export function installNodeRsCrc32c(): boolean {
   const native = loadNative();
   if (native === undefined || native(checkInput) >>> 0 !== checkValue) return false;
@@ -28,7 +28,7 @@ function loadNative(): NativeCrc32c | undefined {
     const loaded = createRequire(import.meta.url)('@node-rs/crc32') as { crc32c: NativeCrc32c };
     return loaded.crc32c;
   } catch {
-    // No binary for this platform, or not installed: the JavaScript sum does.
+    // The package is missing or has no binary for this platform. Fall back to JavaScript.
     return undefined;
   }
 }

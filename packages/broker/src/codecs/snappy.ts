@@ -1,9 +1,9 @@
 /**
- * Snappy, in the two shapes that Kafka clients send.
+ * Snappy, in the two formats that Kafka clients send.
  *
- * The Java client frames it as the xerial library does: a 16-byte header and then blocks of at most 32 KiB, each behind
- * its length. librdkafka and others send one raw block. Both are read; the Java shape is written. A block declares what
- * it inflates to, so a bomb is refused by its first bytes. Format: format_description.txt of the Snappy project.
+ * The Java client uses xerial framing: a 16-byte header, then length-prefixed blocks of at most 32 KiB. librdkafka and others
+ * send one raw block. Both formats are read, and the Java one is written. A block starts with its decompressed size, so a
+ * decompression bomb is rejected up front. The format is specified in the Snappy project's format_description.txt.
  */
 import { codecSnappy, CorruptCompressedError } from '@jackdaw/protocol';
 
@@ -14,10 +14,10 @@ import { findMatches, type Match, type MatchSink } from './match-finder.ts';
 const xerialHeader = Buffer.from('82534e4150505900' + '00000001' + '00000001', 'hex');
 const xerialMagicBytes = 8;
 const writtenBlockBytes = 32_768;
-/** No tag yields more than 64 bytes for its 2: a block that claims more for its size is not sound. */
+/** A 2-byte tag yields at most 64 bytes, so a block that claims a higher ratio is corrupt. */
 const maxRatio = 32;
 
-/** `bytes` in xerial framing. */
+/** Compresses `bytes` with xerial framing. */
 export function compressSnappy(bytes: Uint8Array): Buffer {
   const blocks = Math.ceil(bytes.length / writtenBlockBytes);
   const target = Buffer.allocUnsafe(xerialHeader.length + bytes.length + Math.ceil(bytes.length / 6) + blocks * 48);
@@ -32,7 +32,7 @@ export function compressSnappy(bytes: Uint8Array): Buffer {
   return target.subarray(0, position);
 }
 
-/** The content of xerial-framed or raw Snappy. */
+/** Decompresses xerial-framed or raw Snappy. */
 export function decompressSnappy(bytes: Uint8Array, maxBytes: number): Buffer {
   const output = new BoundedOutput(codecSnappy, maxBytes, bytes.length);
   if (!hasXerialMagic(bytes, 0)) {
@@ -41,7 +41,7 @@ export function decompressSnappy(bytes: Uint8Array, maxBytes: number): Buffer {
   }
   let position = 0;
   while (position < bytes.length) {
-    // Streams may have been joined, each with its header: a length cannot look like the magic, which is negative.
+    // Concatenated streams each have a header. The magic reads as a negative number, so it cannot be mistaken for a length.
     if (hasXerialMagic(bytes, position)) {
       position += xerialHeader.length;
       if (position > bytes.length) corrupt('the header is cut off');
@@ -64,10 +64,10 @@ function hasXerialMagic(bytes: Uint8Array, position: number): boolean {
   return true;
 }
 
-/** Inflates one raw block to the end of `output`. */
+/** Decompresses one raw block and appends it to `output`. */
 function inflateBlock(block: Uint8Array, output: BoundedOutput): void {
   const { length, position: first } = readLength(block);
-  // A claim above the limit is refused as a bomb, whether it is true or not; nothing has been set aside for it.
+  // Reject a declared size above the limit before allocating anything, whether or not it is accurate.
   output.expectRoom(length);
   if (length > block.length * maxRatio) corrupt(`a block of ${block.length} bytes claims to inflate to ${length}`);
   output.reserve(length);
@@ -78,7 +78,7 @@ function inflateBlock(block: Uint8Array, output: BoundedOutput): void {
   output.length = end;
 }
 
-/** The tags of a block, from `from` on, into `target`; nothing is written past `limit`. Returns the end of the output. */
+/** Decodes a block's tags, starting at `from`, into `target` without passing its limit. Returns the end of the output. */
 function inflateTags(block: Uint8Array, from: number, target: { bytes: Uint8Array; position: number; limit: number }): number {
   const { bytes, limit } = target;
   const start = target.position;
@@ -120,7 +120,7 @@ function inflateTags(block: Uint8Array, from: number, target: { bytes: Uint8Arra
   return position;
 }
 
-/** The varint in front of a block: how many bytes it inflates to. */
+/** Reads the varint at the start of a block, which is its decompressed size. */
 function readLength(block: Uint8Array): { length: number; position: number } {
   let length = 0;
   for (let position = 0; position < 5; position++) {
@@ -134,7 +134,7 @@ function readLength(block: Uint8Array): { length: number; position: number } {
   return corrupt('the length is out of range');
 }
 
-/** An unsigned integer of 1 to 4 bytes. */
+/** Reads an unsigned little-endian integer of 1 to 4 bytes. */
 function littleEndian(bytes: Uint8Array, position: number, count: number): number {
   if (count > bytes.length - position) corrupt('a tag is cut off');
   let value = bytes[position] as number;
@@ -143,7 +143,7 @@ function littleEndian(bytes: Uint8Array, position: number, count: number): numbe
   return value;
 }
 
-/** Deflates `source[start, end)`, at most 64 KiB, as a raw block; returns the position after it. */
+/** Compresses `source[start, end)`, at most 64 KiB, as a raw block. Returns the position after the output. */
 function deflateBlock(
   source: Uint8Array,
   range: { start: number; end: number },

@@ -1,5 +1,5 @@
 /**
- * xxHash32, the checksum inside LZ4 frames. Algorithm: xxhash_spec.md of the xxHash project; the seed is always 0 here.
+ * xxHash32, the checksum used in LZ4 frames, always with seed 0. See xxhash_spec.md in the xxHash project.
  */
 
 const prime1 = 0x9e3779b1;

@@ -1,10 +1,9 @@
 /**
- * Zstandard for Node before 22.15: libzstd as WebAssembly, from the package @bokuweb/zstd-wasm.
+ * Zstandard for Node before 22.15, using libzstd compiled to WebAssembly from the package @bokuweb/zstd-wasm.
  *
- * Only the package's `zstd.wasm` is used, not its JavaScript: that loads asynchronously, sizes the output by a number in
- * the input, and keeps its memory for ever. The exports of the file have one-letter names, which hold for the exact
- * version that package.json pins. The instance is made at first use and dropped after a large batch, since the memory
- * of an instance cannot shrink.
+ * Only the package's `zstd.wasm` is used. Its JavaScript wrapper loads asynchronously, trusts a size field in the input, and
+ * never frees its memory. The module's exports have one-letter names that are valid only for the version pinned in
+ * package.json. The instance is created on first use and dropped after a large batch, because WebAssembly memory cannot shrink.
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -13,15 +12,15 @@ import { dirname, join } from 'node:path';
 import { assert } from '@jackdaw/base';
 import { codecZstd, CorruptCompressedError, DecompressedTooLargeError } from '@jackdaw/protocol';
 
-/** Memory above which an instance is not kept for the next batch. */
+/** An instance whose memory has grown beyond this is discarded after the batch. */
 const maxKeptMemoryBytes = 64 * 1024 * 1024;
 const pageBytes = 65_536;
-/** libzstd returns −code as an unsigned 32-bit number; its codes are below this. */
+/** libzstd returns errors as negated codes in an unsigned 32-bit number. All codes are below this value. */
 const maxErrorCode = 120;
 /** ZSTD_error_dstSize_tooSmall. */
 const tooSmallCode = 70;
 
-/** What is used of zstd.wasm's exports; sizes and addresses are 32-bit integers. */
+/** The exports of zstd.wasm that are used. Sizes and addresses are 32-bit integers. */
 interface ZstdExports {
   /** The linear memory. */
   f: { readonly buffer: ArrayBuffer; grow(pages: number): number };
@@ -38,7 +37,7 @@ interface ZstdExports {
   t(address: number): void;
 }
 
-/** The part of the platform's WebAssembly that Node's types leave to the browser's. */
+/** Declares the WebAssembly globals that are missing from Node's type definitions. */
 declare const WebAssembly: {
   Module: new (bytes: Uint8Array) => CompiledModule;
   Instance: new (compiled: CompiledModule, imports: Record<string, Record<string, unknown>>) => { exports: unknown };
@@ -58,7 +57,7 @@ export function compressZstdByWasm(bytes: Uint8Array, level: number): Buffer {
   });
 }
 
-/** `limits.bound` is the most that the frames can yield; output above `limits.maxBytes` is refused. */
+/** `limits.bound` is the maximum size that the frames can decompress to. Output above `limits.maxBytes` is rejected. */
 export function decompressZstdByWasm(bytes: Uint8Array, limits: { maxBytes: number; bound: number }): Buffer {
   const capacity = Math.min(limits.maxBytes, limits.bound);
   const zstd = instance();
@@ -70,7 +69,7 @@ export function decompressZstdByWasm(bytes: Uint8Array, limits: { maxBytes: numb
   });
 }
 
-/** Copies `bytes` in, lets `run` fill up to `capacity` bytes, copies what it says it wrote out again. */
+/** Copies `bytes` into WebAssembly memory, lets `run` write up to `capacity` bytes, and copies the output back. */
 function withMemory(
   zstd: ZstdExports,
   { bytes, capacity }: { bytes: Uint8Array; capacity: number },
@@ -106,7 +105,7 @@ function instance(): ZstdExports {
     const main = createRequire(import.meta.url).resolve('@bokuweb/zstd-wasm');
     compiled = new WebAssembly.Module(readFileSync(join(dirname(main), 'zstd.wasm')));
   }
-  // Of what the file may call, only growing its memory happens; the others are Emscripten's exit, abort and timers.
+  // Only the memory growth import is ever called. The others are Emscripten's exit, abort and timers.
   const grow = (size: number): number => (growTo(exports, size >>> 0) ? 1 : 0);
   const a = { a: unexpected, b: unexpected, c: unexpected, d: unexpected, e: grow };
   const exports = new WebAssembly.Instance(compiled, { a }).exports as ZstdExports;

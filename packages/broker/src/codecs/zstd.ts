@@ -1,8 +1,8 @@
 /**
- * Zstandard: by Node's zlib from 22.15 on, else by WebAssembly.
+ * The Zstandard codec (RFC 8878). It uses Node's zlib from 22.15 on, and WebAssembly otherwise.
  *
- * Before anything inflates, the frame headers are read: a declared content size above the limit is refused there, and
- * what the blocks can come to at most bounds the buffer. Format: RFC 8878.
+ * The frame headers are scanned before decompression. A declared content size above the limit is rejected there, and the
+ * blocks' maximum size bounds the output buffer.
  */
 import * as zlib from 'node:zlib';
 
@@ -34,7 +34,7 @@ export function compressZstd(bytes: Uint8Array, level = defaultLevel): Uint8Arra
 
 export function decompressZstd(bytes: Uint8Array, maxBytes: number): Uint8Array {
   const { bound, isOneFrame } = scanZstd(bytes, maxBytes);
-  // Node's own stops after the first frame; Kafka's Java client reads all of them.
+  // Node's decoder stops after the first frame, but Kafka's Java client reads all of them.
   if (native === undefined || !isOneFrame) return decompressZstdByWasm(bytes, { maxBytes, bound });
   try {
     return native.zstdDecompressSync(bytes, { maxOutputLength: Math.max(maxBytes, 1) });
@@ -43,17 +43,17 @@ export function decompressZstd(bytes: Uint8Array, maxBytes: number): Uint8Array 
   }
 }
 
-/** What the headers of the frames in some bytes say. */
+/** The result of scanning the frame headers. */
 interface ZstdScan {
-  /** The most bytes that they can inflate to. */
+  /** An upper bound on the decompressed size. */
   bound: number;
-  /** False when there are several frames, or frames to skip. */
+  /** False if there are several frames, including skippable ones. */
   isOneFrame: boolean;
 }
 
 /**
- * Reads the frame and block headers only. Throws `DecompressedTooLargeError` when a declared size is above `maxBytes`,
- * `CorruptCompressedError` when the frames are cut off or not frames.
+ * Reads only the frame and block headers. Throws `DecompressedTooLargeError` if a declared size exceeds `maxBytes`, and
+ * `CorruptCompressedError` if the frames are truncated or malformed.
  */
 export function scanZstd(bytes: Uint8Array, maxBytes: number): ZstdScan {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -82,7 +82,9 @@ export function scanZstd(bytes: Uint8Array, maxBytes: number): ZstdScan {
   return { bound, isOneFrame: frames === 1 };
 }
 
-/** One frame, from behind its magic: where it ends, and what it can inflate to. Reads past the end throw RangeError. */
+/**
+ * Returns the end and maximum decompressed size of the frame whose header is at `start`. Throws RangeError if it is truncated.
+ */
 function measureFrame(view: DataView, start: number): { end: number; bound: number; isDeclared: boolean } {
   const descriptor = view.getUint8(start);
   if ((descriptor & 0x08) !== 0) corrupt('a reserved bit of the frame header is set');
@@ -100,7 +102,7 @@ function measureFrame(view: DataView, start: number): { end: number; bound: numb
     const kind = (block >>> 1) & 3;
     const size = block >>> 3;
     if (kind === 3) corrupt('a block of a reserved type');
-    // Raw and run-length blocks say how much they yield, compressed ones at most 128 KiB.
+    // Raw and run-length blocks state their output size. A compressed block yields at most 128 KiB.
     blocksBound += kind === 2 ? maxBlockBytes : size;
     position += 3 + (kind === 1 ? 1 : size);
   }

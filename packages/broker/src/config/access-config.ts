@@ -1,7 +1,7 @@
 /**
- * What the configuration says of access control: which authorizer, and who its super users are.
+ * Reads and validates the authorization configs: the authorizer class and the super users.
  *
- * A class that is not known stops the start: passing it over would open what the file closes.
+ * An unknown authorizer class prevents startup, because ignoring it would leave the cluster unprotected.
  */
 import { superUsersOf, type AuthorizerSettings, type ConfigView } from '@jackdaw/metadata';
 import type { Complaints } from './complaints.ts';
@@ -11,14 +11,14 @@ const classKey = 'authorizer.class.name';
 const superUsersKey = 'super.users';
 const openKey = 'allow.everyone.if.no.acl.found';
 
-/** Kafka's authorizer, and those that files of older versions name: they had the same rules. */
+/** Kafka's standard authorizer, and its older class names, which had the same rules. */
 const standardClasses: ReadonlySet<string> = new Set([
   'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'kafka.security.authorizer.AclAuthorizer',
   'kafka.security.auth.SimpleAclAuthorizer',
 ]);
 
-/** Null: no authorizer, and everybody may do everything. */
+/** Returns null if no authorizer is configured, in which case all operations are allowed. */
 export function authorizerSettingsOf(view: ConfigView): AuthorizerSettings | null {
   if ((view.string(classKey) ?? '').trim() === '') return null;
   return { superUsers: new Set(superUsersOf(view.string(superUsersKey))), allowsWithoutAcl: view.boolean(openKey) };
@@ -39,7 +39,7 @@ export function checkAccess(view: ConfigView, complaints: Complaints): void {
   }
 }
 
-/** An authorizer that lets nobody in is what a first attempt usually ends with. */
+/** Warns about common mistakes, such as enabling an authorizer that denies everyone. */
 export function warnOfAccess(view: ConfigView, complaints: Complaints): void {
   const settings = authorizerSettingsOf(view);
   if (settings === null) {

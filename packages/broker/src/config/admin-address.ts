@@ -1,6 +1,6 @@
 /**
- * Where a broker's admin server listens, told from the words and variables with which its process was started. For the
- * container's health check, a process of its own that runs every few seconds (`deploy/healthcheck.mjs`) and loads little else.
+ * Derives the admin server's address from a broker's command line and environment. The container health check
+ * (`deploy/healthcheck.mjs`) uses it. That runs as a separate process every few seconds, so this module loads little else.
  */
 import { ConfigView } from '@jackdaw/metadata';
 import { isWildcardHost } from './endpoints.ts';
@@ -12,7 +12,7 @@ export interface AdminAddress {
   readonly isSecure: boolean;
 }
 
-/** `words` are those of the command line. Null: the broker has no admin server. */
+/** Returns the address for the given command-line arguments, or null if the admin server is disabled. */
 export function adminAddress(words: readonly string[], options: Pick<GivenOptions, 'env' | 'readFile'>): AdminAddress | null {
   const { settings } = givenSettings({
     ...options,
@@ -28,7 +28,7 @@ export function adminAddress(words: readonly string[], options: Pick<GivenOption
 const configOption = /^(?:--config|-c)(?:=(.*))?$/s;
 const setOption = /^--(?:set|override)(?:=(.*))?$/s;
 
-/** `--set a=b` and `--set=a=b` */
+/** Returns all values of an option, in either form: `--set a=b` or `--set=a=b`. */
 function valuesOf(words: readonly string[], option: RegExp): string[] {
   return words.flatMap((word, at) => {
     const match = option.exec(word);

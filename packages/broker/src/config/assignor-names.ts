@@ -1,5 +1,5 @@
 /**
- * What `group.consumer.assignors` names: assignors of this build, or classes, of which only Kafka's own have a counterpart here.
+ * Resolves the entries of `group.consumer.assignors`, which are short names or the class names of Kafka's built-in assignors.
  */
 import { defaultConsumerGroupConfig } from '@jackdaw/coordinator';
 
@@ -8,7 +8,7 @@ const classes: ReadonlyMap<string, string> = new Map([
   ['org.apache.kafka.coordinator.group.assignor.RangeAssignor', 'range'],
 ]);
 
-/** In the order of the list. Without any that is known, all that there are. */
+/** Returns the supported assignors in list order, or the default list if none of the names is supported. */
 export function knownAssignors(names: readonly string[]): readonly string[] {
   const known = names.map((name) => classes.get(name) ?? name).filter(isKnown);
   return known.length === 0 ? defaultConsumerGroupConfig.assignors : known;

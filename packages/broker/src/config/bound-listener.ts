@@ -1,18 +1,18 @@
-/** Where a listener of the configuration is in fact reached, once its port is bound. */
+/** Resolves a configured listener's addresses once its port is bound. */
 import type { SecurityProtocol } from './endpoints.ts';
 import type { ListenerConfig } from './network-config.ts';
 
-/** A listener with the port that it has in fact bound. */
+/** A listener with the port that it actually bound. */
 export interface BoundListener {
   readonly name: string;
   readonly host: string;
   readonly port: number;
-  /** What clients are told. */
+  /** The address advertised to clients. */
   readonly advertised: { readonly host: string; readonly port: number } | null;
   readonly protocol: SecurityProtocol;
 }
 
-/** The listener as bound; an advertised port of 0 follows the bound one. */
+/** Applies the bound port to a listener. An advertised port of 0 is replaced with the bound port. */
 export function boundListener({ name, host, advertised, protocol }: ListenerConfig, port: number): BoundListener {
   const told = advertised === null ? null : { host: advertised.host, port: advertised.port || port };
   return { name, host, port, advertised: told, protocol };

@@ -1,6 +1,6 @@
 /**
- * The typed configuration with which one broker starts. What has structure (listeners, voters, directories) is parsed
- * here once; single numbers and switches are read from `view`, which also follows dynamic changes.
+ * A broker's typed startup configuration. Structured values (listeners, voters, directories) are parsed once, here. Scalar
+ * values are read from `view`, which also reflects dynamic changes.
  */
 
 import type { ConfigView } from '@jackdaw/metadata';
@@ -13,30 +13,30 @@ export type LogFormat = 'auto' | 'json' | 'pretty';
 export interface BrokerConfig {
   readonly nodeId: number;
   readonly roles: { readonly broker: boolean; readonly controller: boolean };
-  /** null: the first leader of the quorum makes one. */
+  /** If null, the quorum's first leader generates the cluster id. */
   readonly clusterId: string | null;
   readonly rack: string | null;
-  /** Listeners that speak the Kafka protocol; none on a node that is only a controller. */
+  /** The Kafka protocol listeners. Empty on a controller-only node. */
   readonly listeners: readonly ListenerConfig[];
   /** The gRPC listener; every node has one. */
   readonly controllerListener: ListenerConfig;
   readonly interBrokerListenerName: string | null;
   readonly linkProtection: LinkProtection;
   /**
-   * 1, 3 or 5, the same on every node; they count until the quorum's log says who votes. None: this node learns from the others
-   * who does.
+   * The 1, 3 or 5 static voters, identical on every node. They apply until the metadata log records a voter set. If empty, this
+   * node discovers the voters from other nodes.
    */
   readonly voters: readonly VoterConfig[];
-  /** Addresses of other nodes, `host:port`, that know the quorum. */
+  /** The `host:port` addresses of other nodes from which to discover the quorum. */
   readonly bootstrapServers: readonly string[];
   /** Absolute paths, at least one. */
   readonly logDirs: readonly string[];
   /** Absolute path. */
   readonly metadataLogDir: string;
   readonly durability: 'fsync' | 'page-cache';
-  /** null: no admin server. */
+  /** The admin server's address, or null if it is disabled. */
   readonly admin: { readonly host: string; readonly port: number } | null;
-  /** Where the schema registry is served; null: nowhere. */
+  /** The schema registry's address, or null if it is disabled. */
   readonly api: { readonly host: string; readonly port: number } | null;
   readonly log: { readonly level: LogLevel; readonly format: LogFormat };
   readonly metricsPerPartition: 'auto' | 'on' | 'off';
@@ -48,7 +48,7 @@ export interface BrokerConfigParts {
   readonly nodeId: number;
   readonly roles: { readonly broker: boolean; readonly controller: boolean };
   readonly network: NetworkConfig;
-  /** Absolute. */
+  /** Absolute paths. */
   readonly logDirs: readonly string[];
   readonly metadataLogDir: string;
 }
@@ -73,9 +73,9 @@ export function brokerConfigOf({ view, nodeId, roles, network, logDirs, metadata
   };
 }
 
-/** Whoever reaches the broker by Kafka's protocol reaches the registry, too. */
+/** Returns the schema registry's host. It defaults to the first listener's, so that Kafka clients can reach the registry too. */
 export function apiHostOf(view: ConfigView, listeners: readonly Pick<ListenerConfig, 'host'>[]): string {
   const host = view.string('schema.registry.host') ?? listeners[0]?.host ?? '';
-  // The name may stand for ::1 alone, and an HTTP server takes one address.
+  // `localhost` may resolve to ::1 only, and an HTTP server binds a single address.
   return host === 'localhost' ? '127.0.0.1' : host;
 }

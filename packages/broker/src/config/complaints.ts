@@ -1,6 +1,6 @@
 /**
- * Collects what is wrong with a configuration, so that a start names every mistake at once. Each sentence says the
- * key, its value, where it was set, what is wrong and what to do.
+ * Collects configuration errors and warnings, so that startup reports all of them at once. Each message gives the key, its
+ * value, where it was set, the problem and the remedy.
  */
 
 import { brokerKeyNamed, foreignBrokerKeys, type ConfigView } from '@jackdaw/metadata';
@@ -10,15 +10,15 @@ export type SettingSource = 'flag' | 'env' | 'file' | 'default';
 /** Where a key's value comes from. */
 export interface SettingOrigin {
   readonly source: SettingSource;
-  /** A flag, a variable's name, or `file line n`. */
+  /** The flag, the environment variable, or `<file> line <n>`. */
   readonly place: string;
 }
 
-/** A value longer than this is cut in messages, and so is a name that is no key and longer than any. */
+/** Length limits for values, unknown key names and whole messages. Longer ones are truncated. */
 const maxShownLength = 256;
 const maxShownNameLength = 100;
 const maxMessageLength = 2_000;
-/** A file that is no configuration at all has a mistake in every line. */
+/** Limits the output for a file that is not a configuration at all and has an error on every line. */
 export const maxListedErrors = 100;
 
 export class Complaints {
@@ -32,7 +32,7 @@ export class Complaints {
     this.#origins = origins;
   }
 
-  /** `problem` says what is wrong and what to do about it. */
+  /** Records an error for `key`. `problem` should include the remedy. */
   error(key: string, problem: string): void {
     this.errors.push(`${settingText(key, this.#view.text(key), this.#origins.get(key))}: ${problem}`);
   }
@@ -42,7 +42,7 @@ export class Complaints {
   }
 }
 
-/** `key=value (from place)`, a secret's value hidden. */
+/** Formats a setting as `key=value (from <origin>)`, with secret values hidden. */
 export function settingText(key: string, value: string | null, origin: SettingOrigin | undefined): string {
   const from = origin === undefined || origin.source === 'default' ? 'the default' : `from ${origin.place}`;
   return `${key}=${shownValue(key, value)} (${from})`;
@@ -54,19 +54,19 @@ export function shownValue(key: string, value: string | null): string {
   return value.length > maxShownLength ? `${value.slice(0, maxShownLength)}…` : value;
 }
 
-/** What no table knows may be a secret; what Kafka once had is one where its name says so. */
+/** Treats unknown keys as secret. A former Kafka key is secret only if its name suggests it. */
 function isSecret(key: string): boolean {
   const known = brokerKeyNamed(key);
   if (known !== undefined) return known.sensitive;
   return /secret|password|master\.key/.test(key) || !(foreignBrokerKeys.has(key) || key.startsWith('zookeeper.'));
 }
 
-/** A name that no table has, as far as anybody wants to read it. */
+/** Truncates an unknown key name for display. */
 export function shownName(name: string): string {
   return name.length > maxShownNameLength ? `${name.slice(0, maxShownNameLength)}…` : name;
 }
 
-/** The sentences as they may go to a terminal: each on one line, without control characters, and not without end. */
+/** Prepares errors for a terminal: one line each, with control characters escaped, and limited in number. */
 export function listed(errors: readonly string[]): string[] {
   const shown = errors.slice(0, maxListedErrors).map(printable);
   const rest = errors.length - shown.length;

@@ -1,5 +1,5 @@
 /**
- * The bytes of a configuration file → its text → its entries. The first step of the loader; also the way to files of secrets.
+ * Reads, decodes and parses a configuration file, as the loader's first step. Secret files are read the same way.
  */
 
 import { readFileSync, statSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { parsePropertiesFile, withPlainSpaces, type ParsedFile } from '@jackdaw/
 
 import { parseYamlFile } from './yaml-file.ts';
 
-/** Configuration and secret files are small; a larger one is a wrong path. */
+/** Configuration and secret files are small, so a larger file indicates a wrong path. */
 const maxConfigFileBytes = 1024 * 1024;
 
 export function isYamlFile(path: string): boolean {
@@ -28,8 +28,8 @@ export function readSmallFile(path: string): string {
 }
 
 /**
- * UTF-8, or UTF-16, which Windows PowerShell writes: its first character tells, be it the byte-order mark or a letter. What is
- * neither is Latin-1, as which Java reads every properties file.
+ * Decodes UTF-8, or the UTF-16 that Windows PowerShell writes, which is detected from the byte-order mark or the first
+ * character. Falls back to Latin-1, which Java uses for all properties files.
  */
 export function decodeText(bytes: Uint8Array): string {
   const [first = 0, second = 0] = bytes;

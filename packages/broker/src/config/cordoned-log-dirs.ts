@@ -1,6 +1,6 @@
 /**
- * `cordoned.log.dirs` (KIP-1066): log directories that take no new replicas, from the file or changed at run time. What is in
- * them is served as before. The controller passes over a broker all of whose directories are cordoned.
+ * `cordoned.log.dirs` (KIP-1066): log directories that accept no new replicas. The config can be static or dynamic. Existing
+ * replicas are served as before. The controller assigns no replicas to a broker whose directories are all cordoned.
  */
 import { resolve } from 'node:path';
 import type { ConfigView } from '@jackdaw/metadata';
@@ -8,7 +8,7 @@ import type { ConfigView } from '@jackdaw/metadata';
 export const cordonedKey = 'cordoned.log.dirs';
 const all = '*';
 
-/** Absolute paths. What is no log directory of this broker has no effect. */
+/** Returns the cordoned directories as absolute paths. Entries that are not log directories of this broker are ignored. */
 export function cordonedPaths(view: ConfigView, logDirs: readonly string[]): readonly string[] {
   const named = view.list(cordonedKey);
   if (named.includes(all)) return logDirs;
@@ -16,7 +16,7 @@ export function cordonedPaths(view: ConfigView, logDirs: readonly string[]): rea
   return logDirs.filter((path) => paths.has(path));
 }
 
-/** What is wrong with the entries of a value on a broker with these log directories, or null. */
+/** Validates the entries against the broker's log directories. Returns the problem, or null. */
 export function wrongCordon(entries: readonly string[], logDirs: readonly string[]): string | null {
   if (entries.includes(all)) return entries.length === 1 ? null : `${all} cordons all log directories and must stand alone`;
   const unknown = entries.filter((path) => !logDirs.includes(resolve(path)));

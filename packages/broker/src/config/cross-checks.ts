@@ -1,6 +1,6 @@
 /**
- * What single keys cannot say: contradictions between them (errors) and choices that start but will surprise
- * (warnings). Kafka's counterpart of the errors is `KafkaConfig.validateValues`.
+ * Checks that involve several keys. Contradictions are errors, as in Kafka's `KafkaConfig.validateValues`. Valid but surprising
+ * combinations are warnings.
  */
 
 import {
@@ -22,7 +22,7 @@ import { addressText, isLoopbackHost } from './endpoints.ts';
 import type { NetworkConfig } from './network-config.ts';
 import { maxPushBytes, maxReadBytes } from './replication-limits.ts';
 
-/** Longest cluster id: it stands in file names of tools and in every log line. */
+/** The cluster id appears in tools' file names and in every log line, so its length is limited. */
 const maxClusterIdLength = 64;
 
 export function checkValues(view: ConfigView, complaints: Complaints): void {
@@ -169,7 +169,7 @@ function warnOfAddresses(network: NetworkConfig, complaints: Complaints): void {
   }
 }
 
-/** Kafka does not start with these. Here they had no effect for a while, and files that have them still start. */
+/** Kafka refuses to start with these values. They are only warnings here, because earlier releases ignored these keys. */
 function warnOfGroups(view: ConfigView, complaints: Complaints): void {
   const timings = ['session.timeout.ms', 'heartbeat.interval.ms', 'assignment.interval.ms'];
   const records = ['record.lock.duration.ms', 'delivery.count.limit', 'partition.max.record.locks'];

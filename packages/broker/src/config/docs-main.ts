@@ -1,13 +1,13 @@
 /**
- * `node packages/broker/dist/src/config/docs-main.js`: writes docs/configuration.md and docs/configuration.schema.json
- * again, from the tables of keys. Run it after a change of the tables; a test fails until that is done.
+ * `node packages/broker/dist/src/config/docs-main.js` regenerates docs/configuration.md and docs/configuration.schema.json from
+ * the config key tables. Run it after changing the tables; a test fails until you do.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { configurationJsonSchema, configurationMarkdown } from './docs.ts';
 
-/** From packages/broker/dist/src/config up to the repository's root. */
+/** The repository's docs directory, relative to packages/broker/dist/src/config. */
 const docs = new URL('../../../../../docs/', import.meta.url);
 
 mkdirSync(fileURLToPath(docs), { recursive: true });

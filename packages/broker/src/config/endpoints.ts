@@ -1,12 +1,12 @@
 /**
- * The texts of `listeners`, `advertised.listeners`, `listener.security.protocol.map` and `controller.quorum.voters`,
- * parsed. Only their form is looked at here; what they must say together is `network-config.ts`.
+ * Parses `listeners`, `advertised.listeners`, `listener.security.protocol.map` and `controller.quorum.voters`. Only the syntax
+ * is checked here; `network-config.ts` checks them against each other.
  */
 
 export interface Endpoint {
-  /** Listener name in capitals, as Kafka normalises it. */
+  /** The listener name, normalized to uppercase as in Kafka. */
   readonly name: string;
-  /** Empty means every interface. IPv6 without its brackets. */
+  /** Empty means all interfaces. An IPv6 address is stored without brackets. */
   readonly host: string;
   readonly port: number;
 }
@@ -27,7 +27,7 @@ export type Parsed<T> = { readonly ok: true; readonly value: T } | { readonly ok
 
 const wildcardHosts: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '0:0:0:0:0:0:0:0', '[::]']);
 
-/** Whether a listener on this host takes connections on every interface. */
+/** Whether a listener on this host binds all interfaces. */
 export function isWildcardHost(host: string): boolean {
   return wildcardHosts.has(host);
 }
@@ -74,7 +74,7 @@ export function parseVoters(texts: readonly string[]): Parsed<VoterConfig[]> {
   return { ok: true, value: voters };
 }
 
-/** `NAME:PROTOCOL,…` as a Map; names in capitals. */
+/** Parses `NAME:PROTOCOL,…` into a map with uppercase names and protocols. */
 export function parseProtocolMap(text: string): Parsed<Map<string, string>> {
   const map = new Map<string, string>();
   for (const item of text.split(',').map((part) => part.trim())) {
@@ -99,7 +99,7 @@ export function parseAddress(text: string, limits: { readonly minPort: number })
   return { ok: true, value: { host: match[1] ?? match[2] ?? '', port } };
 }
 
-/** `host:port`, an IPv6 host in brackets. */
+/** Formats an address as `host:port`, with brackets around an IPv6 host. */
 export function addressText(address: { readonly host: string; readonly port: number }): string {
   return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`;
 }

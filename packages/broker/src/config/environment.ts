@@ -1,11 +1,11 @@
 /**
- * Environment variables → configuration keys, by the rule of Apache's image: `KAFKA_` or `JACKDAW_`, then the key in
- * capitals with `_` for `.`, `__` for `_` and `___` for `-`. `KAFKA_CFG_` (Bitnami's prefix) is an alias. A name that
- * ends in `_FILE` names a file that holds the value, for secrets. Names that images and orchestrators use for other
- * things are passed over; the loader judges any other unknown name.
+ * Maps environment variables to config keys, using the rule of the Apache Kafka image: `KAFKA_` or `JACKDAW_`, then the key in
+ * uppercase, with `_` for `.`, `__` for `_` and `___` for `-`. Bitnami's prefix `KAFKA_CFG_` is an alias. A name that ends in
+ * `_FILE` points to a file with the value, for secrets. Variables that images and orchestrators use for other purposes are
+ * skipped, and the loader decides about any other unknown name.
  *
- * Kafka's images write variables into server.properties, so values behind `KAFKA_` obey the rules of that file: `\:` is a colon,
- * and a backslash at the end of a line joins it with the next one. Behind `JACKDAW_` only the latter counts.
+ * Kafka's images write variables into server.properties, so `KAFKA_` values follow that format's escapes: `\:` is a colon, and
+ * a trailing backslash continues the line. `JACKDAW_` values support only line continuation.
  */
 
 import { joinedLines, parsePropertyValue } from '@jackdaw/client/security';
@@ -13,22 +13,22 @@ import { brokerConfigKeys, isOpenBrokerKey, parseConfigValue } from '@jackdaw/me
 
 export interface EnvironmentEntry {
   readonly name: string;
-  /** The value, or where the file that holds it is. */
+  /** The value or, if `isFile` is set, the path of the file that contains it. */
   readonly value: string;
   readonly isFile: boolean;
   /** The variable's name, for messages. */
   readonly variable: string;
-  /** False when no table knows the key. */
+  /** False if the name is not a known config key. */
   readonly isKnown: boolean;
-  /** Why the value cannot be read. */
+  /** The reason why the value could not be parsed. */
   readonly error?: string;
-  /** A backslash in it that Kafka's images take away was maybe meant to stay. */
+  /** True if unescaping removed a backslash that may have been meant literally. */
   readonly hasLostBackslash?: boolean;
 }
 
 const prefixes = ['JACKDAW_', 'KAFKA_CFG_', 'KAFKA_'] as const;
 
-/** Variables that mean a key by another name than the rule gives. */
+/** Variables whose key does not follow from the naming rule. */
 const aliases: ReadonlyMap<string, string> = new Map([
   ['CLUSTER_ID', 'cluster.id'],
   ['KAFKA_KRAFT_CLUSTER_ID', 'cluster.id'],
@@ -45,12 +45,12 @@ const secretFiles: ReadonlyMap<string, { readonly name: string; readonly isFile:
   ['KAFKA_SSL_KEY_CREDENTIALS', { name: 'ssl.key.password', isFile: true }],
 ]);
 
-/** Of the options for Java, the one that says who may log in. */
+/** Matches the JVM option that names the JAAS file. */
 const loginFileOption = /-Djava\.security\.auth\.login\.config==?(?:"([^"]+)"|'([^']+)'|(\S+))/;
-/** Kafka's allow-list of OAuth URLs, which is a Java option too. */
+/** Matches the JVM option with Kafka's allow-list of OAuth URLs. */
 const allowedUrlsOption = /-Dorg\.apache\.kafka\.sasl\.oauthbearer\.allowed\.urls=["']?([^\s"']+)/;
 
-/** Names with our prefixes that are no configuration of a broker: launchers', images', clients' and our CLI's. */
+/** Variables with these prefixes that are not broker configs. They belong to launchers, images, clients or the CLI. */
 const otherNames: readonly RegExp[] = [
   /^(KAFKA|JACKDAW)_((HEAP|JVM_PERFORMANCE|GC_LOG|JMX)_)?OPTS$/,
   /^KAFKA_(JMX_(PORT|HOSTNAME)|HOME|VERSION|MODE|DEBUG|JAVA_.*|LOG4J.*|TOOLS_LOG4J.*|CONFLUENT_.*)$/,
@@ -58,30 +58,32 @@ const otherNames: readonly RegExp[] = [
   /^KAFKA_(CERTIFICATE|CLIENT|TLS|DAEMON|BASE|VOLUME|DATA|CONF|INITSCRIPTS)_.*$/,
   /^KAFKA_(INTER_BROKER|CONTROLLER|ZOOKEEPER)_(USER|USERS|PASSWORD|PASSWORDS|CLIENT_ID|CLIENT_SECRET|PROTOCOL)$/,
   /^JACKDAW_(BOOTSTRAP_SERVERS?|SCHEMA_REGISTRY|DEV_DIR|PROFILE|CONFIG|CONFIG_FILE|HOME|VERSION|TEST_.*)$/,
-  // Kubernetes and old docker links describe a service called "kafka" or "jackdaw…" to every pod.
+  // Kubernetes and legacy Docker links inject these into every container for a service named "kafka" or "jackdaw…".
   /^(KAFKA|JACKDAW)(_.*)?_(SERVICE_(HOST|PORT)(_.*)?|PORT_\d+_(TCP|UDP)(_.*)?)$/,
 ];
 
-/** Keys that applications have variables for, with values of which a broker knows nothing: `KAFKA_COMPRESSION_TYPE=none`. */
+/**
+ * Keys whose variables applications also use, with values that are invalid for a broker, such as `KAFKA_COMPRESSION_TYPE=none`.
+ */
 const valuesOfApplications: ReadonlyMap<string, RegExp> = new Map([
   ['compression.type', /^none$/i],
   ['log.format', /./],
   ['log.level', /./],
 ]);
 
-/** Whether the variable is an application's, although its name is that of a key. */
+/** Whether the variable is meant for an application, although its name matches a broker config. */
 export function isOfApplication({ name, value, variable }: EnvironmentEntry): boolean {
   const key = brokerConfigKeys.get(name);
   if (key === undefined || rankOf(variable) !== 0 || valuesOfApplications.get(name)?.test(value) !== true) return false;
   return !parseConfigValue(key, value).ok;
 }
 
-/** All entries that the environment holds, lowest priority first: KAFKA_, KAFKA_CFG_ , JACKDAW_. */
+/** Returns all config entries in the environment, lowest priority first: KAFKA_, KAFKA_CFG_, JACKDAW_. */
 export function readEnvironment(env: Readonly<Record<string, string | undefined>>): EnvironmentEntry[] {
   const entries: { rank: number; entry: EnvironmentEntry }[] = [];
   for (const variable of Object.keys(env).toSorted()) {
     const value = env[variable];
-    // Compose writes an empty text for `${UNSET:-}`: empty is unset here. A file can hold an empty value.
+    // Treat an empty value as unset, because Compose produces one for `${UNSET:-}`. Use a file to set an empty value.
     if (value === undefined || value === '') continue;
     const rank = rankOf(variable);
     const urls = variable === 'KAFKA_OPTS' ? allowedUrlsOption.exec(value)?.[1] : undefined;
@@ -94,7 +96,7 @@ export function readEnvironment(env: Readonly<Record<string, string | undefined>
   return entries.toSorted((a, b) => a.rank - b.rank).map(({ entry }) => entry);
 }
 
-/** The variable that sets `name`: for error texts and documentation. */
+/** Returns the environment variable for a config key, for error messages and documentation. */
 export function environmentName(name: string): string {
   return `JACKDAW_${variableStem(name)}`;
 }
@@ -136,7 +138,7 @@ function entryOf(variable: string, value: string): EnvironmentEntry {
   return { name, value, isFile: false, variable, isKnown: false };
 }
 
-/** Escapes that `java.util.Properties` writes, and quotation marks, with which nobody means a backslash. */
+/** Escapes that are clearly intentional: those that `java.util.Properties` writes, and escaped quotes. */
 const meantEscapes = /\\(?:[\r\n:=#!" ]|u[0-9a-fA-F]{4})/g;
 
 function written(variable: string, text: string): Pick<EnvironmentEntry, 'value' | 'error' | 'hasLostBackslash'> {
@@ -159,7 +161,7 @@ function keyOf(variable: string): string {
     .slice(prefix.length)
     .toLowerCase()
     .replace(/_{1,3}/g, (run) => (run.length === 1 ? '.' : run.length === 2 ? '_' : '-'));
-  // Jackdaw's own keys: JACKDAW_DURABILITY reads better than JACKDAW_JACKDAW_DURABILITY.
+  // Allow JACKDAW_DURABILITY as a short form of JACKDAW_JACKDAW_DURABILITY.
   if (prefix === 'JACKDAW_' && !brokerConfigKeys.has(name) && brokerConfigKeys.has(`jackdaw.${name}`)) return `jackdaw.${name}`;
   return name;
 }

@@ -1,4 +1,4 @@
-/** The public names of the broker's configuration; `src/index.ts` exports this file whole. */
+/** The public exports of the broker's configuration, re-exported by `src/index.ts`. */
 
 export type { BrokerConfig, LogFormat, LogLevel } from './broker-config.ts';
 export type { SettingOrigin, SettingSource } from './complaints.ts';

@@ -1,6 +1,6 @@
 /**
- * What flags, environment and file say, as one collection of settings: each place is read, each name judged, and references to
- * secrets are replaced by what they stand for. The first half of the loader; the second looks at the settings together.
+ * Merges the settings from flags, the environment and the config file. It reads each source, validates each name and resolves
+ * config provider references. This is the first half of the loader; the second checks the settings against each other.
  */
 import {
   ConfigProviders,
@@ -16,20 +16,20 @@ import { environmentName, isOfApplication, readEnvironment, variableStem, type E
 import { Settings } from './settings.ts';
 
 export interface GivenOptions {
-  /** `.yaml`/`.yml` is YAML, everything else Java properties. */
+  /** The config file. `.yaml` and `.yml` are parsed as YAML, and anything else as Java properties. */
   readonly file?: string | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** `--set key=value`, in order; later ones win. */
   readonly sets?: readonly string[];
-  /** Keys that the command line sets by flags of their own (`node.id` from `--node-id`). */
+  /** Keys set by dedicated flags, such as `node.id` by `--node-id`. */
   readonly flags?: ReadonlyMap<string, string>;
-  /** For tests; by default the file system. */
+  /** Overrides file system access, for tests. */
   readonly readFile?: (path: string) => string;
 }
 
 export interface GivenSettings {
   readonly settings: Settings;
-  /** Hide in messages what references stood for. */
+  /** Used to redact resolved secrets from messages. */
   readonly providers: ConfigProviders;
   readonly references: References;
 }
@@ -56,7 +56,7 @@ export function givenSettings(options: GivenOptions): GivenSettings {
 
 interface ConfigFile {
   readonly entries: readonly PropertyEntry[];
-  /** Null when it could be read. */
+  /** Null if the file was read and parsed successfully. */
   readonly error: string | null;
 }
 
@@ -68,7 +68,7 @@ function readConfigFile(path: string | undefined, { readFile }: ProviderSources)
   return parsed.ok ? { ...parsed, error: null } : { entries: [], error: `configuration file ${path}: ${parsed.error}` };
 }
 
-/** A file with that many names, none of which is a broker's, was written for another program. */
+/** A file with at least this many keys, none of them a broker config, is assumed to belong to another program. */
 const minForeignNames = 10;
 
 function addFile(settings: Settings, { entries, error }: ConfigFile, path: string): void {
@@ -109,7 +109,7 @@ function addVariables(settings: Settings, entries: readonly EnvironmentEntry[], 
     if (variable.startsWith('KAFKA_CFG_')) aliased.push(variable);
     const text = isFile ? readSecretFile(value, readFile) : { ok: true as const, value };
     if (text.ok) settings.add({ name, value: text.value, origin: { source: 'env', place: variable }, isSecretItself: isFile });
-    // Images for Kafka read these only where a listener has TLS, and shells may hold old ones.
+    // Kafka's images read these only if a listener uses TLS, so a stale variable is not an error.
     else if (variable.endsWith('_CREDENTIALS')) settings.passOver(`${variable}: ${text.error}`);
     else settings.errors.push(`${name} (from ${variable}): ${text.error}`);
   }
@@ -119,7 +119,7 @@ function addVariables(settings: Settings, entries: readonly EnvironmentEntry[], 
 }
 
 interface Flag {
-  /** Empty where a `--set` names none. */
+  /** Empty if a `--set` argument has no key. */
   readonly name: string;
   readonly value: string;
   readonly place: string;
@@ -142,7 +142,7 @@ function addFlags(settings: Settings, flags: readonly Flag[]): void {
   }
 }
 
-/** A file's text, without the newline that editors put at its end. */
+/** Reads a file and strips the trailing newline that editors add. */
 function readSecretFile(path: string, readFile: ProviderSources['readFile']): ParsedValue {
   try {
     return { ok: true, value: readFile(path).replace(/\r?\n$/, '') };

@@ -1,6 +1,6 @@
 /**
- * An operator's own guards, which are Java code and cannot run here. A broker without them would open what the file closes: so
- * it does not start, unless `jackdaw.ignored.guards` says which of them to do without.
+ * Checks for configured Java security plugins ("guards"), which cannot run in Jackdaw. Running without one would remove
+ * protection that the operator expects, so the broker does not start unless `jackdaw.ignored.guards` lists it.
  */
 import { guardProblem, guardRemedy, missingGuard, type ConfigView, type GuardKey } from '@jackdaw/metadata';
 import type { Complaints } from './complaints.ts';
@@ -17,7 +17,7 @@ export function checkGuards(view: ConfigView, complaints: Complaints): void {
   }
 }
 
-/** What stays open until somebody changes the configuration. */
+/** Returns a warning for each configured guard that is not in effect. */
 export function ignoredGuards(view: ConfigView): string[] {
   return missingGuards(view).map(({ name, value, guard }) => {
     if (!guard.preventsStartup) return `${name}=${value} is ignored, as in Kafka 4: ${guard.lost}; ${guardRemedy(guard, value)}`;

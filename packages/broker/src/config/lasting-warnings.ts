@@ -1,6 +1,6 @@
 /**
- * What is dangerous as long as the configuration stays as it is. A broker says so at its start, like everything that
- * `cross-checks.ts` warns of, and again every day: a line from months ago is read by nobody.
+ * Warnings about settings that remain dangerous until they are changed. The broker logs them at startup, like those of
+ * `cross-checks.ts`, and repeats them daily so that they show up in recent logs.
  */
 import { ignoredGuards } from './guards.ts';
 import { openDoors, type DoorSettings } from './open-doors.ts';

@@ -1,7 +1,7 @@
 /**
- * Listeners, advertised addresses and voters of one broker, derived from the configuration's texts and checked against
- * each other. Kafka's rules (`KafkaConfig.validateValues`), plus what follows from Jackdaw's controller listener, which
- * every node has: it carries gRPC between brokers.
+ * Derives a broker's listeners, advertised addresses and voters from its configuration, and checks them against each other. The
+ * rules are Kafka's (`KafkaConfig.validateValues`), plus those for Jackdaw's controller listener, which every node has because
+ * it carries inter-broker gRPC.
  */
 
 import type { ConfigView } from '@jackdaw/metadata';
@@ -23,27 +23,27 @@ import {
 
 export interface ListenerConfig {
   readonly name: string;
-  /** Host to bind; empty is every interface. */
+  /** The host to bind. Empty means all interfaces. */
   readonly host: string;
-  /** Port to bind; 0 takes a free one. */
+  /** The port to bind. 0 picks a free port. */
   readonly port: number;
-  /** What clients (or peers) are told; null when `advertised.listeners` leaves it out. Port 0 follows the bound port. */
+  /** The advertised address, or null if `advertised.listeners` omits this listener. Port 0 means the bound port. */
   readonly advertised: { readonly host: string; readonly port: number } | null;
   readonly protocol: SecurityProtocol;
 }
 
-/** What protects gRPC between brokers: mutual TLS with certificates, TLS with the secret of their common login, or nothing. */
+/** How inter-broker gRPC is secured: not at all, by TLS with a shared SASL secret, or by mutual TLS with certificates. */
 export type LinkProtection = 'none' | 'login' | 'certificates';
 
 export interface NetworkConfig {
   readonly listeners: readonly ListenerConfig[];
   readonly controllerListener: ListenerConfig;
-  /** Listener name for Kafka clients inside the cluster; null when this node has no Kafka listener. */
+  /** The listener that Kafka clients inside the cluster use. Null if this node has no Kafka listener. */
   readonly interBrokerListenerName: string | null;
-  /** None when this node has to learn from others who votes. */
+  /** Empty if this node must discover the voters from other nodes. */
   readonly voters: readonly VoterConfig[];
   readonly linkProtection: LinkProtection;
-  /** `controller.quorum.bootstrap.servers` without this node, `host:port`. */
+  /** The `host:port` entries of `controller.quorum.bootstrap.servers`, excluding this node. */
   readonly bootstrapServers: readonly string[];
 }
 
@@ -51,20 +51,20 @@ export interface NetworkInput {
   readonly view: ConfigView;
   readonly nodeId: number;
   readonly roles: { readonly broker: boolean; readonly controller: boolean };
-  /** The machine's name: advertised for a listener with an empty host. */
+  /** The machine's host name, which is advertised for a listener with an empty host. */
   readonly hostname: string;
   readonly complaints: Complaints;
 }
 
-/** How far above the first Kafka port the controller listener is when nothing says where. */
+/** The controller listener's default port is the first Kafka listener's port plus this offset. */
 const controllerPortOffset = 100;
 const voterCounts: readonly number[] = [1, 3, 5];
 
-/** The network part, or null when something in it is wrong (the complaints say what). */
+/** Builds the network configuration. Returns null if it is invalid, after recording the errors. */
 export function networkConfig(input: NetworkInput): NetworkConfig | null {
   const { complaints } = input;
   const errorsBefore = complaints.errors.length;
-  // An entry without a host stands for the machine's own name, as in Kafka.
+  // As in Kafka, an empty host means the machine's host name.
   const advertised = endpointsOf(input, 'advertised.listeners').map((endpoint) =>
     endpoint.host === '' ? { ...endpoint, host: input.hostname } : endpoint,
   );
@@ -90,7 +90,7 @@ export function networkConfig(input: NetworkInput): NetworkConfig | null {
   const bootstrapServers = bootstrap
     .filter((address) => !isOwn(address, { input, controllerListener, listeners }))
     .map((address) => addressText(address));
-  // Told of nobody else, this node is the whole quorum.
+  // With no other nodes configured, this node is the only voter.
   const isAlone = voters.length === 0 && bootstrapServers.length === 0;
   const finalVoters = isAlone ? [selfAsVoter(input.nodeId, controllerListener)] : voters;
   checkVoters(input, voters);
@@ -118,19 +118,22 @@ function valueOrComplaint<T>(input: NetworkInput, key: string, parsed: Parsed<T[
 
 interface OtherAddresses {
   readonly advertised: readonly Endpoint[];
-  /** The node joins a cluster on other machines. */
+  /** True if the node joins a cluster on other machines. */
   readonly isAmongOthers: boolean;
 }
 
-/** `listeners`; when only the advertised ones are given, those with every interface as host (Apache's image's rule). */
+/**
+ * Returns `listeners`. If only advertised listeners are set, binds their ports on all interfaces, as the Apache Kafka image
+ * does.
+ */
 function boundEndpoints(input: NetworkInput, { advertised, isAmongOthers }: OtherAddresses): Endpoint[] {
   const { view } = input;
   if (!view.isSet('listeners') && advertised.length > 0) return advertised.map((endpoint) => ({ ...endpoint, host: '' }));
   const endpoints = endpointsOf(input, 'listeners');
   if (view.isSet('listeners')) return endpoints;
-  // Of the default, only the Kafka listener: the controller's name, host and port follow from other keys.
+  // Keep only the default Kafka listener. The controller listener's name, host and port are derived from other keys.
   const ofKafka = input.roles.broker ? endpoints.filter((endpoint) => endpoint.name !== 'CONTROLLER') : [];
-  // The default is for one machine; clients of a cluster come from others.
+  // The default is for a single machine. In a multi-machine cluster, bind all interfaces.
   return isAmongOthers ? ofKafka.map((endpoint) => ({ ...endpoint, host: '' })) : ofKafka;
 }
 
@@ -147,7 +150,7 @@ function derivedController(input: NetworkInput, kafka: Endpoint | undefined, vot
   const own = voters.find(({ id }) => id === input.nodeId);
   const isKafkaHostGiven = input.view.isSet('listeners') || input.view.isSet('advertised.listeners');
   if (own !== undefined && kafka !== undefined && isKafkaHostGiven) return { name, host: kafka.host, port: own.port };
-  // Peers must reach what the voters' list promises them, also when Kafka clients are served on localhost by default.
+  // Peers must be able to reach this node at its voter address, even if the Kafka listener defaults to localhost.
   if (own !== undefined) return { name, host: isLoopbackHost(own.host) ? own.host : '', port: own.port };
   const host = kafka?.host ?? '';
   const kafkaPort = kafka?.port ?? 0;
@@ -200,7 +203,9 @@ function collide(a: Endpoint, b: Endpoint): boolean {
   return a.port === b.port && (a.host === b.host || isWildcardHost(a.host) || isWildcardHost(b.host));
 }
 
-/** By the map, or by its own name, as in Kafka's default map; any other listener is PLAINTEXT. */
+/**
+ * Looks up a listener's protocol in the map. Otherwise a name that is itself a protocol maps to it, and any other to PLAINTEXT.
+ */
 function listenerProtocols({ view, complaints }: NetworkInput): (name: string) => SecurityProtocol {
   const key = 'listener.security.protocol.map';
   const map = parseProtocolMap(view.string(key) ?? '');
@@ -216,7 +221,7 @@ function listenerProtocols({ view, complaints }: NetworkInput): (name: string) =
   };
 }
 
-/** The stronger one of the controller listener's protocol and that between brokers: gRPC carries what Kafka has on both. */
+/** Uses the stronger of the controller and inter-broker protocols, because gRPC carries the traffic of both. */
 function linkProtectionOf(
   { view }: NetworkInput,
   controller: SecurityProtocol,
@@ -271,7 +276,7 @@ interface ControllerParts {
   readonly voter: VoterConfig | undefined;
 }
 
-/** Peers are told: the advertised entry, else this node's entry among the voters, else the bound address. */
+/** Picks the controller listener's advertised address: its advertised entry, else its voter entry, else the bound address. */
 function controllerListenerOf(input: NetworkInput, { controller, advertised, voter }: ControllerParts): Place {
   if (voter !== undefined && voter.port !== controller.port) {
     input.complaints.warn(
@@ -299,7 +304,7 @@ function bootstrapOf(input: NetworkInput): Address[] {
   });
 }
 
-/** Whether this very node is meant, under one of the names that it knows itself by. */
+/** Whether the address refers to this node, under any of its known names. */
 function isOwn(
   { host, port }: Address,
   own: { input: NetworkInput; controllerListener: ListenerConfig; listeners: readonly ListenerConfig[] },

@@ -1,6 +1,6 @@
 /**
- * Settings that leave a door open while a running cluster is secured. They are needed for the time between two restarts, and
- * nothing fails when they stay: so the log says it at each start and every day, and `jackdaw cluster health` does.
+ * Detects permissive settings that are meant to be temporary while a running cluster is being secured. Nothing fails if they
+ * are left on, so they are reported at startup, daily in the log, and by `jackdaw cluster health`.
  */
 import type { ConfigView } from '@jackdaw/metadata';
 import { authorizerSettingsOf } from './access-config.ts';
@@ -8,7 +8,7 @@ import type { NetworkConfig } from './network-config.ts';
 
 export type DoorSettings = Pick<NetworkConfig, 'linkProtection' | 'controllerListener'> & { readonly view: ConfigView };
 
-/** A sentence for each, with the remedy. */
+/** Returns a warning, with the remedy, for each permissive setting that is enabled. */
 export function openDoors({ view, linkProtection, controllerListener }: DoorSettings): string[] {
   const { name, port } = controllerListener;
   const isOpenToBrokers = linkProtection !== 'none' && view.boolean('jackdaw.plaintext.brokers.allowed');

@@ -1,7 +1,7 @@
-/** Limits on connections of single addresses, as a text of the configuration gives them. */
+/** Parses per-address connection limits. */
 import { clientHost } from '@jackdaw/metadata';
 
-/** `max.connections.per.ip.overrides`, by address; null when the text cannot be read. */
+/** Parses `max.connections.per.ip.overrides` into limits by address. Returns null if the text is invalid. */
 export function perAddressLimits(text: string): ReadonlyMap<string, number> | null {
   const limits = new Map<string, number>();
   for (const part of text.split(',').map((one) => one.trim())) {

@@ -1,6 +1,7 @@
 /**
- * Quotes and comments in values of properties files and variables. Neither format has them, so Kafka makes them part of the
- * value, and `log.dirs="/data" # disk 1` a directory of that name. Nobody means that.
+ * Handles quotes and trailing comments in properties values and environment variables. Neither format supports them, so Kafka
+ * treats them as part of the value: `log.dirs="/data" # disk 1` names a directory with that whole text, which is never
+ * intended.
  */
 
 import type { ConfigKey, ConfigType } from '@jackdaw/metadata';
@@ -8,24 +9,24 @@ import type { SettingSource } from './complaints.ts';
 
 export type PlainValue = { readonly value: string; readonly error?: undefined } | { readonly error: string };
 
-/** A directory of another name than before would look as if the data were lost: here nothing is guessed. */
+/** Quotes are an error for these keys, because silently switching to another directory would look like data loss. */
 const directoryKeys: ReadonlySet<string> = new Set(['log.dir', 'log.dirs', 'metadata.log.dir']);
 
-/** One text in quotes, none of which are inside. */
+/** Matches a quoted string that contains no other quotes. */
 const quoted = /^\s*(["'])([^"']*)\1\s*$/;
 const commentStart = /\s#/;
 
 const textTypes: ReadonlySet<ConfigType> = new Set<ConfigType>(['string', 'class', 'list']);
 
-/** The value without the quotes around it or around the items of a list; an error where a comment follows it. */
+/** Strips quotes from around a value or its list items. Returns an error if the value has a trailing comment. */
 export function plainValue(key: ConfigKey, value: string, source: SettingSource): PlainValue {
-  // A password may have any character, and nobody can see what became of it. The id of a cluster stands on its disks as it is.
+  // Leave passwords alone: any character is valid, and a change would be invisible. The cluster id must match the one on disk.
   if (key.sensitive || key.name === 'cluster.id' || (key.status === 'accepted' && textTypes.has(key.type))) return { value };
   const bare = withoutQuotes(key, value);
   if (bare !== value && directoryKeys.has(key.name)) {
     return { error: `the quotes would be part of the name, and nobody would find the data; write ${key.name}=${bare}` };
   }
-  // A shell takes comments away itself.
+  // The shell has already removed any comment from a flag.
   if (bare !== value || source === 'flag' || !commentStart.test(value)) return { value: bare };
   const meant = withoutQuotes(key, value.slice(0, value.search(commentStart)).trimEnd());
   return { error: `a comment behind a value becomes part of it; give it a line of its own, and write ${key.name}=${meant}` };

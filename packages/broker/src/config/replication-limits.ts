@@ -1,6 +1,6 @@
-/** Most bytes that followers are sent at once, whatever is configured: a partition must not hold up others. */
+/** Hard limits on how much is sent to a follower at once, so that one partition cannot delay the others. */
 
-/** Of one read; more than this in `replica.fetch.max.bytes` has no effect. */
+/** The maximum size of one log read. It caps `replica.fetch.max.bytes`. */
 export const maxReadBytes = 512 * 1024;
-/** Of a push before its last read; the same for `replica.fetch.response.max.bytes`. */
+/** A push takes no further reads once it reaches this size. It caps `replica.fetch.response.max.bytes`. */
 export const maxPushBytes = 1024 * 1024;

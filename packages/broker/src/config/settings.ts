@@ -1,9 +1,9 @@
 /**
- * What flags, environment and file have set, as the loader collects it: each name judged, each value checked.
+ * Collects the settings from flags, the environment and the config file, validating each name and value.
  *
- * Files and shells were often made for something else: a Kafka of another version, a vendor's image, an application that
- * talks to Kafka. So a slip of the keyboard stops the start, for its author relies on the setting; any other name that a
- * broker does not have is passed over, and told once.
+ * Config files and environments are often shared with another Kafka version, a vendor's image or a client application. A likely
+ * typo therefore prevents startup, because its author relies on the setting, but any other unknown name is ignored with a
+ * single warning.
  */
 
 import type { ConfigProviders } from '@jackdaw/client/security';
@@ -25,21 +25,21 @@ export interface Setting {
   readonly name: string;
   readonly value: string;
   readonly origin: SettingOrigin;
-  /** The format has quotes and comments of its own (YAML): what is left of them belongs to the value. */
+  /** True if the format (YAML) has its own quotes and comments, so any that remain are part of the value. */
   readonly isVerbatim?: boolean;
-  /** It comes from a file of secrets: `${…}` in it is a part of the secret. */
+  /** True if the value was read from a secret file, so `${…}` in it is literal. */
   readonly isSecretItself?: boolean;
 }
 
-/** A comparison with every key costs time: beyond this many unknown names, none is looked at for slips. */
+/** The maximum number of unknown names to check for typos, because each is compared with every key. */
 const maxJudgedNames = 200;
-/** Names in one warning; a shell has few, a wrong file has many. */
+/** The maximum number of names listed in one warning. */
 const maxToldNames = 20;
 
-/** As shells and templates have it. */
+/** Matches a shell-style `${NAME}` placeholder, which lacks a config provider. */
 const withoutProvider = /\$\{[\w.]+\}/;
 
-/** What goes before what. */
+/** The sources in order of precedence. */
 const sources: readonly SettingSource[] = ['flag', 'env', 'file', 'default'];
 
 const misspeltKey = misspellings(brokerConfigKeys.keys());
@@ -50,7 +50,7 @@ export class Settings {
   readonly errors: string[] = [];
   readonly #providers: ConfigProviders;
   readonly #warnings: string[] = [];
-  /** Names that are passed over, as the warning has them. */
+  /** The ignored names, formatted for the warning. */
   readonly #passedOver: string[] = [];
   #unknownNames = 0;
 
@@ -66,7 +66,7 @@ export class Settings {
     return [...this.#warnings, `passed over, for a broker has no such setting: ${told.join(', ')}${rest}`];
   }
 
-  /** Takes a setting, or notes what is wrong with it. False when a broker has no setting of that name. */
+  /** Adds a setting, or records its error. Returns false if the name is not a broker config. */
   add(setting: Setting): boolean {
     const { name, origin } = setting;
     const key = brokerConfigKeys.get(name) ?? brokerConfigKeys.get(name.toLowerCase());
@@ -86,13 +86,13 @@ export class Settings {
       this.errors.push(`${shownName(name)} (from ${origin.place}): no such key; ${hint}`);
       return true;
     }
-    // Kept, for DescribeConfigs lists what was set under any name, as Kafka does.
+    // Keep the setting because, as in Kafka, DescribeConfigs also lists unknown keys.
     this.#put(setting);
     this.#passedOver.push(`${shownName(name)} (from ${origin.place}${this.#hint(name)})`);
     return false;
   }
 
-  /** A variable whose name leads to no key. `variableOf` gives the variable that sets a key. */
+  /** Handles an environment variable that maps to no key. `variableOf` returns the variable name for a key. */
   addUnknownVariable(variable: string, name: string, variableOf: (key: string) => string): void {
     const meant = this.#misspelt(name);
     if (meant === null) {
@@ -104,11 +104,11 @@ export class Settings {
   }
 
   /**
-   * `broker.id` is the older name of `node.id`: what sets one of them sets both (`KafkaConfig.populateSynonyms`), and a flag goes
-   * before a variable, that before the file, whichever of the names they have. Two that stand in one place must agree.
+   * Treats `broker.id` and `node.id` as synonyms (`KafkaConfig.populateSynonyms`). Whichever name is used, a flag overrides the
+   * environment, which overrides the file. If one source sets both, they must agree.
    */
   unifyIds(): void {
-    // −1 is no id.
+    // −1 means unset.
     const names = ['node.id', 'broker.id'].filter((name) => this.values.get(name)?.trim().startsWith('-') === false);
     const settings = names.flatMap((name) => {
       const origin = this.origins.get(name);
@@ -130,7 +130,7 @@ export class Settings {
     this.#warnings.push(sentence);
   }
 
-  /** False for what is no key of a listener: Kafka's files may have such names for plug-ins. */
+  /** Adds a listener-prefixed setting. Returns false for an unknown key, which Kafka configs may contain for plugins. */
   #addOfListener(written: Setting): boolean {
     const { name, origin } = written;
     const found = listenerKeyOf(name);
@@ -150,7 +150,10 @@ export class Settings {
     return true;
   }
 
-  /** With the values for which its references stand. Null when one leads nowhere: the reference itself would be the password. */
+  /**
+   * Resolves config provider references. Returns null if one fails, because the reference itself would otherwise become the
+   * password.
+   */
   #resolved(key: ConfigKey, setting: Setting): Setting | null {
     if (setting.isSecretItself === true || key.name === 'config.providers') return setting;
     const resolved = this.#providers.resolve(setting.value);

@@ -1,23 +1,23 @@
 /**
- * Reads a YAML configuration file, nested or dotted (`log: { retention: { ms: 1 } }` is `log.retention.ms: 1`), into
- * the same flat entries as a properties file. Every scalar is kept as the text that stands in the file, so that large
- * numbers and version-like ids survive.
+ * Parses a YAML config file into the same flat entries as a properties file. Keys may be nested or dotted: `log: { retention: {
+ * ms: 1 } }` equals `log.retention.ms: 1`. Scalars keep their source text, so that large numbers and version-like ids are not
+ * altered.
  */
 
 import { isMap, isScalar, isSeq, LineCounter, parseDocument, type Node, type Pair } from 'yaml';
 import type { ParsedFile, PropertyEntry } from '@jackdaw/client/security';
 import { tooDeepLine } from './yaml-nesting.ts';
 
-/** Deeper nesting than any key has parts is a mistake. */
+/** No key has this many parts, so deeper nesting is an error. */
 const maxDepth = 16;
 
 export function parseYamlFile(content: string): ParsedFile {
-  // A lone CR ends a line of YAML, too, which the parser does not know.
+  // YAML treats a lone CR as a line break, but the parser does not.
   const text = content.replaceAll(/\r\n?/g, '\n');
   const lineCounter = new LineCounter();
   const deepLine = tooDeepLine(text);
   if (deepLine !== null) return { ok: false, error: `line ${deepLine}: it is nested too deeply; no key has so many parts` };
-  // The library's own description of every error, and its search for equal keys, take minutes for a large enough file.
+  // The library's pretty errors and duplicate key check can take minutes on a large file.
   const options = { schema: 'failsafe', lineCounter, uniqueKeys: false, prettyErrors: false } as const;
   const document = parseDocument(text, options);
   const [error] = document.errors;
@@ -77,9 +77,9 @@ function flattenValue(value: Node | null, at: { name: string; line: number }, fl
     flattening.error ??= `line ${at.line}: ${at.name} is an alias, which configuration files may not hold`;
     return;
   }
-  // The failsafe schema leaves every scalar the text that it is.
+  // With the failsafe schema, every scalar is a string.
   const text = typeof value.value === 'string' ? value.value : '';
-  // A bare `key:`, `~` or `null` leaves the key unset, as YAML means it; '' in quotes is the empty value.
+  // As usual in YAML, a bare `key:`, `~` or `null` leaves the key unset. A quoted '' sets an empty value.
   const isPlain = value.type === 'PLAIN';
   if (isPlain && (text === '' || text === '~' || text === 'null')) return;
   flattening.entries.push({ ...at, value: text });

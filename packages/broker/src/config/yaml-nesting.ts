@@ -1,20 +1,20 @@
 /**
- * How deep a YAML text nests, told from its characters before a parser sees it: the parser recurses, and a text of a few
- * kilobytes (`- - - - …`) would exhaust the stack and with it the process. Before `yaml-file.ts` parses.
+ * Estimates a YAML text's nesting depth before `yaml-file.ts` parses it. The parser is recursive, so a few kilobytes of `- - -
+ * - …` would overflow the stack and crash the process.
  *
- * An estimate from above: brackets in quotes and comments count too. Configuration keys have at most nine parts.
+ * The estimate is an upper bound, because brackets in quotes and comments count too. Config keys have at most nine parts.
  */
 
-/** Maps in maps by indentation, `- ` after `- ` on one line, and brackets in brackets; each is far beyond any configuration. */
+/** Limits on nesting by indentation, by repeated `- ` on one line, and by brackets. Real configurations stay far below them. */
 const maxLevels = 32;
 const maxIndicators = 8;
 const maxBrackets = 64;
 
 const lineStart = /^( *)((?:[-?:][ \t]+)*)/;
 
-/** The line (from 1) that nests too deep; null when none does. */
+/** Returns the first line (1-based) that is nested too deeply, or null. */
 export function tooDeepLine(text: string): number | null {
-  /** Indentations of the lines that the current one is nested in. */
+  /** The indentation of each enclosing line. */
   const levels: number[] = [];
   let brackets = 0;
   for (const [index, line] of text.split(/\r\n|\n|\r/).entries()) {
@@ -31,7 +31,7 @@ export function tooDeepLine(text: string): number | null {
   return null;
 }
 
-/** Brackets that are open at the end of the line; more than allowed as soon as there were. */
+/** Returns the number of open brackets at the end of the line, or stops as soon as it exceeds the limit. */
 function deepest(line: string, open: number): number {
   for (let at = 0; at < line.length && open <= maxBrackets; at++) {
     const character = line[at];

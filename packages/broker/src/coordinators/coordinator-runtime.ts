@@ -1,12 +1,12 @@
 /**
- * Runs the coordinators of one internal topic on this broker: a shard for each partition that it leads.
+ * Runs the coordinator for one internal topic on this broker, with one shard per partition that the broker leads.
  *
- * A shard is born when the broker becomes leader of the partition, loads the partition's log, serves once everything in
- * it is committed, and dies with the leadership: all that waits is then told so by the shard. Its records are appended
- * like any producer's with acks=all. The log is not compacted: when it has grown, the shard's live state is written at its end,
- * and everything before is dropped once that is committed.
+ * A shard is created when the broker becomes the partition's leader. It replays the log and starts serving once the whole log
+ * is committed. When leadership is lost, the shard fails its pending requests and is discarded. Its records are appended like a
+ * producer's with acks=all. The log is not compacted: once it has grown, a snapshot of the shard's state is appended, and
+ * everything before the snapshot is deleted when it commits.
  *
- * What a shard decides is its own affair (`@jackdaw/coordinator`): consumer groups and transactions use this.
+ * The shards' logic is in `@jackdaw/coordinator`. The group and transaction coordinators use this runtime.
  */
 import { assert, buggify, during, sometimes, type Clock, type Offset, type Scheduler, type Timer } from '@jackdaw/base';
 import { maxTickIntervalMs, type CoordinatorRecord, type Now, type OpenRecords } from '@jackdaw/coordinator';
@@ -17,28 +17,28 @@ import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition } from '../replica/partition.ts';
 import { batchesOf, batchFor, replayLog, whenCommitted } from './state-log.ts';
 
-/** The state machine of one partition. Synchronous; time and its log are handed in. */
+/** The synchronous state machine of one partition. The runtime supplies the time and the log. */
 export interface CoordinatorShard {
-  /** A record of the log, in order, before `onLoaded`. */
+  /** Applies one record from the log. Called in log order, before `onLoaded`. */
   replay(key: Uint8Array, value: Uint8Array | null, transaction: TransactionOfRecord | null): void;
-  /** A marker among them. */
+  /** Applies a transaction marker from the log. */
   replayMarker?(producerId: number, isCommit: boolean): void;
   onLoaded(now: Now): void;
-  /** It leads no more: whatever waits has to be answered. */
+  /** Called when leadership is lost. The shard must complete all pending requests. */
   onResigned(): void;
   nextDeadlineMs(): number;
   tick(now: Now): void;
-  /** Before the outcome of an append is told: time has passed since. */
+  /** Updates the shard's time. Called before the result of an append is delivered. */
   passTime(now: Now): void;
-  /** The live state as records, from which `replay` makes it again. */
+  /** Returns the current state as records from which `replay` can rebuild it. */
   snapshotRecords(): readonly CoordinatorRecord[];
-  /** The part of it that belongs to open transactions, to be written behind the rest. */
+  /** Returns the records of open transactions, which are written after the rest of the snapshot. */
   openRecords?(): readonly OpenRecords[];
-  /** False while the state may hold what the log has refused. */
+  /** False while the state may include changes that the log rejected, so no snapshot may be taken. */
   readonly mayBeWrittenAnew: boolean;
 }
 
-/** Appends records of a shard as one batch, and tells when they are committed or why they are not. */
+/** Appends a shard's records as one batch. `onResult` is called when they commit or fail. */
 export type AppendRecords = (
   records: readonly CoordinatorRecord[],
   onResult: (errorCode: number) => void,
@@ -46,45 +46,45 @@ export type AppendRecords = (
 ) => void;
 
 export interface CoordinatorRuntimeOptions<Shard extends CoordinatorShard> {
-  /** The internal topic that has the state. */
+  /** The internal topic that stores the state. */
   readonly topicName: string;
   readonly createShard: (partition: number, append: AppendRecords, leaderEpoch: number) => Shard;
   readonly clock: Clock;
-  /** The wall clock that retention goes by (B19). */
+  /** The wall clock used for retention, which is protected against clock jumps (B19). */
   readonly trustedWallMs: () => number;
   readonly scheduler: Scheduler;
   readonly codecs: Codecs;
-  /** Bytes of one read while a partition is loaded. */
+  /** The size of each read while loading a partition. */
   readonly loadReadBytes: number;
-  /** Log bytes of one partition past which its live state is written again. */
+  /** The log size at which a partition's state is snapshotted. */
   readonly maxLogBytes: () => number;
-  /** A batch of a partition fails its CRC. */
+  /** Called when a batch fails its CRC check. */
   readonly onCorrupt: (partition: Partition, offset: Offset) => void;
   readonly onLoaded: (partition: number, records: number, durationMs: number) => void;
-  /** A state could not be loaded; it is tried again. */
+  /** Called when loading a partition fails. The load is retried. */
   readonly onFailure: (partition: number, error: unknown) => void;
 }
 
-/** One shard and the leadership that it lives for. */
+/** A shard and the partition leadership that it is tied to. */
 interface Led<Shard> {
   readonly shard: Shard;
   readonly hosted: Partition;
   leader: PartitionLeader;
   isLoaded: boolean;
-  /** When a load that failed is tried again; null while there is nothing to try again. */
+  /** When to retry a failed load, or null if no retry is pending. */
   loadAgainAtMs: number | null;
   isTrimming: boolean;
-  /** Size of the live state when it was last written whole. */
+  /** The size of the most recent snapshot. */
   lastSnapshotBytes: number;
 }
 
-/** What one append brings into the log. */
+/** The contents of one append. */
 interface LogEntry {
   readonly records: readonly CoordinatorRecord[];
   readonly transaction?: TransactionPart | undefined;
 }
 
-/** The whole live state, in pieces. */
+/** Yields a snapshot of the shard's state, one batch at a time. */
 function* entriesOf(shard: CoordinatorShard): Generator<LogEntry, void> {
   for (const records of batchesOf(shard.snapshotRecords())) yield { records };
   for (const { records: all, transaction } of shard.openRecords?.() ?? []) {
@@ -92,9 +92,9 @@ function* entriesOf(shard: CoordinatorShard): Generator<LogEntry, void> {
   }
 }
 
-/** The shortest time between two ticks, and by how much a deadline may be late. */
+/** The minimum interval between ticks, and so the longest that a deadline can be late. */
 const tickMs = 50;
-/** How long after a load that failed the next one begins. */
+/** The backoff before retrying a failed load. */
 const loadAgainMs = 5_000;
 const trimCheckMs = 5_000;
 const trimFactor = 4;
@@ -103,7 +103,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   readonly #options: CoordinatorRuntimeOptions<Shard>;
   readonly #shards = new Map<number, Led<Shard>>();
   #timer: Timer | null = null;
-  /** When the timer fires; infinite while none is set. */
+  /** When the timer fires, or infinity if none is set. */
   #tickAtMs = Number.POSITIVE_INFINITY;
   #allTickedMs = 0;
   #nextTrimCheckMs = 0;
@@ -112,12 +112,12 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     this.#options = options;
   }
 
-  /** The shard of a partition that this broker leads, loaded or not. */
+  /** Returns the shard of a partition that this broker leads, even if it is still loading. */
   shardAt(partition: number): Shard | undefined {
     return this.#shards.get(partition)?.shard;
   }
 
-  /** The log of a partition that this broker leads. */
+  /** Returns the partition's log, or null unless this broker leads it. */
   logAt(partition: number): PartitionLog | null {
     return this.#shards.get(partition)?.hosted.log ?? null;
   }
@@ -130,13 +130,13 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     for (const { shard, isLoaded } of this.#shards.values()) if (isLoaded) yield shard;
   }
 
-  /** In which role the partition of a shard is led; null for a shard that is over. */
+  /** Returns the leader state of the shard's partition, or null if the shard has resigned. */
   leaderOf(shard: Shard): PartitionLeader | null {
     for (const one of this.#shards.values()) if (one.shard === shard) return one.leader;
     return null;
   }
 
-  /** The time for a call to a shard. The call may set a deadline, so a tick follows. */
+  /** Returns the time to pass to a shard. It also schedules a tick, because the call may set a deadline. */
   now(): Now {
     this.#tickWithin(tickMs);
     return this.#now();
@@ -147,12 +147,12 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     return { nowMs: clock.monotonicMs(), wallMs: clock.wallMs(), trustedWallMs: trustedWallMs() };
   }
 
-  /** A partition of any topic has another role on this broker. */
+  /** Called when this broker's role changes for any partition. */
   onRole(hosted: Partition): void {
     if (hosted.topicName !== this.#options.topicName) return;
     const current = this.#shards.get(hosted.partition);
     if (current?.isLoaded === true && hosted.leader?.continues(current.leader) === true) {
-      // Only the epoch is another: the state is that of the log still, and what waits to be committed goes on waiting.
+      // Only the leader epoch changed. The state still matches the log, and pending appends keep waiting.
       sometimes('broker: coordinator goes on in the next epoch of its partition');
       current.leader = hosted.leader;
       return;
@@ -192,14 +192,14 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     });
   }
 
-  /** What could not be read, or made sense of, has cost this shard its state: another begins from the start of the log. */
+  /** Discards a shard whose load failed, and starts a new one from the beginning of the log. */
   #loadAgain(failed: Led<Shard>): void {
     this.#shards.delete(failed.hosted.partition);
     failed.shard.onResigned();
     this.#lead(failed.hosted, failed.leader);
   }
 
-  /** Reads the whole log, then waits until all of it is committed: only then may answers depend on it (A10, D2). */
+  /** Replays the log, then waits until all of it is committed. Only then may responses depend on it (A10, D2). */
   async #load(loading: Led<Shard>): Promise<void> {
     const { clock, scheduler, codecs, loadReadBytes: maxBytes, onCorrupt, onLoaded } = this.#options;
     const startedMs = clock.monotonicMs();
@@ -241,7 +241,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     });
   }
 
-  /** Appends one batch. Returns the log's new end, or the error for which nothing was appended. */
+  /** Appends one batch. Returns the new log end offset, or an error if nothing was appended. */
   #write({ hosted, leader }: Led<Shard>, { records, transaction }: LogEntry): { error: number; endOffset: Offset } {
     const batch = batchFor(records, this.#options.clock.wallMs(), transaction);
     const transactionVersion = transaction?.marker?.transactionVersion ?? 0;
@@ -251,7 +251,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     return { error: result.error, endOffset: -1 };
   }
 
-  /** A broker that leads no shard has no timer. */
+  /** Schedules a tick within `delayMs`. No timer runs while the broker has no shards. */
   #tickWithin(delayMs: number): void {
     const atMs = this.#options.clock.monotonicMs() + delayMs;
     if (this.#tickAtMs <= atMs || this.#shards.size === 0) return;
@@ -263,7 +263,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   #tick(): void {
     this.#tickAtMs = Number.POSITIVE_INFINITY;
     const now = this.#now();
-    // Shards that only have to hear that the broker is alive hear it together, which takes one wake-up.
+    // The periodic tick for shards without a due deadline is shared, so that it costs a single wake-up.
     const isForAll = now.nowMs - this.#allTickedMs >= maxTickIntervalMs - tickMs;
     if (isForAll) this.#allTickedMs = now.nowMs;
     let nextMs = this.#allTickedMs + maxTickIntervalMs;
@@ -278,7 +278,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     for (const led of this.#shards.values()) if (led.isLoaded && !led.isTrimming) this.#maybeTrim(led);
   }
 
-  /** Bounds the log: when it is several times the live state, the state is written again and the rest dropped. */
+  /** Bounds the log. When it is several times the size of the state, appends a snapshot and deletes everything before it. */
   #maybeTrim(led: Led<Shard>): void {
     const log = led.hosted.log;
     if (log === null) return;

@@ -1,8 +1,8 @@
-/** A coordinator as the broker that holds its partitions sees it. */
+/** The interface through which the broker drives a coordinator. */
 import type { Partition } from '../replica/partition.ts';
 
 export interface Coordinator {
-  /** A partition of any topic has another role on this broker. */
+  /** Called when this broker's role changes for any partition. */
   onRole(partition: Partition): void;
   close(): void;
 }

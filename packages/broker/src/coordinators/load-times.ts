@@ -1,6 +1,6 @@
 /**
- * How long coordinators took to load their partitions lately, for the metrics: the longest and the mean time over a minute.
- * It is counted in two halves, so that nothing is kept of a single load.
+ * Tracks the maximum and mean coordinator partition load time over the last minute, for metrics. It aggregates into two
+ * 30-second windows instead of storing individual samples.
  */
 const halfMs = 30_000;
 
@@ -26,7 +26,7 @@ export class LoadTimes {
     last.longestMs = Math.max(last.longestMs, durationMs);
   }
 
-  /** Null when nothing was loaded. */
+  /** Returns null if no partition was loaded in the last minute. */
   stats(nowMs: number): { readonly longestMs: number; readonly meanMs: number } | null {
     this.#forget(nowMs);
     if (this.#halves.length === 0) return null;

@@ -1,13 +1,13 @@
 /**
  * Bounds the memory of all groups, members, committed offsets and transactional ids that a broker coordinates.
  *
- * Only client requests that would add to the state are rejected: existing members and offsets keep working, and state that is
- * loaded from a log is counted but never refused. Stored state cannot be taken back from a user, so fairness comes from a
- * reserve. Once the limit is reached, a user may still grow as long as that user holds less than what is left of the reserve.
+ * Only client requests that would grow the state are rejected. Existing members and offsets keep working, and state loaded from
+ * a log is counted but never rejected. Stored state cannot be reclaimed from a user, so fairness relies on a reserve: once the
+ * limit is reached, a user may still grow while holding less than what remains of the reserve.
  */
 import type { Clock } from '@jackdaw/base';
 
-/** The state of one coordinator, in estimated bytes. */
+/** Reports the estimated size in bytes of a coordinator's state. */
 export interface MeasuredState {
   sizes(): Iterable<readonly [id: string, bytes: number]>;
   sizeOf(id: string): number;
@@ -30,16 +30,16 @@ export interface Growth {
 }
 
 interface Entry {
-  /** The user who last added to it; empty for state that was loaded. */
+  /** The user who last grew this entry, or '' for state that was loaded from the log. */
   owner: string;
   bytes: number;
 }
 
-/** The reserve, as a part of `maxBytes`. */
+/** The size of the reserve, as a fraction of `maxBytes`. */
 const reserveShare = 0.5;
-/** A request's growth is an estimate, and leaves out assignments. Changed entries are measured this often. */
+/** How often changed entries are remeasured. A request's growth is only an estimate, and excludes assignments. */
 const measureChangedMs = 50;
-/** All entries are measured this often while requests add state, which finds what has expired, moved away or been loaded. */
+/** How often all entries are remeasured while state is growing. This picks up entries that expired, moved or were loaded. */
 const measureAllMs = 2_000;
 
 export class StateBudget {

@@ -1,5 +1,5 @@
 /**
- * The log of a coordinator's partition as its state: read from the start, written in pieces, and when it counts.
+ * Helpers for a coordinator partition's log: replaying it, encoding records as batches, and waiting for it to commit.
  */
 import type { Offset } from '@jackdaw/base';
 import type { CoordinatorRecord, TransactionOfRecord, TransactionPart } from '@jackdaw/coordinator';
@@ -21,29 +21,29 @@ import {
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition, PartitionListener } from '../replica/partition.ts';
 
-/** Largest uncompressed batch that is loaded: our own batches are not compressed, Kafka's may be. */
+/** The maximum decompressed batch size during a load. Jackdaw's coordinator batches are uncompressed, but Kafka's may not be. */
 const maxInflatedBytes = 256 * 1024 * 1024;
-/** Most records, and bytes but for the last record, of one batch of a rewritten state. */
+/** Limits on the records and bytes in one snapshot batch. The last record may exceed the byte limit. */
 const snapshotBatchRecords = 1_000;
 const snapshotBatchBytes = 512 * 1024;
 
 export interface ReplayOptions {
   readonly endOffset: Offset;
-  /** Of one read. */
+  /** The maximum size of one read. */
   readonly maxBytes: number;
   readonly codecs: Codecs;
-  /** `transaction`: of which the record is a part, or null. */
+  /** Applies one record. `transaction` is null unless the record is transactional. */
   readonly replay: (key: Uint8Array, value: Uint8Array | null, transaction: TransactionOfRecord | null) => void;
-  /** A marker: the producer's transaction ends here. */
+  /** Applies a marker, which ends the producer's transaction. */
   readonly replayMarker: (producerId: number, isCommit: boolean) => void;
-  /** Asked after each wait: false ends the reading. */
+  /** Checked after each await. Returning false cancels the replay. */
   readonly isWanted: () => boolean;
   readonly onCorrupt: (offset: Offset) => void;
-  /** Lets others have a turn between two reads. */
+  /** Yields to the event loop between reads. */
   readonly pause: () => Promise<void>;
 }
 
-/** Replays the records before `endOffset`; their number, or null when they are not wanted any more. Rejects on damage. */
+/** Replays the records before `endOffset`. Returns their count, or null if cancelled. Rejects if a batch is corrupt. */
 export async function replayLog(log: PartitionLog, options: ReplayOptions): Promise<number | null> {
   const { endOffset, maxBytes, isWanted } = options;
   let records = 0;
@@ -92,7 +92,7 @@ function replayMarker(batch: Uint8Array, options: ReplayOptions): void {
   if (marker !== null) options.replayMarker(marker.producerId, marker.isCommit);
 }
 
-/** The bytes of one append: records that stand for themselves, or belong to a transaction, or the marker of one. */
+/** Encodes one append: plain records, transactional records or a transaction marker. */
 export function batchFor(records: readonly CoordinatorRecord[], timestamp: number, transaction?: TransactionPart): Uint8Array {
   if (transaction?.marker !== undefined) {
     const { producerId, producerEpoch, marker } = transaction;
@@ -102,7 +102,7 @@ export function batchFor(records: readonly CoordinatorRecord[], timestamp: numbe
   return encodeBatch({ records: drafts, ...(transaction !== undefined && { ...transaction, isTransactional: true }) });
 }
 
-/** Pieces of a state in the order of its records: one with many large groups does not fit a batch. */
+/** Splits a snapshot into batches, preserving order. A state with many large groups does not fit in one. */
 export function* batchesOf(records: readonly CoordinatorRecord[]): Generator<CoordinatorRecord[], void> {
   let batch: CoordinatorRecord[] = [];
   let sizeBytes = 0;
@@ -117,7 +117,7 @@ export function* batchesOf(records: readonly CoordinatorRecord[]): Generator<Coo
   if (batch.length > 0) yield batch;
 }
 
-/** Resolves when everything before the leader's epoch is committed, or when it no longer leads. */
+/** Resolves when all records from earlier leader epochs are committed, or when leadership is lost. */
 export function whenCommitted(hosted: Partition, leader: PartitionLeader): Promise<void> {
   return new Promise((resolve) => {
     const isOver = (): boolean => leader.isHighWatermarkReady || hosted.leader !== leader;

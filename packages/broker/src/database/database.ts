@@ -1,6 +1,6 @@
 /**
- * The quorum's key-value store as RaftStore uses it: LevelDB in production (level-database.ts), memory that can lose
- * power in the simulator. A batch is atomic; with `isSynced` it is durable when the promise resolves.
+ * The key-value store behind RaftStore. It is LevelDB in production (level-database.ts), and an in-memory store with simulated
+ * power failures in the simulator. A batch is atomic, and with `isSynced` it is durable when the promise resolves.
  */
 import type { Buffer } from 'node:buffer';
 
@@ -10,9 +10,9 @@ export type DatabaseOperation =
 
 export interface Database {
   get(key: string): Promise<Buffer | undefined>;
-  /** All pairs with `from` ≤ key < `to`, by key. */
+  /** Returns all entries with `from` ≤ key < `to`, in key order. */
   entries(from: string, to: string): Promise<[key: string, value: Buffer][]>;
-  /** Applies all or none. Rejects when the disk fails; the caller must stop then (B9). */
+  /** Applies the operations atomically. Rejects if the disk fails, and the caller must then stop (B9). */
   write(operations: readonly DatabaseOperation[], isSynced: boolean): Promise<void>;
   close(): Promise<void>;
 }

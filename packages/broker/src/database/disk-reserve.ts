@@ -1,8 +1,7 @@
 /**
- * Space on a disk that is taken while there is some, to be given back when there is none: a file that nobody reads.
+ * Reserves disk space with a placeholder file, which is deleted when the disk fills up.
  *
- * LevelDB needs a few MiB to start its log again, and then the space of what is written while the disk is full, which is
- * little: changes of metadata.
+ * LevelDB needs a few MiB to start a new log, plus room for the few metadata changes that are written while the disk is full.
  */
 import { randomBytes } from 'node:crypto';
 import { open, statfs } from 'node:fs/promises';
@@ -11,17 +10,17 @@ import { diskSpaceOf, removeFile } from '@jackdaw/log';
 
 const reserveFile = 'reserved-space';
 const maxReserveBytes = 8 << 20;
-/** On small disks less is taken. */
+/** Limits the reserve on small disks. */
 const maxShareOfDisk = 0.02;
 const chunkBytes = 1 << 20;
-/** Between two tries to take the space again: a disk that is full may be so again soon after somebody has made room. */
+/** How often to retry reserving the space. It is short because a disk that was freed up may soon be full again. */
 const retryMs = 250;
 
 export class DiskReserve {
   readonly #path: string;
   readonly #directory: string;
   #isThere = false;
-  /** While the space is not there. */
+  /** The retry timer, which runs while the space is not reserved. */
   #retries: NodeJS.Timeout | null = null;
   #restoring: Promise<void> | null = null;
 
@@ -30,19 +29,19 @@ export class DiskReserve {
     this.#path = join(directory, reserveFile);
   }
 
-  /** Whether there is space to give back; waits until what is just being taken is there. */
+  /** Whether the space is reserved. Waits for a reservation in progress to finish. */
   async isThere(): Promise<boolean> {
     await this.#restoring;
     return this.#isThere;
   }
 
-  /** Takes the space; when the disk has not got it and as much again, it is tried again until there is some. */
+  /** Reserves the space. If less than twice that much is free, it keeps retrying in the background. */
   async start(): Promise<void> {
     await this.#restore();
     if (!this.#isThere) this.#retries = setInterval(() => void this.#restore(), retryMs).unref();
   }
 
-  /** Gives the space back, and takes it again as soon as there is some. */
+  /** Frees the reserved space, and reserves it again as soon as possible. */
   async release(): Promise<void> {
     await this.stop();
     this.#isThere = false;
@@ -50,7 +49,7 @@ export class DiskReserve {
     this.#retries = setInterval(() => void this.#restore(), retryMs).unref();
   }
 
-  /** Nothing is tried any more; resolves when nothing is under way. */
+  /** Stops retrying, and resolves when no attempt is in progress. */
   async stop(): Promise<void> {
     this.#endRetries();
     await this.#restoring;
@@ -80,13 +79,13 @@ export class DiskReserve {
         await file.close();
       }
     } catch {
-      // Without a reserve a full disk ends the node; a disk that fails will say so where it matters.
+      // Without a reserve, a full disk stops the node. A failing disk is reported by the real writes.
       this.#isThere = false;
     }
   }
 }
 
-/** With bytes that no file system makes small. */
+/** Appends random bytes, so that the file system cannot compress the file. */
 async function extend(file: Awaited<ReturnType<typeof open>>, bytes: number): Promise<void> {
   const chunk = randomBytes(Math.max(0, Math.min(bytes, chunkBytes)));
   for (let left = bytes; left > 0;) left -= (await file.write(chunk, 0, Math.min(left, chunk.length))).bytesWritten;

@@ -1,8 +1,8 @@
 /**
- * `Database` over LevelDB, the real disk of the quorum.
+ * Implements `Database` with LevelDB, the quorum's production storage.
  *
- * A disk that is full to the last byte must not end a node (B10): a file of a few MiB beside the database holds space for
- * what the quorum has to write meanwhile. It is removed when a write finds no space, and made again once there is some.
+ * A completely full disk must not stop a node (B10). A file of a few MiB next to the database reserves space for the quorum's
+ * writes. It is deleted when a write runs out of space, and recreated once space is available.
  */
 import type { Buffer } from 'node:buffer';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,12 +19,12 @@ import { SyncMarkWriter } from './sync-mark.ts';
 const lockWaitMs = 3_000;
 const lockRetryMs = 50;
 
-/** Opens or creates the database in a directory that exists. Rejects with StorageError when it is locked or damaged. */
+/** Opens or creates the database in an existing directory. Rejects with StorageError if it is locked or corrupt. */
 export async function openLevelDatabase(directory: string, onDamagedFile?: (damage: DamagedFile) => void): Promise<Database> {
   makeDirectoryPrivate(directory);
   const manifest = checkLevelLogs(directory, onDamagedFile);
   if (manifest !== null) expectSoundTables(directory, manifest.tables);
-  // Not compressed: the metadata of a cluster is small, and its tables can be checked without an unpacker.
+  // Metadata is small, and uncompressed tables can be verified without a decompressor.
   const db = new Level<string, Buffer>(directory, { valueEncoding: 'buffer', compression: false });
   await openUnlocked(db, directory);
   const reserve = new DiskReserve(directory);
@@ -35,7 +35,7 @@ export async function openLevelDatabase(directory: string, onDamagedFile?: (dama
     } catch (error) {
       if (!isFull(error) || !(await reserve.isThere())) throw failed(directory, error);
       await reopenWithSpace(db, directory, reserve);
-      // Whether the first try has left anything or not: the same again has the same effect.
+      // The batch is idempotent, so it is safe to repeat whether or not the first attempt was applied.
       await db.batch([...operations], { sync: isSynced }).catch((again: unknown) => Promise.reject(failed(directory, again)));
     }
   };
@@ -47,7 +47,7 @@ export async function openLevelDatabase(directory: string, onDamagedFile?: (dama
       const found = db.iterator({ gte: from, lt: to }).all();
       return found.catch((error: unknown) => Promise.reject(failed(directory, error)));
     },
-    // One after the other, so that none comes while the database is opened again.
+    // Serialize writes, so that none runs while the database is being reopened.
     write: (operations, isSynced) => {
       const written = last.then(() => write(operations, isSynced));
       last = written.then(() => (isSynced && operations.length > 0 ? mark.advance() : undefined)).catch(() => undefined);
@@ -63,8 +63,8 @@ export async function openLevelDatabase(directory: string, onDamagedFile?: (dama
 }
 
 /**
- * LevelDB goes on behind a record that it could write only in part, and its next start would stop reading there. So
- * its log is started again: closing and opening keeps the whole records of the old one.
+ * Frees the reserve and reopens the database to start a new log. LevelDB would otherwise append after the partially written
+ * record, and its next recovery would stop reading there. Reopening keeps the old log's complete records.
  */
 async function reopenWithSpace(db: Level<string, Buffer>, directory: string, reserve: DiskReserve): Promise<void> {
   await db.close();
@@ -73,8 +73,8 @@ async function reopenWithSpace(db: Level<string, Buffer>, directory: string, res
 }
 
 /**
- * Opens the database. A killed process holds its lock until its last thread has ended, which a sync on a slow disk can
- * put off for a moment after the process itself is gone; so a lock is waited for a little.
+ * Opens the database, waiting briefly for its lock. A killed process holds the lock until its last thread exits, which an fsync
+ * on a slow disk can delay.
  */
 async function openUnlocked(db: Level<string, Buffer>, directory: string): Promise<void> {
   const deadline = systemClock.monotonicMs() + lockWaitMs;
@@ -97,12 +97,12 @@ function isLocked(error: unknown): boolean {
   return cause instanceof Error && 'code' in cause && cause.code === 'LEVEL_LOCKED';
 }
 
-/** LevelDB tells what the system said only in words. */
+/** LevelDB exposes the system error only as message text. */
 function isFull(error: unknown): boolean {
   return /no space left|quota exceeded/i.test(reasonOf(error));
 }
 
-/** A file that is missing or not what its checksum says is damage; what else fails is the disk. */
+/** Classifies an error. A missing file or a checksum mismatch is corruption, and anything else is an I/O error. */
 function kindOf(error: unknown): 'noSpace' | 'corrupt' | 'io' {
   if (isFull(error)) return 'noSpace';
   return /corrupt|checksum|no such file|does not exist|missing files/i.test(reasonOf(error)) ? 'corrupt' : 'io';

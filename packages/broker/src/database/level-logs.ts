@@ -1,13 +1,13 @@
 /**
- * Checks LevelDB's write-ahead log and its manifest before LevelDB opens them.
+ * Verifies LevelDB's write-ahead log and manifest before LevelDB opens them.
  *
- * LevelDB skips a damaged log record together with the rest of its block, and then deletes the log. The node would forget votes
- * and committed metadata without a word (E2). So one flipped bit is corrected here, and worse damage stops the node while the
- * files are still intact. A wrong correction is unlikely, and every value has a second checksum (`sealed-database.ts`).
- * A torn write is accepted only beyond the length that is known to have been synced (`sync-mark.ts`).
+ * LevelDB skips a corrupt log record and the rest of its block, and then deletes the log. The node would silently lose votes
+ * and committed metadata (E2). A single flipped bit is therefore corrected here, and worse corruption stops the node while the
+ * files are still untouched. A wrong correction is unlikely, and every value has a second checksum (`sealed-database.ts`). A
+ * torn write is accepted only beyond the length that is known to have been synced (`sync-mark.ts`).
  *
- * Format (LevelDB's log_format): blocks of 32 KiB that hold records. A record is a masked CRC-32C (4 bytes), a length (2), a type
- * (1) and the data; the CRC covers type and data.
+ * Format (LevelDB's log_format): 32 KiB blocks of records. A record is a masked CRC-32C (4 bytes), a length (2), a type (1) and
+ * the data. The CRC covers the type and the data.
  */
 import { closeSync, fdatasyncSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -134,7 +134,7 @@ function isValid(log: Buffer, start: number, end = endOfRecord(log, start)): boo
   return end <= log.length && crc32c(log, start + typePosition, end) === unmaskCrc(log.readUInt32LE(start));
 }
 
-/** The one bit, counted from the start of the record, whose flip explains the wrong CRC. */
+/** Finds the single flipped bit that explains the CRC mismatch. Returns its position within the record, or null. */
 function flippedBit(log: Buffer, start: number): number | null {
   const lengths = singleBitVariants(log.readUInt16LE(start + lengthPosition), 16);
   const inLength = lengths.findIndex((length) => isValid(log, start, start + headerBytes + length));

@@ -1,13 +1,13 @@
 /**
- * The tables of a LevelDB database, looked at before it is read: every block has the checksum that was written with it.
+ * Verifies the checksum of every block in a LevelDB database's tables before it is opened.
  *
- * LevelDB writes these sums and, with the options that `level` gives, does not look at them when it reads: a bit that flips in
- * a block's directory hides keys, or shows the older value of one, which for the quorum is a vote that is forgotten (E2, B3).
- * All of a table is covered: its data, its index, its index of other blocks, and by way of them its end, which points to both.
+ * LevelDB writes these checksums but, with the options that `level` exposes, does not verify them on reads. A flipped bit in a
+ * block's index can hide keys or expose an old value, which for the quorum means a forgotten vote (E2, B3). The check covers
+ * the data blocks, the index and the metaindex, and indirectly the footer, which points to both.
  *
- * Format (LevelDB's table_format): blocks, each followed by a byte for its compression and a masked CRC-32C over both; then the
- * footer of 48 bytes: the places of the index of other blocks and of the index, padding, and a magic number. An index lists
- * the places of blocks: entries of shared length, own length, value length (varints), the rest of the key, and the place.
+ * Format (LevelDB's table_format): blocks, each followed by a compression byte and a masked CRC-32C over both. The 48-byte
+ * footer holds the block handles of the metaindex and the index, padding and a magic number. An index entry is the shared key
+ * length, unshared key length and value length (varints), the key suffix, and a block handle.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ import { varintAt } from './varint.ts';
 
 const footerBytes = 48;
 const magic = 0xdb4775248b80fb57n;
-/** Compression and checksum behind each block. */
+/** The compression byte and the checksum that follow each block. */
 const trailerBytes = 5;
 
 interface Place {
@@ -52,7 +52,7 @@ function contentOf(directory: string, file: string): Uint8Array | undefined {
   }
 }
 
-/** What is wrong with a table, or undefined. */
+/** Returns a description of the table's corruption, or undefined if it is intact. */
 function problemOf(table: Uint8Array): string | undefined {
   const view = new DataView(table.buffer, table.byteOffset, table.byteLength);
   const end = table.length - footerBytes;
@@ -76,7 +76,7 @@ function hasSoundBlock(view: DataView, { offset, size }: Place): boolean {
   return unmaskCrc(view.getUint32(end + 1, true)) === crc32c(bytes, offset, end + 1);
 }
 
-/** Of an index that is not compressed; undefined when it cannot be read. */
+/** Returns the block handles in an uncompressed index block, or undefined if it cannot be parsed. */
 function placesIn(table: Uint8Array, { offset, size }: Place): Place[] | undefined {
   if (size < 4 || table[offset + size] !== 0) return undefined;
   const restarts = new DataView(table.buffer, table.byteOffset + offset + size - 4).getUint32(0, true);

@@ -1,12 +1,15 @@
 /**
- * Restricts a directory to the broker's own user. The metadata log holds SCRAM credentials, dynamic key passwords and the
- * logins of mirrors. LevelDB creates its files with the process's umask, so the directory has to protect them.
+ * Restricts a directory to the broker's own user. The metadata log holds SCRAM credentials, dynamic key passwords and mirror
+ * credentials. LevelDB creates its files with the process's umask, so the directory has to protect them.
  */
 import { chmodSync, statSync } from 'node:fs';
 
 const groupAndOthers = 0o077;
 
-/** Also for a directory that an earlier release has created. Warns if that fails, as it does on volumes of another owner. */
+/**
+ * Removes group and other permissions, even from an existing directory. Warns if that fails, as on a volume owned by another
+ * user.
+ */
 export function makeDirectoryPrivate(directory: string): void {
   if (process.platform === 'win32') return;
   try {

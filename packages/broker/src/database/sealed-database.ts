@@ -1,12 +1,13 @@
 /**
- * A database whose values carry their own checksum: what the quorum reads is what it wrote, or it is refused as damage (E2, B3).
+ * Wraps a database so that every value carries a checksum. A read returns exactly what was written, or fails as corrupt (E2,
+ * B3).
  *
- * LevelDB sums up the blocks of its tables, but looks at the sums neither when it reads nor when it merges them, and `level` has
- * no option for it. One flipped bit would otherwise be another topic, another replica or another vote on this node alone.
- * level-tables.ts looks at the tables at a start; what was merged with a flipped bit before that is found here. The key is
- * under the sum as well, so that no value passes for that of another key.
+ * LevelDB checksums its table blocks but verifies them neither on reads nor during compaction, and `level` has no option for
+ * that. A flipped bit could otherwise change a topic, a replica or a vote on this node alone. level-tables.ts verifies the
+ * tables at startup; this layer catches corruption that an earlier compaction rewrote. The checksum also covers the key, so
+ * that a value cannot be mistaken for another key's.
  *
- * A stored value is the sum (CRC-32C of the key's bytes and the value, 4 bytes, big-endian), then the value.
+ * A stored value is a 4-byte big-endian CRC-32C of the key and the value, followed by the value.
  */
 import { Buffer } from 'node:buffer';
 import { StorageError } from '@jackdaw/log';
@@ -15,7 +16,7 @@ import type { Database } from './database.ts';
 
 export const sealBytes = 4;
 
-/** The same database for whoever does not know of sums. Its reads reject with StorageError `corrupt` where a sum is wrong. */
+/** Adds and verifies checksums transparently. Reads reject with a `corrupt` StorageError on a mismatch. */
 export function sealedDatabase(db: Database): Database {
   return {
     get: async (key) => {
@@ -34,7 +35,7 @@ export function sealedDatabase(db: Database): Database {
   };
 }
 
-/** As it is stored; a copy. */
+/** Returns a copy of the value with its checksum prepended. */
 export function sealed(key: string, value: Uint8Array): Buffer {
   const stored = Buffer.allocUnsafe(sealBytes + value.length);
   stored.writeUInt32BE(sumOf(key, value));

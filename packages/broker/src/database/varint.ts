@@ -1,6 +1,6 @@
 /** LevelDB's unsigned varints. */
 
-/** Returns undefined if the varint is cut off or too large for a file position. */
+/** Returns undefined if the varint is truncated or too large for a file position. */
 export function varintAt(bytes: Uint8Array, start: number): { value: number; next: number } | undefined {
   let value = 0;
   for (let at = start, factor = 1; at < bytes.length && factor < 2 ** 49; at++, factor *= 128) {

@@ -1,7 +1,8 @@
 /**
- * Who sees the records that wait for their topic's delay: a mirror, which says so in its request and may act as a broker.
+ * Authorizes reading records whose delivery delay has not elapsed. Mirrors request them, which requires CLUSTER_ACTION.
  *
- * Who asks for them without that right gets nothing of a delayed topic: a copy without them would look complete.
+ * A client that requests them without that permission gets an error for a delayed topic, because a copy without them would look
+ * complete.
  */
 import { clusterResourceName, ErrorCode } from '@jackdaw/protocol';
 import type { Partition } from '../replica/partition.ts';
@@ -9,7 +10,7 @@ import { to, type AccessGuard } from '../security/access-guard.ts';
 
 export const seeDelayed = to('CLUSTER_ACTION', 'CLUSTER');
 
-/** Null for a request that does not ask for them. */
+/** The access guard of a client that requests delayed records, or null if it does not. */
 export type DelayedReader = Pick<AccessGuard, 'allows'> | null;
 
 export function refusalOfDelayed(reader: DelayedReader, hosted: Partition): number {

@@ -1,16 +1,16 @@
 /**
- * Incremental fetch sessions (KIP-227): the broker remembers which partitions a consumer fetches, so that requests and
- * responses carry only what has changed.
+ * Incremental fetch sessions (KIP-227). The broker remembers a consumer's partitions, so that requests and responses carry only
+ * changes.
  *
- * The number of sessions is bounded (`max.incremental.fetch.session.cache.slots`), and so are the partitions of all of them
- * together; when there is no room, the session that was idle for longest gives way if it is idle long enough, or one of a
- * user who has more than a fair share. Otherwise the new consumer goes without a session, which always works.
- * Partitions that had data go to the end of the order, so that none starves the others.
+ * Both the number of sessions (`max.incremental.fetch.session.cache.slots`) and their total partition count are bounded. When
+ * the cache is full, it evicts the least recently used session if that has been idle long enough, or a session of a user above
+ * their fair share. Otherwise the new consumer fetches without a session, which always works. Partitions that returned data
+ * move to the end of the order, so that none starves the others.
  */
 import { FairBudget, type Clock, type Lease, type Randomness } from '@jackdaw/base';
 import { ErrorCode, longNameBytes, type FetchRequest } from '@jackdaw/protocol';
 
-/** One partition of a session, with what the consumer was told last. */
+/** One partition of a session, including the offsets that were last sent to the consumer. */
 export interface FetchPartition {
   readonly topic: string;
   readonly topicId: string;
@@ -19,7 +19,7 @@ export interface FetchPartition {
   fetchOffset: number;
   lastFetchedEpoch: number;
   maxBytes: number;
-  /** −1 before the first answer. */
+  /** −1 until the first response is sent. */
   sentHighWatermark: number;
   sentLogStartOffset: number;
 }
@@ -33,16 +33,16 @@ interface Session {
   partitions: Map<string, FetchPartition>;
   lastUsedMs: number;
   readonly slot: Lease;
-  /** The {@link weightOf} its partitions. */
+  /** Tracks the total weight of the session's partitions (see {@link weightOf}). */
   readonly size: Lease;
 }
 
 export interface FetchPlan {
-  /** 0 when there is no session: the answer lists every partition. */
+  /** 0 if there is no session, in which case the response lists every partition. */
   readonly sessionId: number;
   readonly isIncremental: boolean;
   readonly partitions: readonly FetchPartition[];
-  /** Call with the keys of partitions that had data. */
+  /** Moves the partitions that returned data to the end of the session's order. */
   readonly moveToEnd: (keys: readonly string[]) => void;
 }
 
@@ -55,7 +55,7 @@ const maxEpoch = 0x7fff_ffff;
 /** A session idle for so long may be evicted for a new one; Kafka's `min.incremental.fetch.session.eviction.ms`. */
 const evictionMs = 120_000;
 
-/** Partitions of all sessions together; each takes some 200 bytes. */
+/** The limit on partitions across all sessions. Each takes about 200 bytes. */
 export const maxSessionPartitions = 250_000;
 
 export class FetchSessions {
@@ -63,7 +63,7 @@ export class FetchSessions {
   readonly #random: Randomness;
   readonly #slots: FairBudget;
   readonly #partitions = new FairBudget(maxSessionPartitions);
-  /** In the order of last use, the longest idle first. */
+  /** Ordered from least to most recently used. */
   readonly #sessions = new Map<number, Session>();
 
   constructor({ clock, random, maxSessions }: { clock: Clock; random: Randomness; maxSessions: () => number }) {
@@ -85,7 +85,9 @@ export class FetchSessions {
     return this.#sessions.get(sessionId)?.partitions.size ?? 0;
   }
 
-  /** `owner` is the requesting user. A new session uses its fair share, and does not exist for other users. */
+  /**
+   * Resolves a request against its session. A session counts toward the fair share of `owner`, and is invisible to other users.
+   */
   plan(request: FetchRequest, usesTopicIds: boolean, owner: string): FetchPlanResult {
     const { sessionId, sessionEpoch } = request;
     const found = this.#sessions.get(sessionId);
@@ -102,7 +104,7 @@ export class FetchSessions {
     if (growth < 0) session.size.shrink(-growth);
     const isTooLarge = growth > 0 && !session.size.tryGrow(growth);
     if (session.partitions.size === 0 || isTooLarge) this.#remove(session);
-    // The client asks in full again, and goes on without a session.
+    // The client falls back to a full fetch and continues without a session.
     if (isTooLarge) return { error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND };
     return {
       sessionId: session.partitions.size === 0 ? noSession : session.id,
@@ -192,7 +194,7 @@ function weightOf({ topic }: { readonly topic: string }): number {
   return 1 + Math.floor(topic.length / longNameBytes);
 }
 
-/** Returns the change of the session's weight. */
+/** Applies the request's added, updated and forgotten partitions. Returns the change in the session's weight. */
 function updatePartitions(session: Session, request: FetchRequest): number {
   let growth = 0;
   for (const topic of request.topics) {

@@ -1,9 +1,9 @@
 /**
- * Reading from a replica nearby (KIP-392): a leader sends consumers to the replica in their rack, and followers serve them.
+ * Follower fetching (KIP-392): the leader redirects consumers to a replica in their rack, and that follower serves them.
  *
- * Kafka's followers serve whoever asks. Here one does so that is in sync and in touch with the controller; anybody else would
- * wait there for records that the others have long had. And a client that does not say under which epoch it asks may have come
- * here because this broker led before: it is served where consumers are sent to followers, and else told who leads.
+ * Kafka's followers serve any consumer. Here a follower does so only while it is in sync and in contact with the controller, so
+ * that consumers do not wait on a stale replica. A client that sends no leader epoch may have come only because this broker
+ * used to be the leader. It is served if rack-aware selection is enabled, and otherwise redirected to the leader.
  */
 import { sometimes, type NodeId } from '@jackdaw/base';
 import type { TopicImage } from '@jackdaw/metadata';
@@ -14,24 +14,24 @@ import type { ReadingBroker } from './reading-broker.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { FetchPartition } from './fetch-sessions.ts';
 
-/** Values of `replica.selector.class` that choose by rack, Kafka's class among them. */
+/** The values of `replica.selector.class` that enable rack-aware selection, including Kafka's class name. */
 const rackAwareSelectors: ReadonlySet<string | null> = new Set([
   'rack-aware',
   'org.apache.kafka.common.replica.RackAwareReplicaSelector',
 ]);
 
-/** A partition that may be read here, and the role in which it is: what is read under one is not served under another (A20). */
+/** A partition that can be read here, with its current role. Data read under one role is never served under another (A20). */
 export interface ReadablePartition {
   readonly hosted: Partition;
   readonly log: PartitionLog;
   readonly role: PartitionLeader | PartitionFollower;
 }
 
-/** A consumer that knows what a preferred replica is. */
+/** The location of a consumer that supports preferred read replicas. */
 export interface ConsumerPlace {
-  /** `client.rack`; empty when it has none. */
+  /** The consumer's `client.rack`, or '' if it has none. */
   readonly rack: string;
-  /** By which it reaches the brokers. */
+  /** The listener through which the consumer reaches the brokers. */
   readonly listenerName: string;
 }
 
@@ -39,7 +39,7 @@ export function choosesByRack({ config }: Pick<ReadingBroker, 'config'>): boolea
   return rackAwareSelectors.has(config.view.string('replica.selector.class'));
 }
 
-/** The replica that the consumer should read from rather than from this leader; null: it stays. */
+/** Returns the consumer's preferred read replica, or null if it should keep reading from this leader. */
 export function nearestReplica(
   broker: ReadingBroker,
   { leader }: LedPartition,
@@ -61,7 +61,7 @@ export function nearestReplica(
   return nearest;
 }
 
-/** The partition as this broker follows it, when consumers may read it here; else null. Its epoch has been checked. */
+/** Returns the local follower replica if consumers may read from it, or null. The caller has already checked the leader epoch. */
 export function followedPartition(
   broker: ReadingBroker,
   topic: TopicImage,

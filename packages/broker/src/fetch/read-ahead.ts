@@ -1,20 +1,20 @@
 /**
- * Reads on in a log while its consumer is busy with what it got, so that the next fetch is answered at once.
+ * Prefetches the next log read while a consumer processes its last response, so that the next fetch completes immediately.
  *
- * A consumer that reads a log from its beginning asks for the same amount again and again, and waits each time for a read from
- * the file and for the check of its CRCs. What was read ahead is as good as a read made now, unless the log was cut since, or
- * the consumer may not see all of it; then it is dropped.
+ * A consumer that is catching up requests the same amount repeatedly, and would wait each time for disk I/O and CRC checks.
+ * Prefetched data is as good as a fresh read, unless the log has since been truncated or the consumer may not see all of it. In
+ * those cases it is dropped.
  */
 import { buggify, sometimes, type Timer, type Timers } from '@jackdaw/base';
 import type { PartitionLog, ReadOptions, ReadResult } from '@jackdaw/log';
 
-/** Most reads that wait for their consumers. With more consumers than that, some wait for the file as before. */
+/** The maximum number of outstanding prefetches. Further consumers read from disk on demand. */
 const maxReads = 8;
-/** Consumers that ask for more at a time wait as well: this bounds the memory. */
+/** Larger fetches are not prefetched, which bounds the memory. */
 const maxBytes = 1 << 20;
-/** A shorter read has come to the end of a segment, or of what may be read: a new one may bring more. */
+/** A shorter read probably hit the end of a segment or of the readable range, so a fresh read may return more. */
 const leastBytes = maxBytes / 4;
-/** Who has not come back until then has stopped, or is slow enough to wait for a file. */
+/** A prefetch is dropped after this long. Its consumer has stopped, or is too slow to benefit. */
 const patienceMs = 2_000;
 
 type ReadableLog = Pick<PartitionLog, 'read' | 'truncations'>;
@@ -24,9 +24,9 @@ interface EarlyRead {
   readonly log: ReadableLog;
   readonly options: ReadOptions;
   readonly truncations: number;
-  /** Null when it brought nothing of use. */
+  /** Resolves to null if the read failed or returned no data. */
   readonly reading: Promise<Data | null>;
-  /** What `reading` has brought, once it has: an answer of several partitions then waits for none. */
+  /** The result of `reading` once it has resolved, so that a fetch can use it without awaiting. */
   data: Data | null;
   patience: Timer | null;
 }
@@ -39,7 +39,7 @@ export class ReadAhead {
     this.#timers = timers;
   }
 
-  /** As `log.read` does. */
+  /** Like `log.read`, but uses prefetched data if there is any. */
   read(log: ReadableLog, options: ReadOptions): ReadResult | Promise<ReadResult> {
     const early = this.#take(log, options);
     if (early === null) return this.#readNow(log, options);
@@ -75,7 +75,7 @@ export class ReadAhead {
     const { truncations } = log;
     const next = { ...options, fetchOffset: nextOffset, minOneBatch: false };
     const result = log.read(next);
-    // It is in memory already.
+    // A synchronous result means that the data is already in memory.
     if (!(result instanceof Promise)) return;
     const reading = result.then(
       (read) => {
@@ -83,7 +83,7 @@ export class ReadAhead {
         early.data = data;
         return data;
       },
-      // Whoever asks for the same reads again, and sees the fault.
+      // Ignore the error. The consumer's next fetch repeats the read and reports it.
       () => null,
     );
     const early: EarlyRead = { log, options: next, truncations, reading, data: null, patience: null };

@@ -1,10 +1,10 @@
 /**
- * Reads one partition for a consumer: all checks of Kafka's fetch, then whole batches up to the high watermark.
+ * Reads one partition for a consumer: applies Kafka's fetch checks, then returns whole batches up to the high watermark.
  *
- * Consumers never see an offset at or above the high watermark (A20), those of read_committed none at or above the last stable
- * offset (C8). Where records are delivered later, what they are told is the end of those that are old enough. A position that the
- * leader's log does not contain is told apart: out of range, or diverged from this log in an earlier leader epoch (KIP-320).
- * Consumers with a rack may be sent to a follower, which serves them by the same rules (`nearest-replica.ts`).
+ * Consumers never see an offset at or above the high watermark (A20), or with read_committed the last stable offset (C8). On a
+ * topic with a delivery delay, the reported high watermark is the end of the records whose delay has elapsed. A fetch position
+ * that is not in the leader's log is reported either as out of range or as diverged in an earlier leader epoch (KIP-320).
+ * Consumers with a rack may be redirected to a follower, which applies the same rules (`nearest-replica.ts`).
  */
 import { sometimes } from '@jackdaw/base';
 import type { AbortedTransaction, ReadResult } from '@jackdaw/log';
@@ -26,23 +26,23 @@ export interface PartitionRead {
   readonly diverging: { readonly epoch: number; readonly endOffset: number } | null;
   readonly records: readonly Uint8Array[];
   readonly sizeBytes: number;
-  /** Some of what may be read was left out: by a limit of the consumer's or ours, or because a segment ends there. */
+  /** True if readable data remains, because the read hit a size limit or the end of a segment. */
   readonly hasMore: boolean;
-  /** The partition to wait for; null when waiting cannot help. */
+  /** The replica to watch for new data, or null if waiting cannot help. */
   readonly hosted: Partition | null;
-  /** For read_committed: what of the records the consumer has to leave out (C9). Else null. */
+  /** The aborted transactions that a read_committed consumer must skip (C9). Null for read_uncommitted. */
   readonly abortedTransactions: readonly AbortedTransaction[] | null;
-  /** The broker from which the consumer should read instead; −1: none. Nothing is read then. */
+  /** The broker that the consumer should read from instead, or −1. If it is set, no records are returned. */
   readonly preferredReadReplica: number;
 }
 
 export interface ReadBudget {
   readonly maxBytes: number;
-  /** No partition of this fetch has data yet: the first batch may exceed the budget (KIP-74). */
+  /** True while the fetch has no data yet, so that the first batch may exceed `maxBytes` (KIP-74). */
   readonly minOneBatch: boolean;
-  /** read_committed: nothing of a transaction that is open. */
+  /** True for read_committed, which stops at the first open transaction. */
   readonly isCommittedOnly: boolean;
-  /** Absent of clients that only know leaders. */
+  /** Absent for clients that do not support follower fetching. */
   readonly consumer?: ConsumerPlace | undefined;
   readonly delayedReader?: DelayedReader;
 }
@@ -91,7 +91,7 @@ function readFrom(
       return nothingRead(bounds, { epoch: end.leaderEpoch, endOffset: end.endOffset });
     }
   }
-  // Who is told that it is outside the log starts again at one end of it, and reads everything twice, or misses some (A26).
+  // This leader may be stale. OFFSET_OUT_OF_RANGE would make the consumer reset its offset and re-read or skip records (A26).
   const isAhead = wanted.fetchOffset > log.logEndOffset;
   if (isAhead && hosted.leader !== null && mayMissRecords(broker, hosted.leader)) {
     return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -101,7 +101,7 @@ function readFrom(
     return failed(isOnItsWay(hosted, wanted) ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.OFFSET_OUT_OF_RANGE);
   }
   const maxBytes = Math.max(0, Math.min(wanted.maxBytes, budget.maxBytes));
-  // Without room there is still the first batch of the fetch, or a consumer with a small limit would never move (KIP-74).
+  // The fetch's first batch is returned even if it does not fit, or a consumer with a small limit would be stuck (KIP-74).
   if (wanted.fetchOffset >= maxOffset || (maxBytes === 0 && !budget.minOneBatch)) {
     return nothingRead(bounds, null);
   }
@@ -110,7 +110,7 @@ function readFrom(
     if (read.kind === 'outOfRange') return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
     if (read.kind === 'corrupt') {
       sometimes('broker: damaged batch found for a consumer');
-      // The offset in a damaged header may be wrong; the one that was asked for lies in the batch.
+      // The offset in a corrupt header may be wrong, but the fetch offset is known to be in the batch.
       broker.replicas.onCorrupt(hosted, Math.min(read.baseOffset, wanted.fetchOffset));
       return failed(ErrorCode.KAFKA_STORAGE_ERROR);
     }
@@ -129,7 +129,9 @@ function readFrom(
   return result instanceof Promise ? result.then(convert) : convert(result);
 }
 
-/** A follower that is a moment behind: the leader has the offset, so the consumer must not start again somewhere else. */
+/**
+ * Whether the offset exists on the leader but has not reached this follower yet. The consumer must retry instead of resetting.
+ */
 function isOnItsWay({ follower, log, leaderEndOffset }: Partition, { fetchOffset }: FetchPartition): boolean {
   if (follower === null || follower === undefined || log === null) return false;
   return fetchOffset > log.logEndOffset && fetchOffset <= leaderEndOffset;
@@ -140,7 +142,7 @@ const noneAborted: readonly AbortedTransaction[] = [];
 
 type Bounds = Pick<PartitionRead, 'highWatermark' | 'lastStableOffset' | 'logStartOffset' | 'hosted' | 'abortedTransactions'>;
 
-/** Null for a moment after a start, where records are delivered later: nobody knows yet which ones may be read. */
+/** Returns the readable range. Returns null on a topic with a delivery delay until that range is known, shortly after startup. */
 function boundsOf({ log, role, hosted }: ReadablePartition, { isCommittedOnly, delayedReader }: ReadBudget): Bounds | null {
   const highWatermark = delayedReader ? role.highWatermark : hosted.readableUpTo(role.highWatermark);
   if (highWatermark === null) return null;
@@ -166,7 +168,7 @@ function dataRead(bounds: Bounds, read: Extract<ReadResult, { kind: 'data' }>, m
   };
 }
 
-/** All that is returned here is written out in one order of fields: a read is made for each partition of each fetch. */
+/** Builds an empty result. This is a hot path, so all results list their fields in the same order to share one object shape. */
 function nothingRead(
   { highWatermark, lastStableOffset, logStartOffset, hosted, abortedTransactions }: Bounds,
   diverging: PartitionRead['diverging'],
@@ -186,7 +188,7 @@ function nothingRead(
   };
 }
 
-/** A partition of which nothing is read. */
+/** Builds the result for a partition that failed with `errorCode`. */
 export function failed(errorCode: number): PartitionRead {
   return {
     errorCode,

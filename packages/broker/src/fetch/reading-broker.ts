@@ -1,4 +1,4 @@
-/** What a read of a partition for a client needs of its broker. */
+/** The parts of the broker that are needed to read a partition for a client. */
 import type { Clock, NodeId } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../config/broker-config.ts';
@@ -12,7 +12,7 @@ export interface ReadingBroker {
   readonly nodeId: NodeId;
   readonly config: BrokerConfig;
   readonly clock: Clock;
-  /** The newest committed image; read it again after every await. */
+  /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   readonly lifecycle: BrokerLifecycle;
   readonly replicas: ReplicaManager;

@@ -1,5 +1,5 @@
 /**
- * Runs the reads of one fetch within the broker's memory for responses.
+ * Runs a fetch's reads within the broker's response memory limit.
  */
 import type { WaitingClient } from '../net/response-memory.ts';
 import { topicNameOf } from '../replica/topic-lookup.ts';
@@ -12,8 +12,8 @@ export interface PlannedRead {
 }
 
 /**
- * `read` gets the most bytes that it may read. Once it has finished, the connection counts the response instead. Nothing is read
- * for a closed connection.
+ * Reserves response memory and calls `read` with the granted size. The reservation ends when `read` finishes, after which the
+ * connection accounts for the response. Nothing is read for a closed connection.
  */
 export async function withinMemory<T>(
   broker: ReadingBroker,

@@ -1,6 +1,5 @@
 /**
- * What the broker's configuration and the cluster's levels say of consumer groups of KIP-848: whether there are any, and the
- * settings of each.
+ * Derives from the broker config and the feature levels whether KIP-848 consumer groups are enabled, and each group's settings.
  */
 import { defaultConsumerGroupConfig, type ConsumerGroupConfig } from '@jackdaw/coordinator';
 import { configResourceTypes, groupNumber, groupVersionFeature, type ConfigView, type MetadataImage } from '@jackdaw/metadata';
@@ -10,14 +9,14 @@ const policies: ReadonlyMap<string, ConsumerGroupConfig['migrationPolicy']> = ne
   (['disabled', 'upgrade', 'downgrade', 'bidirectional'] as const).map((policy) => [policy, policy]),
 );
 
-/** The level says that every broker knows their records, and the operator has not switched them off. */
+/** Whether consumer groups are enabled: the feature level must allow them, and the broker config must not disable them. */
 export function hasConsumerGroups(image: MetadataImage, view: ConfigView): boolean {
   return (
     (image.features.get(groupVersionFeature) ?? 0) > 0 && view.list('group.coordinator.rebalance.protocols').includes('consumer')
   );
 }
 
-/** Settings that count for a group now. */
+/** Returns a group's current effective settings. */
 export function consumerGroupConfigOf(groupId: string, image: MetadataImage, view: ConfigView): ConsumerGroupConfig {
   const overrides = image.overridesOf(configResourceTypes.group, groupId);
   const policy = view.string('group.consumer.migration.policy')?.toLowerCase() ?? '';

@@ -1,15 +1,15 @@
 /**
- * Where the groups of this broker stand: what they have committed, and the topics of which every partition counts.
+ * Collects the committed offsets and subscribed topics of this broker's groups, for computing lag.
  *
- * A consumer that has committed nothing for a partition reads it from one of its ends, or has not come to it yet. Whoever adds up
- * the lag must not take that for "nothing left to read".
+ * A partition without a committed offset is one that the consumer will read from its reset position, or has not reached yet.
+ * Lag calculations must not treat it as fully consumed.
  */
 import type { GroupShard, GroupView } from '@jackdaw/coordinator';
 
 export interface GroupPositions {
   readonly state: string;
   readonly members: number;
-  /** Of a share group nothing is committed here: share coordinators know how far it is. */
+  /** Share groups have no committed offsets here. Their progress is stored by the share coordinators. */
   readonly isShare: boolean;
   readonly topics: ReadonlyMap<string, TopicPositions>;
 }
@@ -17,7 +17,7 @@ export interface GroupPositions {
 export interface TopicPositions {
   /** Committed offsets by partition. */
   readonly offsets: Map<number, number>;
-  /** The group reads the topic as a whole: partitions without a commit are unread. */
+  /** True if the group consumes the whole topic, so partitions without a committed offset count as unread. */
   readonly isWhole: boolean;
 }
 
@@ -26,7 +26,7 @@ interface Found {
   readonly topics: Map<string, TopicPositions>;
 }
 
-/** By group id. */
+/** Returns the positions by group id. */
 export function groupPositions(shards: Iterable<GroupShard>): Map<string, GroupPositions> {
   const found = new Map<string, Found>();
   for (const shard of shards) {
@@ -59,7 +59,7 @@ function positions(isWhole: boolean): TopicPositions {
   return { offsets: new Map(), isWhole };
 }
 
-/** Without members nobody says which topics a group reads: it is those of which it has committed something. */
+/** Whether this is an empty consumer group. It has no subscription, so the topics with committed offsets are used instead. */
 function wasSubscribed(group: GroupView | null): boolean {
   return group !== null && group.members.size === 0 && group.protocolType === 'consumer';
 }

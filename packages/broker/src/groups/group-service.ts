@@ -1,6 +1,6 @@
 /**
- * The group coordinators of this broker: which partition of `__consumer_offsets` a group belongs to, and its shard there.
- * The runtime that all coordinators share (`coordinators/coordinator-runtime.ts`) does the rest.
+ * This broker's group coordinator. It maps each group to a `__consumer_offsets` partition and its shard. The shared coordinator
+ * runtime (`coordinators/coordinator-runtime.ts`) does the rest.
  */
 import { buggify, type Randomness } from '@jackdaw/base';
 import { defaultGroupConfig, GroupShard, partitionFor, type GroupConfig, type GroupEvent } from '@jackdaw/coordinator';
@@ -30,7 +30,7 @@ type RuntimeOptions = Omit<CoordinatorRuntimeOptions<GroupShard>, 'topicName' | 
 export interface GroupServiceOptions extends RuntimeOptions {
   readonly random: Randomness;
   readonly config: GroupConfig;
-  /** Settings of a group of KIP-848, as of now. */
+  /** Returns the current settings of a KIP-848 group. */
   readonly consumerConfigOf: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf: (groupId: string) => ShareGroupConfig;
   readonly shareStates: ShareStateKeeper;
@@ -54,7 +54,7 @@ export class GroupService implements Coordinator {
     });
   }
 
-  /** The shard that serves a group here, or the error code: it is elsewhere, or nowhere yet. */
+  /** Returns the group's local shard, or an error code if the group has another coordinator or none yet. */
   shardOf(groupId: string): GroupShard | number {
     const partition = this.partitionOf(groupId);
     if (partition === null) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
@@ -68,16 +68,16 @@ export class GroupService implements Coordinator {
     return topic === null ? null : partitionFor(groupId, topic.partitions.size);
   }
 
-  /** The log of a group's partition, while this broker leads it. */
+  /** Returns the log of the group's partition, or null unless this broker leads it. */
   logOf(groupId: string): PartitionLog | null {
     const partition = this.partitionOf(groupId);
     return partition === null ? null : this.#runtime.logAt(partition);
   }
 
-  /** Writes a transaction's marker into a partition of `__consumer_offsets`. Resolves with an error code of the log. */
+  /** Writes a transaction marker to a `__consumer_offsets` partition. Resolves to a partition-level error code. */
   endTransaction(partition: number, end: EndOfTransaction): Promise<number> {
     const shard = this.#runtime.shardAt(partition);
-    // Whoever sends markers looks for the leader again.
+    // This error makes the marker sender look up the leader again.
     if (shard?.isActive !== true) return Promise.resolve(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     return new Promise((resolve) => {
       shard.endTransaction(end, this.now(), (error) => {
@@ -103,7 +103,7 @@ export class GroupService implements Coordinator {
     return this.#runtime.shards();
   }
 
-  /** In which role the partition of a shard is led; null for a shard that is over. */
+  /** Returns the leader state of the shard's partition, or null if the shard has resigned. */
   leaderOf(shard: GroupShard): PartitionLeader | null {
     return this.#runtime.leaderOf(shard);
   }
@@ -146,7 +146,7 @@ export class GroupService implements Coordinator {
   }
 }
 
-/** A random UUID (RFC 9562, version 4) in the form of member ids of Kafka's classic groups. */
+/** Returns a random version 4 UUID (RFC 9562), formatted as in the member ids of Kafka's classic groups. */
 function memberUuid(random: Randomness): string {
   const bytes = random.bytes(16);
   bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;

@@ -1,7 +1,7 @@
 /**
- * The cluster's topics as the group coordinators see them, and a version that says when what members may be assigned has changed.
+ * The group coordinator's view of the cluster's topics, with a version that changes whenever assignments may be affected.
  *
- * The metadata changes with every shrunk ISR; groups only care for topics, partitions and the racks of replicas.
+ * The metadata changes with every ISR update, but groups depend only on topics, partitions and replica racks.
  */
 import type { TopicResolver } from '@jackdaw/coordinator';
 import type { MetadataDelta, MetadataImage } from '@jackdaw/metadata';
@@ -20,7 +20,7 @@ export class GroupTopics implements TopicResolver {
     return this.#version;
   }
 
-  /** The metadata has changed by this, and the image has it already. */
+  /** Called after the delta has been applied to the image. */
   onMetadata(delta: MetadataDelta): void {
     if (isSeenByGroups(delta)) this.#version = Math.max(this.#version + 1, this.#image().appliedIndex);
   }

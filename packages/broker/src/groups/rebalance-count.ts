@@ -1,11 +1,11 @@
 /**
- * How often the consumer groups of this broker (KIP-848) need a new assignment: each time there is a record with a new epoch.
+ * Counts rebalances of this broker's KIP-848 consumer groups. Each record with a new group epoch is one rebalance.
  */
 import type { CoordinatorRecord } from '@jackdaw/coordinator';
 import { RateMeter } from '@jackdaw/metadata';
 import { consumerGroupMetadataKey } from '@jackdaw/protocol';
 
-/** As long as Kafka's. */
+/** The same sample windows as Kafka's rate metrics. */
 const windows = { count: 2, lengthMs: 30_000 };
 
 export class RebalanceCount {

@@ -1,6 +1,5 @@
 /**
- * What the broker's configuration and the cluster's levels say of share groups (KIP-932): whether there are any, and the settings
- * of each.
+ * Derives from the broker config and the feature levels whether share groups (KIP-932) are enabled, and each group's settings.
  */
 import type { ShareGroupConfig, ShareStatePort } from '@jackdaw/coordinator';
 import {
@@ -14,35 +13,35 @@ import {
 import { ErrorCode } from '@jackdaw/protocol';
 import type { ShareStateClient } from '../share-state/share-state-client.ts';
 
-/** The level says that every broker knows their records. */
+/** Whether the feature level guarantees that every broker supports share groups. */
 export function hasShareGroups(image: MetadataImage): boolean {
   return (image.features.get(shareVersionFeature) ?? 0) > 0;
 }
 
-/** The same of dead letters, which travel between brokers. */
+/** Whether the feature level guarantees that every broker supports dead-letter topics. */
 export function hasDeadLetters(image: MetadataImage): boolean {
   return (image.features.get(shareVersionFeature) ?? 0) > 1;
 }
 
-/** What counts for the records that a share group reads. */
+/** A share group's settings for record delivery. */
 export interface ShareGroupRecordsConfig {
   readonly recordLockDurationMs: number;
   readonly deliveryCountLimit: number;
   readonly partitionMaxRecordLocks: number;
-  /** Where the group starts in a partition that it has not read: `earliest`, `latest` or `by_duration:` and a duration. */
+  /** Where the group starts in a partition without state: `earliest`, `latest` or `by_duration:<duration>`. */
   readonly autoOffsetReset: string;
   readonly isolationLevel: 'read_committed' | 'read_uncommitted';
   readonly isRenewEnabled: boolean;
   readonly releaseBackoffMode: 'off' | 'fixed' | 'exponential';
   readonly releaseBackoffMs: number;
   readonly releaseBackoffMaxMs: number;
-  /** For records that could not be delivered; null for none. */
+  /** The topic for undeliverable records, or null if there is none. */
   readonly deadLetterTopic: string | null;
-  /** Whether these are copied there, or only spoken of. */
+  /** Whether a dead-letter record contains a copy of the original record, or only a reference to it. */
   readonly copiesDeadLetters: boolean;
 }
 
-/** As of now: ask again for each use. */
+/** Returns the group's current delivery settings. They are dynamic, so do not cache the result. */
 export function shareGroupConfigOf(groupId: string, image: MetadataImage, view: ConfigView): ShareGroupRecordsConfig {
   const overrides = image.overridesOf(configResourceTypes.group, groupId);
   const text = (name: string): string => overrides.get(name) ?? groupConfigKeys.get(name)?.defaultValue ?? '';
@@ -63,12 +62,12 @@ export function shareGroupConfigOf(groupId: string, image: MetadataImage, view: 
   };
 }
 
-/** Of all groups together, on this broker. */
+/** The limit on share sessions on this broker, across all groups. */
 export function maxShareSessions(view: ConfigView): number {
   return view.number('group.share.max.share.sessions');
 }
 
-/** What counts for the members of a share group now. */
+/** Returns a share group's current membership settings. */
 export function shareMembershipConfigOf(groupId: string, image: MetadataImage, view: ConfigView): ShareGroupConfig {
   const overrides = image.overridesOf(configResourceTypes.group, groupId);
   return {
@@ -82,12 +81,12 @@ export function shareMembershipConfigOf(groupId: string, image: MetadataImage, v
 export type ShareStateKeeper = Pick<ShareStateClient, 'initialize' | 'delete'>;
 
 interface ShareStateEvents {
-  /** Before the coordinator hears an answer: time has passed since it asked. */
+  /** Updates the coordinator's time before a response is delivered to it. */
   readonly passTime: () => void;
   readonly onFailure: (error: unknown) => void;
 }
 
-/** The share coordinators, as a group coordinator asks them. */
+/** Adapts the share state client to the callback interface that the group coordinator uses. */
 export function shareStatePort(keeper: ShareStateKeeper, { passTime, onFailure }: ShareStateEvents): ShareStatePort {
   const answer = (asked: Promise<number[]>, count: number, onDone: (errorCodes: readonly number[]) => void): void => {
     const done = (errorCodes: readonly number[]): void => {

@@ -1,7 +1,7 @@
 /**
- * How many lines a second may come of what strangers do: whoever tries a new name each time must not fill a disk with lines.
+ * Rate-limits log lines that clients can trigger, so that a client that tries a new name each time cannot fill the disk.
  *
- * The line after a break says how many were left out.
+ * The first line after a suppressed run reports how many lines were dropped.
  */
 import type { Clock } from '@jackdaw/base';
 
@@ -17,7 +17,7 @@ export class LineBudget {
     this.#linesInSecond = linesInSecond;
   }
 
-  /** False: the line has to be left out, and whoever asks counts it if it is a line of its own. */
+  /** Returns false if the line must be suppressed. The caller then decides whether to count it as dropped. */
   hasRoom(): boolean {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#secondBeganMs >= 1_000) {
@@ -31,7 +31,7 @@ export class LineBudget {
     this.#leftOut++;
   }
 
-  /** Fields for the next line, which tells of those that were left out before it. */
+  /** Returns the dropped-line count as a field for the next line, and resets it. */
   takeLeftOut(): { readonly leftOut?: number } {
     const leftOut = this.#leftOut;
     this.#leftOut = 0;

@@ -1,8 +1,8 @@
 /**
- * Lines of which one cause can bring thousands: a broker that is fenced changes each of its partitions.
+ * Limits bursts of similar log lines. One event can cause thousands: fencing a broker changes every one of its partitions.
  *
- * The first few of a kind within a second are told as they come, the others at the debug level, and how many they were
- * in one line when the second is over.
+ * The first few lines of each kind per second are logged normally, and the rest at debug level. A summary line gives their
+ * count at the end of the second.
  */
 import type { Clock, Timer, Timers } from '@jackdaw/base';
 
@@ -27,9 +27,9 @@ export class LineBursts {
   readonly #logger: BurstLogger;
   readonly #clock: Clock;
   readonly #timers: Timers;
-  /** By message; messages are constants, so there are few. */
+  /** The current window for each message. Messages are constants, so the map stays small. */
   readonly #windows = new Map<string, Window>();
-  /** Tell the counts of windows that are not over. */
+  /** The pending timers, with the functions that log their windows' summaries. */
   readonly #summaries = new Map<Timer, () => void>();
 
   constructor(logger: BurstLogger, platform: { readonly clock: Clock; readonly timers: Timers }) {
@@ -54,7 +54,7 @@ export class LineBursts {
     if (window.untold++ === 0) this.#summariseLater(window, level, message);
   }
 
-  /** For the end of a broker: tells the counts now and leaves no timer behind. */
+  /** Logs the pending summaries and cancels their timers. Called at shutdown. */
   end(): void {
     for (const [timer, summarise] of this.#summaries) {
       timer.cancel();

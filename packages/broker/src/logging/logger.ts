@@ -1,9 +1,10 @@
 /**
- * The log of one broker: pino, one JSON object a line, or readable lines on a terminal. Nothing is global, for several
- * brokers may run in one process; the pretty form is made in this process, for a worker would outlive its broker.
+ * Creates a broker's pino logger, which writes one JSON object per line, or human-readable lines on a terminal. Nothing is
+ * global, because several brokers may run in one process. Pretty-printing runs in-process, because a worker thread would
+ * outlive its broker.
  *
- * What clients send is cut and its control characters are escaped before it reaches a line, so that a client id can
- * neither forge a line nor drive a terminal. Messages are constants; what varies goes into fields.
+ * Client-supplied text is truncated and its control characters are escaped, so that a client id can neither forge a line nor
+ * control a terminal. Messages are constants, and variable data goes into fields.
  */
 
 import pino from 'pino';
@@ -12,24 +13,24 @@ import type { LogFormat, LogLevel } from '../config/broker-config.ts';
 
 export type Logger = pino.Logger;
 
-/** Strings in fields are cut after this many characters. */
+/** String fields are truncated to this many characters. */
 export const maxLoggedLength = 256;
-/** Of lines that the system does not take. */
+/** The limit on log output that is buffered while standard output is not writable. */
 const maxWaitingLogBytes = 1 << 20;
-/** A stack is our own text for the most part and may be longer. */
+/** Stack traces are mostly trusted text, so they get a higher limit. */
 const maxStackLength = 8192;
 
 export interface LoggerOptions {
   readonly nodeId: number;
   readonly level: LogLevel;
   readonly format: LogFormat;
-  /** Where whole lines go; by default standard output. */
+  /** Receives complete lines. Defaults to standard output. */
   readonly destination?: { write(line: string): unknown };
   /** Whether the destination is a terminal; by default whether standard output is. */
   readonly isTerminal?: boolean;
 }
 
-/** Fields whose values never reach a line, at the top or one level down. */
+/** Fields that are redacted, at the top level or nested one level deep. */
 const secretFields = ['password', 'secret', 'token', 'credentials', 'saslAuthBytes', 'authBytes'];
 
 export function createLogger(options: LoggerOptions): Logger {
@@ -49,14 +50,14 @@ export function createLogger(options: LoggerOptions): Logger {
   );
 }
 
-/** A full disk, or a pipe that nobody reads, must not end the broker: its lines wait, and are dropped when they are many. */
+/** A full disk or a blocked pipe must not stop the broker, so lines are buffered up to a limit and then dropped. */
 function standardOutput(): pino.DestinationStream {
   const output = pino.destination({ dest: 1, sync: true, maxLength: maxWaitingLogBytes });
   output.on('error', () => undefined);
   return output;
 }
 
-/** A text from a client as it may stand in a log line or an error text: cut, control characters escaped. */
+/** Sanitizes client-supplied text for a log line or an error message, by truncating it and escaping control characters. */
 export function clientText(text: string): string {
   return escapeControls(text.length > maxLoggedLength ? `${text.slice(0, maxLoggedLength)}…` : text);
 }
@@ -79,25 +80,25 @@ function serializeError(error: unknown): Record<string, unknown> {
   };
 }
 
-/** The frames only: the first lines repeat the message, which may hold a client's text. */
+/** Returns only the stack frames. The first lines repeat the message, which may contain client-supplied text. */
 function stackOf(error: Error): string {
   const frames = (error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line));
   return frames.join('\n').slice(0, maxStackLength);
 }
 
-/** One level of the chain: the I/O error behind ours. */
+/** Describes the direct cause of an error, typically the underlying I/O error. */
 function causeText(cause: unknown): string {
   return clientText(cause instanceof Error ? `${cause.name}: ${cause.message}` : String(cause));
 }
 
-/** Formats each JSON line for people, with no escape sequence left that a client could have put into it. */
+/** Pretty-prints each JSON line, removing any escape sequence that a client could have injected. */
 function prettyDestination(destination: { write(line: string): unknown }, colorize: boolean): { write(line: string): void } {
   const format = pretty.prettyFactory({ colorize, translateTime: 'SYS:HH:MM:ss.l', ignore: 'pid,hostname', singleLine: true });
   return {
     write: (line) => {
       const record: unknown = JSON.parse(line, (name, value: unknown) => {
         if (typeof value !== 'string') return value;
-        // Frames are lines of our own and keep their line ends.
+        // Preserve the line breaks between stack frames.
         return name === 'stack' ? value.split('\n').map(escapeControls).join('\n') : escapeControls(value);
       });
       destination.write(format(record));
@@ -105,7 +106,7 @@ function prettyDestination(destination: { write(line: string): unknown }, colori
   };
 }
 
-/** C0, DEL, C1 and the two Unicode line ends as \\xNN; a newline and a tab keep their usual escapes. */
+/** Escapes C0, DEL, C1 and the two Unicode line separators as \\xNN. Newline and tab use their usual escapes. */
 function escapeControls(text: string): string {
   return text.replace(/[\p{Cc}\u2028\u2029]/gu, (character) => {
     if (character === '\n') return '\\n';

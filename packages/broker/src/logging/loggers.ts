@@ -1,40 +1,40 @@
 /**
- * The loggers of one broker: who tells what, under the names that Kafka 4 has for the same, so that `kafka-configs
- * --entity-type broker-loggers` and what guides say of it work here (KIP-412).
+ * A broker's per-component loggers. They use Kafka 4's logger names, so that `kafka-configs --entity-type broker-loggers` and
+ * existing guides work unchanged (KIP-412).
  *
- * A logger without a level of its own has that of the nearest name above it (`kafka`, `org.apache.kafka`), at the top that of
- * `root`. Levels live in the process and are gone with it, as in Kafka.
+ * A logger without its own level inherits from its nearest parent (`kafka`, `org.apache.kafka`, then `root`). As in Kafka,
+ * level changes last only until the process exits.
  */
 import type { Logger } from './logger.ts';
 
-/** What each logger tells. A line belongs to one of them. */
+/** The logger name for each component. Every log line belongs to exactly one. */
 export const loggerNames = {
-  /** Who was refused what, and by which rule: the audit log. */
+  /** The audit log: which principal was denied which operation, and by which rule. */
   authorizer: 'kafka.authorizer.logger',
-  /** Changes of in-sync replicas. */
+  /** ISR changes. */
   isr: 'kafka.cluster.Partition',
-  /** Connections that are refused or closed, and requests that end them. */
+  /** Rejected and closed connections, and the requests that caused them to close. */
   network: 'kafka.network.SocketServer',
-  /** Transactional producers. */
+  /** The transaction coordinator. */
   transactions: 'kafka.coordinator.transaction.TransactionCoordinator',
-  /** Each request, at the debug level. */
+  /** Every request, at debug level. */
   requests: 'kafka.request.logger',
-  /** The start, the stop, and what is told by nobody else. */
+  /** Startup, shutdown, and anything that has no other logger. */
   broker: 'kafka.server.BrokerServer',
-  /** Requests that failed for a reason of the broker's. */
+  /** Requests that failed because of an internal error. */
   failedRequests: 'kafka.server.KafkaApis',
-  /** Replicas that are truncated, damaged, removed, or cannot follow. */
+  /** Replica truncation, corruption, removal and replication failures. */
   replicas: 'kafka.server.ReplicaManager',
-  /** What the active controller decides. */
+  /** The active controller's decisions. */
   controller: 'org.apache.kafka.controller',
   /** Consumer groups. */
   groups: 'org.apache.kafka.coordinator.group.GroupCoordinatorService',
-  /** Elections and terms of the quorum. */
+  /** Quorum elections and term changes. */
   quorum: 'org.apache.kafka.raft.KafkaRaftClient',
-  /** Turns of the event loop that took long: none of Kafka's. */
+  /** Event-loop stalls. Kafka has no equivalent logger. */
   eventLoop: 'jackdaw.EventLoop',
   cleaner: 'org.apache.kafka.storage.internals.log.LogCleaner',
-  /** Partitions that get another leader, at the debug level. */
+  /** Partition leader changes, at debug level. */
   leaders: 'state.change.logger',
 } as const;
 
@@ -42,16 +42,16 @@ export type LoggerKind = keyof typeof loggerNames;
 
 const rootName = 'root';
 const parents = ['kafka', 'org.apache.kafka'];
-/** From the least severe to nothing at all. */
+/** The levels from most to least verbose. */
 const levels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'];
-/** As Kafka ships it: a line for each request only where somebody has asked for just that. */
+/** Minimum inherited levels. As in Kafka, request logging must be enabled explicitly. */
 const quietest: ReadonlyMap<string, string> = new Map([[loggerNames.requests, 'warn']]);
 
 export class Loggers {
   readonly #root: Logger;
-  /** By name. */
+  /** The loggers by name. */
   readonly #loggers: ReadonlyMap<string, Logger>;
-  /** Levels that were set at run time; that of the root is in its logger. */
+  /** Levels that were set at run time. The root's level is stored in the root logger. */
   readonly #own = new Map<string, string>();
 
   constructor(root: Logger) {
@@ -66,12 +66,12 @@ export class Loggers {
     return this.#loggers.get(loggerNames[kind]) ?? this.#root;
   }
 
-  /** All names that have a level, in order. */
+  /** All logger names, including the parents, sorted. */
   get names(): string[] {
     return [rootName, ...parents, ...this.#loggers.keys()].toSorted();
   }
 
-  /** In small letters; `silent` is none. */
+  /** Returns the logger's effective level in lowercase. `silent` means off. */
   levelOf(name: string): string {
     if (name === rootName) return this.#root.level;
     const own = this.#own.get(name);
@@ -82,7 +82,7 @@ export class Loggers {
     return levels.indexOf(least) > levels.indexOf(inherited) ? least : inherited;
   }
 
-  /** null takes the logger's own level away; the root keeps its. */
+  /** Sets a logger's level. Null restores the inherited level, and is ignored for the root logger. */
   setLevel(name: string, level: string | null): void {
     if (name === rootName) this.#root.level = level ?? this.#root.level;
     else if (level === null) this.#own.delete(name);

@@ -8,7 +8,7 @@ import { mirrorTokenUrlKey, type ConfigView } from '@jackdaw/metadata';
 
 const allowListKey = 'jackdaw.mirror.allowed.urls';
 
-/** Why this broker does not open the URL; null if it does, or if the URL is empty. */
+/** Returns the reason why the URL is not allowed, or null if it is allowed or empty. */
 export function disallowedUrl(url: string, view: ConfigView): string | null {
   const trimmed = url.trim();
   if (trimmed === '' || view.list(allowListKey).includes(trimmed)) return null;
@@ -21,7 +21,7 @@ export function disallowedUrl(url: string, view: ConfigView): string | null {
   return `${mirrorTokenUrlKey}=${shown} is not allowed: ${remedy}`;
 }
 
-/** The same for a stored mirror, which may be older than the allow-list. A URL that the mirror does not use is harmless. */
+/** Checks a stored mirror, which may predate the allow-list. Its token URL is ignored unless the mirror uses OAuth. */
 export function disallowedUrlOf(properties: ReadonlyMap<string, string>, view: ConfigView): string | null {
   const usesSasl = properties.get('security.protocol')?.toUpperCase().includes('SASL') === true;
   const usesTokens = usesSasl && properties.get('sasl.mechanism')?.toUpperCase().includes('OAUTHBEARER') === true;

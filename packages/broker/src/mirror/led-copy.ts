@@ -1,5 +1,5 @@
 /**
- * A partition of a mirrored topic that this broker leads, as the mirror appends to it. It lives for one leader epoch.
+ * The mirror's view of a target partition that this broker leads. An instance lives for one leader epoch.
  */
 import { everyProducerId } from '@jackdaw/log';
 import type { MirroredTopic } from '@jackdaw/metadata';
@@ -25,9 +25,9 @@ export class LedCopy implements CopiedPartition {
   readonly sourceTopic: string;
   readonly sourceTopicId: string;
   readonly #options: LedCopyOptions;
-  /** The log's end after the marker that ends the copy; null while it goes on. */
+  /** The log end offset after the final marker that ends the mirroring, or null while mirroring continues. */
   #finishedAt: number | null = null;
-  /** An earlier leader has written some of the markers at the end, and perhaps not the last one. */
+  /** True once any of the closing markers has been written, possibly by an earlier leader that did not write the last one. */
   #hasBegunToEnd = false;
   readonly #ownEpoch: number;
 
@@ -39,7 +39,7 @@ export class LedCopy implements CopiedPartition {
     this.partition = partition;
     this.sourceTopic = settings?.sourceTopic ?? topicName;
     this.sourceTopicId = settings?.sourceTopicId ?? '';
-    // A source that was a copy itself has such markers, too: those of this topic have a number that others hardly have.
+    // The source may itself be a former mirror with such markers, so tag this topic's with a number derived from its id.
     this.#ownEpoch = Buffer.from(options.hosted.topicId, 'base64url').readUInt32BE(0) % 2 ** 31;
   }
 
@@ -120,7 +120,7 @@ export class LedCopy implements CopiedPartition {
     const open = (this.#options.hosted.log?.activeProducers() ?? []).filter(
       ({ currentTxnStartOffset }) => currentTxnStartOffset >= 0,
     );
-    // Should this leader fail between the two, the next one sees by these markers that it has to write the last.
+    // If this leader fails between the two appends, the abort markers tell its successor to write the final marker.
     this.#mark(open.map(({ producerId, producerEpoch }) => ({ producerId, producerEpoch, isCommit: false })));
     this.#mark([{ producerId: everyProducerId, producerEpoch: 0, isCommit: true }]);
     this.#finishedAt = this.logEndOffset;

@@ -1,6 +1,6 @@
 /**
- * Mirrors on this broker. Each copies those partitions of its topics that this broker leads. The live broker with the lowest id
- * also copies topics, settings and committed offsets.
+ * Runs the mirrors on this broker. Each mirror copies the partitions that this broker leads. The live broker with the lowest id
+ * also syncs topics, configs and committed offsets.
  */
 import {
   configResourceTypes,
@@ -32,10 +32,10 @@ export interface MirrorServiceOptions {
   readonly onProblem: MirrorHost['onProblem'];
 }
 
-/** Of the partitions that this broker leads. */
+/** A mirrored topic's statistics, covering only the partitions that this broker leads. */
 interface TopicStats {
   readonly topic: string;
-  /** Null until the source has said where its logs end. */
+  /** Null until the source's log end offsets are known. */
   readonly lagRecords: number | null;
   readonly stoppedPartitions: number;
 }
@@ -48,10 +48,10 @@ interface MirrorStats {
 
 interface Mirror {
   definition: MirrorDefinition;
-  /** Why this broker does not connect to the source; null if it does. */
+  /** The reason why this broker may not connect to the source, or null if it may. */
   readonly connectionProblem: string | null;
   copier: Copier;
-  /** Null where another broker does it. */
+  /** Null if another broker syncs this mirror's metadata. */
   metadataCopier: MetadataCopier | null;
 }
 
@@ -65,9 +65,9 @@ export class MirrorService {
   readonly #options: MirrorServiceOptions;
   readonly #host: MirrorHost;
   readonly #mirrors = new Map<string, Mirror>();
-  /** Replicas of mirrored topics on this broker, whoever leads them. */
+  /** This broker's replicas of mirrored topics, both leaders and followers. */
   readonly #hosted = new Map<Partition, HostedCopy>();
-  /** By mirror, since the start: connections and settings may change meanwhile. */
+  /** The bytes copied since startup, by mirror. Kept here so that the count survives reconnects and config changes. */
   readonly #copiedBytes = new Map<string, number>();
   #isClosed = false;
 
@@ -78,7 +78,7 @@ export class MirrorService {
     this.#host = { platform: { clock, scheduler, random, connect }, onProblem: options.onProblem };
   }
 
-  /** Null for a partition that is not mirrored, or that another broker leads. */
+  /** Returns null if the partition is not mirrored or is led by another broker. */
   progressOf(hosted: Partition): CopyProgress | null {
     const known = this.#hosted.get(hosted);
     if (known === undefined || known.copy === null) return null;
@@ -88,7 +88,7 @@ export class MirrorService {
     return progress === null || problem === null ? progress : { ...progress, problem };
   }
 
-  /** Of each mirror, with the topics of which this broker leads a partition. */
+  /** Returns statistics for each mirror, covering the topics for which this broker leads a partition. */
   stats(): MirrorStats[] {
     const topics = new Map([...this.#mirrors.keys()].map((name) => [name, new Map<string, TopicStats>()]));
     for (const [hosted, { mirror }] of this.#hosted) {
@@ -178,7 +178,10 @@ export class MirrorService {
     return connectTo(mirror.definition, this.#host.platform);
   }
 
-  /** For a moment two brokers may do this for one mirror, which does no harm. */
+  /**
+   * Syncs the mirror's metadata here if this is the lowest live broker id. Two brokers may briefly both do so, which is
+   * harmless.
+   */
   #chooseMetadataCopier(mirror: Mirror): void {
     const broker = this.#options.broker();
     const alive = [...broker.image().brokers.values()].filter(({ fenced }) => !fenced).map(({ brokerId }) => brokerId);
@@ -198,7 +201,10 @@ export class MirrorService {
     }
   }
 
-  /** Those that were `configured` may be about to end, for which somebody waits. */
+  /**
+   * Updates the given topics. If a `configured` topic is now finishing, it wakes the metadata copier, because a user is
+   * waiting.
+   */
   #lookAtAll(topics: Iterable<string>, configured: ReadonlySet<string> = new Set()): void {
     const copied = new Set<string>();
     const ending = new Set<string>();
@@ -212,7 +218,7 @@ export class MirrorService {
     for (const name of ending) this.#mirrors.get(name)?.metadataCopier?.onChange();
   }
 
-  /** A topic may have become a mirrored one, stopped being one, or have got partitions on this broker. */
+  /** Updates the tracked replicas after a topic started or stopped being mirrored, or gained partitions on this broker. */
   #lookAt(topicName: string): MirroredTopic | null {
     const { replicas, topicConfigs } = this.#options.broker();
     const settings = topicConfigs.of(topicName).mirrored;
@@ -221,7 +227,7 @@ export class MirrorService {
       if (known !== undefined && known.mirror !== settings?.mirror) this.#forget(hosted);
       if (settings === null) continue;
       if (!this.#hosted.has(hosted)) this.#follow(hosted, settings.mirror);
-      // Its mirror may have come after it.
+      // The mirror may have been created after the topic.
       else if (known?.copy === null) this.#onRole(hosted);
     }
     return settings;
@@ -270,7 +276,7 @@ export class MirrorService {
   }
 }
 
-/** If not, the mirror connects again. */
+/** Whether the connection configs are unchanged. If they differ, the mirror reconnects. */
 function isSameSource(before: MirrorDefinition, after: MirrorDefinition): boolean {
   const textOf = ({ properties }: MirrorDefinition): string =>
     JSON.stringify([...properties].filter(([name]) => isMirrorConnectionKey(name)).toSorted(([a], [b]) => (a < b ? -1 : 1)));

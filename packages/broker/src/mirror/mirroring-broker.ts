@@ -1,4 +1,4 @@
-/** What mirrors need of the broker on which they run. */
+/** The parts of the broker that mirrors need. */
 import type { Clock, NodeId } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../config/broker-config.ts';
@@ -11,12 +11,12 @@ export interface MirroringBroker {
   readonly nodeId: NodeId;
   readonly config: BrokerConfig;
   readonly clock: Clock;
-  /** The newest committed image; read it again after every await. */
+  /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   readonly controller: ControllerClient;
   readonly replicas: ReplicaManager;
   readonly topicConfigs: TopicConfigs;
   readonly peers: PeerClient;
-  /** Brings an internal topic into being. */
+  /** Creates an internal topic. */
   readonly createTopic: (name: string) => Promise<void>;
 }

@@ -1,5 +1,5 @@
 /**
- * This cluster, as a mirror changes it: through the controller, and through the coordinators of groups.
+ * Applies a mirror's changes to the local (target) cluster, through the controller and the group coordinators.
  */
 import { grouped } from '@jackdaw/base';
 import { partitionFor } from '@jackdaw/coordinator';
@@ -19,12 +19,12 @@ import { controllerApis } from '../quorum/controller-apis.ts';
 import type { MirroringBroker } from './mirroring-broker.ts';
 
 const timeoutMs = 30_000;
-/** For questions that are asked again anyway. */
+/** A short timeout for progress requests, which are polled anyway. */
 const progressTimeoutMs = 5_000;
-/** IncrementalAlterConfigs: what is done with a value. */
+/** The operation codes of IncrementalAlterConfigs. */
 const operations = { set: 0, delete: 1, append: 2 } as const;
 
-/** The group has members, or is of a kind that takes no commits from outside. Then its offsets are not copied. */
+/** Errors that mean the group is active or does not accept external commits. Its offsets are then not synced. */
 const ofLivingGroups: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.ILLEGAL_GENERATION,
@@ -155,7 +155,7 @@ export class OwnCluster implements TargetCluster {
     );
     const progress = new Map<string, PartitionProgress[]>(names.map((name) => [name, []]));
     for (const answer of await Promise.allSettled(answers)) {
-      // Who does not answer now is asked again.
+      // A broker that does not respond is queried again in the next poll.
       if (answer.status === 'rejected') continue;
       for (const { name, partitions } of answer.value) {
         for (const { partitionIndex: partition, mirror } of partitions) {

@@ -1,9 +1,10 @@
 /**
- * Memory that the requests of all connections share. A connection that does not fit waits, as with Kafka's
+ * A memory pool shared by the requests of all connections. A connection whose request does not fit waits, as with Kafka's
  * `queued.max.request.bytes`.
  *
- * Freed memory goes first to the user who holds the least. A user within a fair share who has waited for half a second reclaims
- * memory from users above theirs, whose connections are closed. So are stalled connections, while any other connection waits.
+ * Freed memory goes first to the user who holds the least. After waiting half a second, a user within their fair share reclaims
+ * memory from users above theirs, whose connections are closed. Stalled connections are also closed whenever another connection
+ * is waiting.
  */
 import { FairBudget, type Clock, type Lease, type Scheduler, type Timer } from '@jackdaw/base';
 
@@ -63,7 +64,7 @@ export class BackpressurePool {
     return this.#budget.used;
   }
 
-  /** `onGranted` is called, in a later turn, when a `resize` that returned false has got its amount. */
+  /** Opens a reservation. If a `resize` returns false, `onGranted` is called in a later turn once the amount is granted. */
   open(client: PoolClient, onGranted: () => void): Reservation {
     const entry: Entry = { client, onGranted, owner: client.owner, lease: this.#lease(client), wanted: 0, waitingSinceMs: 0 };
     this.#entries.add(entry);
@@ -145,7 +146,7 @@ export class BackpressurePool {
     this.#options.scheduler.defer(this.#grantNext);
   }
 
-  /** Grants one reservation in each turn, because its request may take a whole turn to decode. */
+  /** Grants one reservation per event-loop turn, because its request may take a whole turn to decode. */
   readonly #grantNext = (): void => {
     this.#isGrantPlanned = false;
     const nowMs = this.#options.clock.monotonicMs();

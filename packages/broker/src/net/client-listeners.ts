@@ -1,5 +1,5 @@
 /**
- * The listeners of one broker that serve Kafka clients, bound together and opened once the broker may serve.
+ * A broker's Kafka client listeners. They are bound together at startup, and opened once the broker is ready to serve.
  */
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ListenerConfig } from '../config/network-config.ts';
@@ -17,9 +17,9 @@ import { RequestTurns } from './request-turns.ts';
 import type { ResponseMemory } from './response-memory.ts';
 import type { SocketNetwork } from '../platform/socket-network.ts';
 
-/** Requests of one connection that may be open at once; Java producers have 5 in flight. */
+/** The maximum number of in-flight requests per connection. Java producers use 5. */
 const maxOpenRequestsPerConnection = 64;
-/** A connection starts no request while this many response bytes wait for it. At least a socket's high-water mark. */
+/** A connection starts no request while this many response bytes are unsent. Must be at least the socket's high-water mark. */
 const maxUnreadResponseBytes = 64 * 1024;
 /** Each connection that waits for request memory has already read up to 128 KiB. */
 const maxConnectionsWaitingForMemory = 1_000;
@@ -30,7 +30,7 @@ export interface ClientListenersOptions {
   readonly memory: ResponseMemory;
   readonly handler: ListenerOptions['handler'];
   readonly onRefused: (remoteAddress: string, reason: string) => void;
-  /** New connections per second that an address may open; null is no limit. */
+  /** Returns the connections per second that an address may open, or null for no limit. */
   readonly connectionRateOf: (address: string) => number | null;
   readonly guardOf: (config: ListenerConfig) => Promise<ListenerGuard | null>;
 }
@@ -38,7 +38,7 @@ export interface ClientListenersOptions {
 export class ClientListeners {
   readonly #running: { readonly listener: Listener; bound: BoundListener }[] = [];
 
-  /** In the order of the configuration, with the ports that were bound. */
+  /** The listeners in configuration order, with their bound ports. */
   get bound(): readonly BoundListener[] {
     return this.#running.map(({ bound }) => bound);
   }
@@ -47,7 +47,7 @@ export class ClientListeners {
     return this.#running.map(({ bound, listener }) => ({ name: bound.name, listener }));
   }
 
-  /** Takes the ports; nobody is served before `open`. Rejects when one is taken. */
+  /** Binds the ports, but serves no client until `open` is called. Rejects if a port is in use. */
   async start(configs: readonly ListenerConfig[], options: ClientListenersOptions): Promise<void> {
     const network = limitedSockets(options);
     const turns = new RequestTurns(options.platform);
@@ -86,13 +86,13 @@ function requestMemoryOf({ view, platform }: ClientListenersOptions): Backpressu
   });
 }
 
-/** `listener.name.<listener>.max.connections` and `.max.connection.creation.rate`. */
+/** Returns the per-listener limits `listener.name.<listener>.max.connections` and `.max.connection.creation.rate`. */
 function ownQuotas(settings: ListenerSettings): ListenerQuotas {
   const own = (key: string) => (): number => (settings.ownText(key) === null ? Number.POSITIVE_INFINITY : settings.number(key));
   return { most: own('max.connections'), perSecond: own('max.connection.creation.rate') };
 }
 
-/** These limits count for all listeners together. */
+/** Applies the broker-wide connection limits, which all listeners share. */
 function limitedSockets({ view, platform, connectionRateOf, onRefused }: ClientListenersOptions): LimitedNetwork {
   const { sockets, clock, scheduler: timers } = platform;
   const overrides = (): ReadonlyMap<string, number> | null =>

@@ -1,11 +1,12 @@
 /**
- * One client connection: frames in, responses out, in the order of the requests.
+ * One client connection. It reads request frames and writes the responses in request order.
  *
- * Requests are started in the order in which they came, one after the other, so that each sees what those before it have
- * done, as in Kafka. Only writes overlap: they are started in order and may finish in any; each has a slot, and responses
- * leave from the head of the slots (F8). No request is started while too many are open or too many response bytes wait for
- * a slow reader (F3); what was received waits then, and nothing more is read from the socket. Reading also stops while
- * the requests do not fit into the memory that all connections share.
+ * As in Kafka, requests run one at a time in arrival order, so that each sees the effects of earlier ones. Only Produce
+ * requests are pipelined: they start in order and may finish in any order. Each request has a slot, and responses are sent from
+ * the head of the slot queue (F8).
+ *
+ * No request starts while too many are in flight or too many response bytes are queued for a slow reader (F3). Received frames
+ * then wait, and the socket is paused. It is also paused while its requests do not fit in the shared request memory.
  */
 import { sometimes } from '@jackdaw/base';
 import type { Buffer } from 'node:buffer';
@@ -22,40 +23,45 @@ import { anonymous, principalText, type Principal } from '../security/principal.
 export interface ConnectionLimits {
   /** `socket.request.max.bytes` */
   readonly maxFrameBytes: number;
-  /** Requests of one connection that may be open at once. */
+  /** The maximum number of in-flight requests per connection. */
   readonly maxOpenRequests: number;
-  /** Response bytes that may wait in user space for a slow reader. */
+  /** The maximum response bytes that are queued in user space for a slow reader. */
   readonly maxQueuedResponseBytes: number;
   /** Shared by all connections of the broker. */
   readonly memory: ResponseMemory;
-  /** The same; absent, all requests begin as soon as they are there. */
+  /** Shares event-loop time among all connections. If absent, requests start as soon as they arrive. */
   readonly turns?: RequestTurns;
-  /** Shared by all connections of the listeners. Absent for the console's connections, whose HTTP requests are limited. */
+  /**
+   * The request memory that all listeners share. Absent for the console's connections, whose HTTP requests have their own
+   * limit.
+   */
   readonly requestMemory?: BackpressurePool;
-  /** Take back what the socket has taken. Absent where the other end gets the bytes themselves, and may keep them. */
+  /**
+   * The pool to which buffers return once they are written. Absent if the peer receives the buffers directly and may keep them.
+   */
   readonly buffers?: ReadBuffers;
 }
 
-/** Where the answer to one request goes. Exactly one of the methods is called, once. */
+/** Receives the outcome of one request. Exactly one of the methods must be called, once. */
 export interface ResponseSlot {
-  /** The whole response frame, its length field included. */
+  /** Sends the complete response frame, including its length prefix. */
   send(chunks: readonly Uint8Array[]): void;
-  /** The request has no response (Produce with acks=0). */
+  /** Completes the request without a response (Produce with acks=0). */
   skip(): void;
-  /** The request cannot be answered: everything before it is sent, then the connection is closed. */
+  /** Fails the request: sends all earlier responses, then closes the connection. */
   abort(reason: string): void;
 }
 
 export interface ConnectionHandler {
-  /** Whether the request may have a large answer, of which a connection has one at a time. */
+  /** Whether the request may have a large response. A connection has at most one of those at a time. */
   isLarge(frame: Buffer): boolean;
-  /** Whether the request may begin while others of this kind are open. All others have their connection for themselves. */
+  /** Whether the request may be pipelined with others of its kind. All other requests run alone on their connection. */
   mayOverlap(frame: Buffer): boolean;
   onRequest(connection: Connection, frame: Buffer, slot: ResponseSlot): void;
   onClosed(connection: Connection, reason: string): void;
 }
 
-/** A connection as far as requests wait on behalf of its client: the waiting ends with it. */
+/** The part of a connection that lets a waiting request notice that its client has disconnected. */
 export type ClientPresence = Pick<Connection, 'addCloseListener' | 'removeCloseListener'>;
 
 /** Smaller responses are counted in the shared memory only once the socket has a backlog. */
@@ -64,13 +70,13 @@ const countedAnswerBytes = 64 * 1024;
  * A connection may hold this many bytes of requests, and of responses, outside the shared memory. So small requests never wait.
  */
 const uncountedBytes = 16 * 1024;
-/** A request that has received nothing for this long loses its connection if others need its memory. */
+/** A connection whose partial request has made no progress for this long is closed if others need its memory. */
 const stalledRequestMs = 5_000;
 /** A request of this size may take a whole turn of the event loop to decode. */
 const longRequestBytes = 128 * 1024;
-/** Requests beyond this many bytes stay in the socket until earlier ones are answered. */
+/** Once this many request bytes are queued, the socket is paused until earlier requests complete. */
 const maxWaitingBytes = 256 * 1024;
-/** How long a connection that ends may stand still before the answers that its peer has not read are dropped. */
+/** How long a closing connection may be idle before its unread responses are dropped. */
 const closingGraceMs = 5_000;
 
 interface Slot {
@@ -78,11 +84,11 @@ interface Slot {
   chunks: readonly Uint8Array[];
   reason: string;
   readonly mayOverlap: boolean;
-  /** Of a large answer, until the socket has taken it. */
+  /** The bytes of this response that count against the shared memory until they are written to the socket. */
   countedBytes: number;
 }
 
-/** Bytes of all connections of a listener. */
+/** Byte counters shared by all connections of a listener. */
 export interface ByteCounts {
   incoming: number;
   outgoing: number;
@@ -95,9 +101,9 @@ export interface ConnectionOptions {
   readonly handler: ConnectionHandler;
   readonly clock: Clock;
   readonly bytes?: ByteCounts;
-  /** Who has shown a certificate; absent: nobody in particular. */
+  /** The principal from the client's TLS certificate. Defaults to anonymous. */
   readonly principal?: Principal;
-  /** The client has to log in first: until then frames are small. */
+  /** Set if the client must authenticate first. Until it has, only small frames are accepted. */
   readonly beforeLogin?: { readonly maxFrameBytes: number; readonly onLetIn: () => void };
 }
 
@@ -110,7 +116,7 @@ export class Connection {
   clientSoftware = 'unknown';
   /** Set once the client is authenticated. */
   principal: Principal;
-  /** On SASL listeners. */
+  /** The SASL state machine, or null on listeners without SASL. */
   login: SaslLogin | null = null;
   readonly #socket: ClientSocket;
   readonly #frames: FrameReader;
@@ -119,30 +125,30 @@ export class Connection {
   readonly #clock: Clock;
   readonly #bytes: ByteCounts;
   readonly #slots: Slot[] = [];
-  /** Of requests that wait, each removed when its wait is over; at most a few for each open request. */
+  /** Callbacks of waiting requests, removed when the wait ends. There are at most a few per in-flight request. */
   readonly #closeListeners = new Set<() => void>();
-  /** Received and not started: `maxWaitingBytes`, one chunk of the socket's and one frame at most. */
+  /** Frames that were received but not started. Bounded by `maxWaitingBytes` plus one socket chunk and one frame. */
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
-  /** Bytes of the requests that have started and are not answered. */
+  /** The total size of the in-flight requests. */
   #openBytes = 0;
   #reservation: Reservation | null = null;
   #isWaitingForMemory = false;
   #isWaitingForTurn = false;
   #owner: { readonly principal: Principal; readonly name: string } | null = null;
-  /** Bytes of this connection in the shared memory. */
+  /** The bytes that this connection holds in the shared response memory. */
   #countedBytes = 0;
-  /** Answers that are ready and behind one that is not. */
+  /** The size of the responses that are ready but queued behind an unfinished one. */
   #readyBytes = 0;
   #lastActivityMs: number;
   #isClosed = false;
   #isReading = true;
-  /** Pauses of a client that has used up a quota. */
+  /** The number of active mutes, such as quota throttles. No request starts while it is above 0. */
   #mutes = 0;
   #isDispatching = false;
   #isLoggedIn: boolean;
   readonly #onLetIn: () => void;
-  /** Set when the connection ends once everything is answered. */
+  /** If set, the connection closes with this reason once all responses are sent. */
   #endReason: string | null = null;
 
   constructor(socket: ClientSocket, options: ConnectionOptions) {
@@ -190,12 +196,12 @@ export class Connection {
     return this.#isReading && this.#frames.bufferedBytes > 0 && nowMs - this.#lastActivityMs >= stalledRequestMs;
   }
 
-  /** Always true where nobody has to. */
+  /** Whether the client has authenticated. Always true on listeners without SASL. */
   get isLoggedIn(): boolean {
     return this.#isLoggedIn;
   }
 
-  /** The first login has succeeded. */
+  /** Called when the connection first authenticates successfully. */
   letIn(principal: Principal): void {
     this.principal = principal;
     this.#isLoggedIn = true;
@@ -203,7 +209,7 @@ export class Connection {
     this.#onLetIn();
   }
 
-  /** What is answered, or about to be, still goes out; then the connection ends. */
+  /** Closes the connection once the responses to all in-flight requests have been sent. */
   endAfterAnswers(reason: string): void {
     this.#endReason = reason;
     if (this.#slots.length === 0 && !this.#isClosed) this.#closeAfterWrites(reason);
@@ -213,12 +219,12 @@ export class Connection {
     return this.#slots.length;
   }
 
-  /** Monotonic ms of the last byte received or response sent; the idle reaper looks at it. */
+  /** The monotonic time of the last byte received or response sent, used to close idle connections. */
   get lastActivityMs(): number {
     return this.#lastActivityMs;
   }
 
-  /** Calls the listener once when the connection ends, so that nothing waits on behalf of a client that is gone. */
+  /** Registers a listener that is called once when the connection closes, so that waiting requests can be cancelled. */
   addCloseListener(listener: () => void): void {
     if (this.#isClosed) listener();
     else this.#closeListeners.add(listener);
@@ -228,7 +234,7 @@ export class Connection {
     this.#closeListeners.delete(listener);
   }
 
-  /** Starts no further request; what is open is still answered. Of several mutes, the longest counts. */
+  /** Stops starting new requests until `unmute`; in-flight requests still complete. Calls can be nested. */
   mute(): void {
     this.#mutes++;
   }
@@ -247,8 +253,8 @@ export class Connection {
   }
 
   /**
-   * What the client had sent before it left is still done, as Kafka's Selector does it: records with acks=0, and the
-   * LeaveGroup of a client that does not wait for the answer.
+   * Handles a client disconnect. Like Kafka's Selector, it still processes the requests that were already received, such as
+   * acks=0 records or a LeaveGroup whose response the client did not wait for.
    */
   #onGone(reason: string): void {
     if (this.#isClosed) return;
@@ -267,11 +273,11 @@ export class Connection {
     this.#reserveMemory();
   }
 
-  /** What has been answered still goes out, then the socket closes. */
+  /** Flushes the responses that were already written, then closes the socket. */
   #closeAfterWrites(reason: string): void {
     this.#socket.uncork();
     this.#socket.destroySoon();
-    // A peer that does not read what is left must not keep the socket, which no limit counts any more.
+    // The socket no longer counts toward any limit, so a peer that stops reading must not keep it open.
     this.#socket.setTimeout(closingGraceMs, () => this.#socket.destroy());
     this.#slots.length = 0;
     this.#dropWaiting();
@@ -300,7 +306,7 @@ export class Connection {
   /** Pipelined requests share the event loop with other connections. When this returns false, a later turn continues. */
   #hasTurn(frame: Buffer, mayOverlap: boolean): boolean {
     if (this.#isWaitingForTurn) return false;
-    // Most of a write is records, which are not decoded.
+    // A Produce request is cheap to decode, because its records stay opaque.
     const isLong = !mayOverlap && frame.length >= longRequestBytes;
     this.#isWaitingForTurn = this.#limits.turns?.mayBegin(this.owner, this.#startInTurn, isLong) === false;
     return !this.#isWaitingForTurn;
@@ -312,7 +318,7 @@ export class Connection {
     else this.#startWaiting(true);
   };
 
-  /** Starts what was received, as far as the limits allow. */
+  /** Starts queued requests, as far as the limits allow. */
   #startWaiting(isOwnTurn = false): void {
     if (this.#isDispatching || this.#isClosed) return;
     this.#isDispatching = true;
@@ -334,7 +340,7 @@ export class Connection {
     this.#updateReading();
   }
 
-  /** The same when nobody takes the answers any more: what asks for nothing but a large one is left out. */
+  /** Processes the queued requests after the client has disconnected, skipping reads that would only produce a large response. */
   #finishWaiting(isOwnTurn = false): void {
     if (this.#isDispatching) return;
     this.#isDispatching = true;
@@ -359,7 +365,9 @@ export class Connection {
     this.#waitingBytes = 0;
   }
 
-  /** Of large answers there is one at a time: every one more would cost the broker a batch, whatever is left to grant. */
+  /**
+   * Whether the request may start now. Only one large response is allowed at a time, because each holds at least a whole batch.
+   */
   #mayStart(frame: Buffer, mayOverlap: boolean): boolean {
     const last = this.#slots[this.#slots.length - 1];
     return (
@@ -402,7 +410,7 @@ export class Connection {
 
   #onSettledForNobody(slot: Slot): void {
     const at = this.#slots.indexOf(slot);
-    // Forgotten when the broker closed the connection.
+    // The slot is already gone if the broker closed the connection.
     if (at >= 0) this.#slots.splice(at, 1);
     if (slot.state === 'aborted') this.#dropWaiting();
     this.#finishWaiting();
@@ -439,7 +447,7 @@ export class Connection {
     this.#startWaiting();
   }
 
-  /** Safe to call for what was forgotten at the socket's end already. */
+  /** Releases response memory. It is safe to call for bytes that were already released when the socket closed. */
   #forget(bytes: number): void {
     const counted = Math.min(bytes, this.#countedBytes);
     this.#countedBytes -= counted;
@@ -460,7 +468,7 @@ export class Connection {
 
   #updateReading(): void {
     if (this.#isClosed) return;
-    // An end of the connection is seen only while it is read, so that a fetch that waits must not stop the reading.
+    // A disconnect is noticed only while the socket is being read, so a waiting fetch must not pause it.
     this.#reserveMemory();
     const mayRead = this.#waitingBytes < maxWaitingBytes && !this.#isWaitingForMemory;
     if (mayRead === this.#isReading) return;

@@ -1,19 +1,19 @@
 /**
- * Cuts a byte stream into Kafka frames: a four-byte big-endian length, then that many bytes.
+ * Splits a byte stream into Kafka frames: a four-byte big-endian length, followed by that many bytes.
  *
- * A frame that lies inside one received chunk is handed on without a copy; one that spans chunks is joined once, when
- * its last byte has come. So memory grows with what a peer has sent, never with what it announced (F4).
+ * A frame within one received chunk is passed on without copying. A frame that spans chunks is concatenated once, when it is
+ * complete. Memory therefore grows with what a peer has actually sent, never with the length that it announced (F4).
  */
 import { sometimes } from '@jackdaw/base';
 import { Buffer } from 'node:buffer';
 
-/** The peer announced a frame that this listener does not take; the connection must be closed. */
+/** The peer announced a frame length that this listener does not accept. The connection must be closed. */
 export class FrameLengthError extends Error {
   override readonly name = 'FrameLengthError';
 }
 
 const lengthFieldBytes = 4;
-/** Pieces of a frame may number this many before small ones are joined. */
+/** Small chunks are concatenated once a partial frame has this many. */
 const maxSmallChunks = 256;
 const smallChunkBytes = 4096;
 
@@ -23,29 +23,29 @@ export class FrameReader {
   #chunks: Buffer[] = [];
   #bufferedBytes = 0;
 
-  /** `maxFrameBytes`: `socket.request.max.bytes`, or less before the login. */
+  /** `maxFrameBytes` is `socket.request.max.bytes`, or a smaller limit before authentication. */
   constructor(maxFrameBytes: number, minFrameBytes = minRequestBytes) {
     this.#maxFrameBytes = maxFrameBytes;
     this.#minFrameBytes = minFrameBytes;
   }
 
-  /** From now on requests of this size are taken. */
+  /** Switches to the size limits for regular requests, after authentication. */
   takeRequests(maxFrameBytes: number): void {
     this.#maxFrameBytes = maxFrameBytes;
     this.#minFrameBytes = minRequestBytes;
   }
 
-  /** Bytes of the frame that has begun and not ended. */
+  /** The bytes received so far of the incomplete frame. */
   get bufferedBytes(): number {
     return this.#bufferedBytes;
   }
 
-  /** The announced size of the frame that has begun. Call it only when more than four bytes are buffered. */
+  /** The announced size of the incomplete frame. Use it only when more than four bytes are buffered. */
   get pendingFrameBytes(): number {
     return this.#announcedBytes() ?? this.#bufferedBytes;
   }
 
-  /** Drops the frame that has begun. */
+  /** Discards the incomplete frame. */
   clear(): void {
     this.#chunks = [];
     this.#bufferedBytes = 0;
@@ -81,7 +81,7 @@ export class FrameReader {
     return frames;
   }
 
-  /** Whole size of the frame that has begun, or null while its length field is not complete. */
+  /** Returns the total size of the incomplete frame, or null until its length prefix has arrived. */
   #announcedBytes(): number | null {
     if (this.#bufferedBytes < lengthFieldBytes) return null;
     let head = this.#chunks[0] as Buffer;
@@ -108,7 +108,7 @@ export class FrameReader {
 /** The smallest request: api key, api version and correlation id. */
 const minRequestBytes = 8;
 
-/** What clients of other protocols begin with, read as a length. */
+/** Recognizes the first bytes of TLS or HTTP in an invalid length, and returns a hint for the error message. */
 function otherProtocol(length: number): string {
   if (length >>> 16 === 0x1603) return ' (the client speaks TLS, and this listener does not: see security.protocol)';
   return /^(GET|POST|HEAD|PRI) ?/.test(

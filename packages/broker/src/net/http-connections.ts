@@ -1,7 +1,7 @@
 /**
- * Limits the connections of an HTTP port and shares them fairly. A connection belongs to its client's address until a request on
- * it is authenticated, and then to that user. One owner may use all connections, but when they are all taken, an owner below an
- * equal share gets one, and the newest connection of the owner with the most is closed.
+ * Limits an HTTP port's connections and shares them fairly. A connection is owned by its client's address until a request on it
+ * authenticates, and then by that user. One owner may use all connections. When none is free, an owner below an equal share
+ * still gets one, and the newest connection of the owner with the most is closed.
  */
 import type { Socket } from 'node:net';
 import { FairBudget, type Lease } from '@jackdaw/base';
@@ -14,7 +14,7 @@ interface Slot {
 
 export class HttpConnections {
   readonly #budget: FairBudget;
-  /** By the client's address and port: under TLS, a request has a different socket object than its connection. */
+  /** Keyed by the client's address and port because, with TLS, a request has a different socket object than its connection. */
   readonly #slots = new Map<string, Slot>();
 
   constructor(maxConnections: number) {

@@ -1,5 +1,5 @@
 /**
- * A port that speaks HTTP, or HTTPS with the certificates of the broker: what the admin port and the API port share.
+ * HTTP and HTTPS server setup, shared by the admin port and the API port. HTTPS uses the broker's certificates.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
@@ -10,12 +10,12 @@ import { addressOf } from './http-connections.ts';
 type HttpOptions = Parameters<typeof createServer>[0];
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** Requests of all connections that wait behind an earlier request on the same connection. */
+/** The limit, across all connections, on requests that are queued behind an earlier one on the same connection. */
 const maxPipelinedRequests = 256;
 const handshakeTimeoutMs = 10_000;
 const absoluteTarget = /^https?:\/\/([^/?#@]+)([/?].*)?$/i;
 
-/** `tls` null: HTTP. `handle` gets one request of a connection at a time, with a target that begins with a slash. */
+/** Creates an HTTPS server, or HTTP if `tls` is null. `handle` gets one request per connection at a time, in origin form. */
 export function newHttpServer(tls: HttpTls | null, options: HttpOptions, handle: Listener): Server {
   const pipelined = new FairBudget(maxPipelinedRequests);
   const listener: Listener = (request, response) => {
@@ -55,7 +55,7 @@ function handleInTurn(
     socket.destroy();
     return;
   }
-  // Node destroys the unanswered requests of a connection that closes.
+  // Node destroys a connection's pending requests when it closes.
   request.once('close', () => slot.release());
   response.once('socket', () => {
     slot.release();
@@ -64,10 +64,10 @@ function handleInTurn(
   });
 }
 
-/** Rejects with the system's error when the address is taken. An empty host is every interface. */
+/** Starts listening, and rejects with the system error if the address is in use. An empty host means all interfaces. */
 export function listening(server: Server, { host, port }: { readonly host: string; readonly port: number }): Promise<void> {
   return new Promise((resolve, reject) => {
-    // For good: a connection that cannot be accepted later on is an error, too, and must not end the broker.
+    // Keep this listener attached: a later accept failure also emits an error, which must not crash the broker.
     server.on('error', reject);
     server.listen({ host: host === '' ? undefined : host, port }, resolve);
   });

@@ -1,9 +1,10 @@
 /**
- * Limits on connections: how many there are, how many come from one address, and how fast they come, for all listeners together.
- * A listener may have limits of its own, which count as well.
+ * Broker-wide connection limits: the total count, the count per address and the creation rate. A listener may have additional
+ * limits of its own.
  *
- * What is too many is closed at once. Whoever connects too fast for the quota of its address is closed after a pause, so that it
- * does not come back at once; beyond `max.connection.creation.rate` a connection waits for its turn (KIP-402, KIP-612).
+ * A connection over a count limit is closed immediately. One that exceeds its address's rate quota is closed after a delay, so
+ * that the client does not reconnect at once. Above `max.connection.creation.rate`, connections are delayed instead (KIP-402,
+ * KIP-612).
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import { clientHost, RateMeter, type MeterWindows } from '@jackdaw/metadata';
@@ -16,16 +17,19 @@ export interface ConnectionQuotas {
   readonly mostOf: (address: string) => number;
   /** `max.connection.creation.rate` */
   readonly perSecond: () => number;
-  /** `connection_creation_rate` of an address; null is no limit. */
+  /** Returns the address's `connection_creation_rate` quota, or null for no limit. */
   readonly perSecondOf: (address: string) => number | null;
   readonly windows: MeterWindows;
 }
 
-/** Of one listener, as `listener.name.<listener>.max.connections`; infinity is no limit. */
+/** Per-listener limits, such as `listener.name.<listener>.max.connections`. Infinity means no limit. */
 export interface ListenerQuotas {
   readonly most: () => number;
   readonly perSecond: () => number;
-  /** Connections to other listeners do not use up its room: as in Kafka, that of `inter.broker.listener.name`. */
+  /**
+   * If true, connections on other listeners do not count against this one. As in Kafka, this applies to the inter-broker
+   * listener.
+   */
   readonly isApart?: boolean;
 }
 
@@ -36,11 +40,11 @@ interface LimitedNetworkOptions {
   readonly onRefused: (remoteAddress: string, reason: string) => void;
 }
 
-/** Addresses whose rate is remembered; the one that was seen longest ago is forgotten first. */
+/** The maximum number of addresses whose rate is tracked. The least recently seen is evicted first. */
 const maxMeters = 20_000;
 
 export interface LimitedNetwork extends SocketNetwork {
-  /** The same, for a listener that has limits of its own. */
+  /** Returns a network that also enforces the given per-listener limits. */
   withOwn(quotas: ListenerQuotas): SocketNetwork;
 }
 
@@ -63,10 +67,10 @@ export function limitedNetwork(network: SocketNetwork, options: LimitedNetworkOp
   return { ...withOwn({ most: () => Number.POSITIVE_INFINITY, perSecond: () => Number.POSITIVE_INFINITY }), withOwn };
 }
 
-/** A listener. */
+/** The limiter's state for one listener. */
 interface Door {
   readonly serve: (socket: ClientSocket) => void;
-  /** Those that wait, or are closed after their pause. */
+  /** Sockets that are being delayed, before they are either served or closed. */
   readonly held: Set<ClientSocket>;
   readonly own: ListenerQuotas;
   open: number;
@@ -75,7 +79,7 @@ interface Door {
 
 class ConnectionLimiter {
   readonly #options: LimitedNetworkOptions;
-  /** Of all listeners that share their room. */
+  /** The open connections on all listeners that share the broker-wide limit. */
   #open = 0;
   readonly #perAddress = new Map<string, number>();
   readonly #all: RateMeter;
@@ -120,7 +124,7 @@ class ConnectionLimiter {
     return (this.#perAddress.get(address) ?? 0) >= most ? `max.connections.per.ip=${most} reached` : null;
   }
 
-  /** Those that wait, and those that are about to be closed, count too: otherwise they would have no limit. */
+  /** Counts a connection until it closes. Delayed connections count too, or their number would be unbounded. */
   #count(socket: ClientSocket, address: string, door: Door): void {
     const shared = door.own.isApart === true ? 0 : 1;
     this.#open += shared;
@@ -135,7 +139,10 @@ class ConnectionLimiter {
     });
   }
 
-  /** A connection that is not taken does not count: who keeps trying gets in at the rate of the quota. */
+  /**
+   * Returns the delay for exceeding the address's rate quota. Rejected connections are not counted, so retries succeed at the
+   * quota rate.
+   */
   #penaltyOf(address: string, nowMs: number): number {
     const limit = this.#options.quotas.perSecondOf(address);
     if (limit === null) return 0;
@@ -158,7 +165,7 @@ class ConnectionLimiter {
     const timer = this.#options.timers.setTimer(delayMs, () => {
       if (held.delete(socket)) next();
     });
-    // Without a listener the error of a client that hangs up would end the process.
+    // Without an error listener, a client reset would crash the process.
     socket.on('error', () => undefined);
     socket.on('close', () => {
       held.delete(socket);

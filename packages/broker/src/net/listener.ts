@@ -1,5 +1,5 @@
 /**
- * A Kafka listener: accepts connections, keeps their number within bounds and reaps the idle ones.
+ * A Kafka listener. It accepts connections, limits their number and closes idle ones.
  */
 import { setRepeating, type Clock, type Scheduler, type Timer, sometimes } from '@jackdaw/base';
 import { Connection, type ByteCounts, type ConnectionHandler, type ConnectionLimits } from './connection.ts';
@@ -10,18 +10,18 @@ import type { BoundServer, ClientSocket, SocketNetwork } from '../platform/socke
 export interface ListenerOptions {
   readonly name: string;
   readonly host: string;
-  /** 0 takes a free port. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly limits: ConnectionLimits;
   /** `max.connections`, which may change while the broker runs. */
   readonly maxConnections: () => number;
-  /** `max.connections.per.ip`, likewise. */
+  /** `max.connections.per.ip`, which may change while the broker runs. */
   readonly maxConnectionsPerIp: () => number;
-  /** Who may speak here; null: everybody. */
+  /** Handles TLS and SASL for this listener. Null for PLAINTEXT. */
   readonly guard: ListenerGuard | null;
   /** `jackdaw.max.logins.per.ip` */
   readonly maxLoginsPerIp: number;
-  /** `connections.max.idle.ms`; negative is never. */
+  /** `connections.max.idle.ms`. A negative value disables the timeout. */
   readonly maxIdleMs: number;
   /** `socket.listen.backlog.size` */
   readonly backlog: number;
@@ -29,13 +29,13 @@ export interface ListenerOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly handler: ConnectionHandler;
-  /** Called for a connection that was turned away, and why. */
+  /** Called with the reason when a connection is rejected. */
   readonly onRefused: (remoteAddress: string, reason: string) => void;
 }
 
-/** How often idle connections are looked for. */
+/** How often to check for idle connections. */
 const idleCheckMs = 5_000;
-/** How often connections are looked for that do not log in. */
+/** How often to check for connections that have not authenticated in time. */
 const loginCheckMs = 1_000;
 
 export class Listener {
@@ -44,12 +44,12 @@ export class Listener {
   #server: BoundServer | null = null;
   readonly #connections = new Set<Connection>();
   readonly #perIp = new Map<string, number>();
-  /** Accepted and not logged in, with the monotonic ms at which they came; sockets first, connections from the handshake on. */
+  /** Unauthenticated clients and their monotonic accept times. Keyed by socket during the TLS handshake, then by connection. */
   readonly #strangers = new Map<object, { readonly ip: string; readonly sinceMs: number }>();
   readonly #strangersPerIp = new Map<string, number>();
   #loginTimer: Timer | undefined;
   #nextId = 0;
-  /** Since the start. */
+  /** The bytes transferred since startup. */
   readonly bytes: ByteCounts = { incoming: 0, outgoing: 0 };
   #idleTimer: Timer | undefined;
   #isOpen = false;
@@ -59,7 +59,7 @@ export class Listener {
     this.#options = options;
   }
 
-  /** Connections that were accepted since the start. */
+  /** The number of connections accepted since startup. */
   get connectionsCreated(): number {
     return this.#nextId;
   }
@@ -72,12 +72,12 @@ export class Listener {
     return this.#connections.size;
   }
 
-  /** The port that is bound; differs from the asked one when that was 0. */
+  /** The bound port, which differs from the configured one if that was 0. */
   get port(): number {
     return this.#server?.port ?? this.#options.port;
   }
 
-  /** Connections are served from now on; before, the port is taken but everybody is turned away. */
+  /** Starts serving connections. Until then, the port is bound but every connection is rejected. */
   open(): void {
     this.#isOpen = true;
   }
@@ -93,7 +93,7 @@ export class Listener {
       onAcceptError: (error) => onRefused('-', `accept failed: ${error.message}`),
     });
     this.#server = server;
-    // A node that was stopped while its port was being bound must not keep it.
+    // Release the port if the node was stopped during the bind.
     if (this.#isClosed) await server.close();
     else {
       this.#idleTimer = setRepeating(scheduler, idleCheckMs, () => this.#reapIdle());
@@ -164,7 +164,7 @@ export class Listener {
     changeCount(this.#strangersPerIp, ip, 1);
   }
 
-  /** When it came; 0 for one that is none. */
+  /** Stops tracking an unauthenticated client. Returns its accept time, or 0 if it was not tracked. */
   #removeStranger(stranger: object): number {
     const found = this.#strangers.get(stranger);
     if (found === undefined) return 0;
@@ -173,7 +173,7 @@ export class Listener {
     return found.sinceMs;
   }
 
-  /** TLS handshakes have the same limit of their own. */
+  /** Closes connections that have not authenticated in time. TLS handshakes enforce the same timeout themselves. */
   #reapStrangers(): void {
     const { clock, guard } = this.#options;
     if (guard === null) return;

@@ -1,8 +1,8 @@
 /**
- * Stands between a SASL listener and the handlers of requests: nobody gets past it who has not logged in.
+ * Blocks requests on a SASL listener until the client has authenticated.
  *
- * Before that, only ApiVersions and the two requests of a login are served. It looks at the first two bytes of a frame, and at
- * nothing else of what strangers send.
+ * Before that, only ApiVersions, SaslHandshake and SaslAuthenticate are served. The gate reads only the first two bytes of a
+ * frame, so no other request from an unauthenticated client is parsed.
  */
 import { Buffer } from 'node:buffer';
 import { apiDefinitions, ApiKey } from '@jackdaw/protocol';
@@ -10,7 +10,7 @@ import type { Connection, ConnectionHandler, ResponseSlot } from './connection.t
 import type { SaslLogin } from '../security/sasl-login.ts';
 
 const ofLogins: ReadonlySet<number> = new Set([ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate]);
-/** Api key, api version and correlation id. */
+/** The size of the API key, API version and correlation id. */
 const minRequestBytes = 8;
 
 export function loginGate(next: ConnectionHandler): ConnectionHandler {

@@ -1,20 +1,20 @@
 /**
- * Spreads requests over turns of the event loop. When hundreds of clients ask at once, such as the members of a group that
- * rebalances, all their sockets are ready in the same turn, and a timer or another client would wait for all of them.
+ * Spreads requests across event-loop turns. When hundreds of clients send at once, as in a rebalance, all their sockets become
+ * readable in the same turn, which would delay timers and other clients.
  *
- * Nobody can see where a turn ends without paying for it in each. So connections pass freely for a few milliseconds since the
- * last turn that is known, and after that wait for the next one: microseconds, when nobody else is there.
- * Waiting connections are served round-robin by user, so a user gains nothing by opening more of them.
+ * Detecting the end of every turn would be too costly. Requests therefore start freely for a few milliseconds after the last
+ * known turn boundary, and then wait for the next turn, which takes microseconds on an idle broker. Waiting connections are
+ * served round-robin by user, so opening more connections gains a user nothing.
  */
 import { RoundRobinQueue, type EventLoop } from '@jackdaw/base';
 
-/** What is begun in one turn. Reading the sockets of those who wait comes on top. */
+/** The time per turn for starting requests. Reading the waiting connections' sockets takes additional time. */
 const budgetMs = 8;
 
 export class RequestTurns {
   readonly #loop: EventLoop;
   readonly #waiting = new RoundRobinQueue<string, () => void>();
-  /** Requests that may take a whole turn. One begins in each turn, so a small request never waits behind many of them. */
+  /** Requests that may take a whole turn. Only one starts per turn, so a small request never waits behind many of them. */
   readonly #waitingLong = new RoundRobinQueue<string, () => void>();
   #isPlanned = false;
   #beganMs = 0;
@@ -23,7 +23,7 @@ export class RequestTurns {
     this.#loop = loop;
   }
 
-  /** Whether requests may begin now. If not, `resume` is called when they may. */
+  /** Whether a request may start now. If not, `resume` is called when it may. */
   mayBegin(owner: string, resume: () => void, isLong = false): boolean {
     if (!isLong && this.#waiting.size === 0 && this.#loop.clock.monotonicMs() - this.#beganMs < budgetMs) return true;
     (isLong ? this.#waitingLong : this.#waiting).push(owner, resume);

@@ -1,15 +1,16 @@
 /**
- * The memory of one broker for responses that are being read from disk or wait for slow readers (F3).
+ * Limits a broker's memory for responses that are being read from disk or are queued for slow readers (F3).
  *
- * Fetch takes a grant before it reads and returns it when the response is handed to its connection, which counts the response
- * until the socket has taken it. Grants shrink as the memory fills. When it is full, requests with large responses wait, and
- * connections that do not read their responses are closed, beginning with the user who holds the most.
+ * A fetch takes a grant before it reads, and returns it when the response is passed to the connection. The connection then
+ * accounts for the response until it is written to the socket. Grants shrink as the memory fills. When it is full, requests
+ * with large responses wait, and connections that do not read their responses are closed, starting with the user who holds the
+ * most.
  */
 import { RoundRobinQueue, type Clock, type Scheduler } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
 import type { PoolClient } from './backpressure-pool.ts';
 
-/** While the memory is full, a connection that has taken no response for this long is closed. */
+/** While the memory is full, a connection that has read no response for this long is closed. */
 const slowReaderMs = 5_000;
 /** Replaces `slowReaderMs` while a user who holds less is waiting. */
 const contendedSlowReaderMs = 500;
@@ -30,7 +31,7 @@ interface Backlog {
 }
 
 export class ResponseMemory {
-  /** What has been read from disk lies in these until its socket has taken it. */
+  /** Pooled buffers that hold data from disk until it is written to a socket. */
   readonly buffers = new ReadBuffers();
   readonly #loop: { readonly clock: Clock; readonly scheduler: Scheduler };
   readonly #maxBytes: number;
@@ -69,7 +70,7 @@ export class ResponseMemory {
     });
   }
 
-  /** Bytes that may be read now, at most `wantedBytes`; a part of what is free, so that many get something. */
+  /** Grants up to the requested number of bytes, but only a fraction of the free memory, so that other fetches get some too. */
   grant(wantedBytes: number): number {
     const free = Math.max(0, this.#maxBytes - this.#usedBytes);
     const granted = Math.max(0, Math.min(wantedBytes, Math.floor(free / 4)));
@@ -91,7 +92,7 @@ export class ResponseMemory {
     this.#planEviction();
   }
 
-  /** Returns a grant, or a response of `client`. */
+  /** Releases a grant, or a response that `client` has read. */
   release(bytes: number, client?: PoolClient): void {
     this.#usedBytes -= bytes;
     this.#planResume();
@@ -108,7 +109,7 @@ export class ResponseMemory {
     return byOwner;
   }
 
-  /** Resumes one request in each turn, so that it has taken its grant before the next one is considered. */
+  /** Resumes one request per turn, so that it takes its grant before the next one is considered. */
   #planResume(): void {
     if (this.#waiting.size === 0 || this.isFull || this.#isResumePlanned) return;
     this.#isResumePlanned = true;
