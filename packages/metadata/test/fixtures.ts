@@ -52,7 +52,7 @@ export function heartbeatBody(
     diskFreeBytes: -1,
     produceP99Ms: -1,
     partitionSizes: null,
-    recoveryState: 0,
+    recoveryFlags: 0,
     logPositions: [],
     ...fields,
   };

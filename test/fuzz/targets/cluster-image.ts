@@ -89,7 +89,7 @@ export function heartbeatBody(brokerId: number, brokerEpoch: number): object {
     currentMetadataOffset: 1_000_000,
     wantFence: false,
     wantShutDown: false,
-    recoveryState: 0,
+    recoveryFlags: 0,
     logPositions: [],
     offlineLogDirs: [],
     cordonedLogDirs: null,

@@ -2,15 +2,14 @@
  * What this process says of itself when it registers, and what the next one may say of it (quorum/last-registration.ts).
  */
 import type { LogManager } from '@jackdaw/log';
-import { brokerRecoveryStates, type BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
+import { brokerRecoveryFlags, type BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
 import type { BoundListener } from '../config/bound-listener.ts';
 import { formerRun, saveLastRegistration, type FormerRun } from '../quorum/last-registration.ts';
 import { registrationOf } from '../quorum/registration.ts';
-import { wasFoundCorrupt } from '../replica/log-position.ts';
 import type { NodeEnvironment } from './environment.ts';
 
 /**
- * For this many session timeouts after its registration, a broker that crashed asks for its logs to be compared before it is
+ * For this many session timeouts after its registration, a restarted broker asks for its logs to be compared before it is
  * elected. By then each of its replicas has been elected, or has followed a live leader.
  */
 const recoverySessions = 4;
@@ -20,17 +19,21 @@ export class OwnRegistration {
   readonly #logManager: LogManager;
   /** What the next registration names as the epoch before it. */
   #former: FormerRun;
-  readonly #hasCorruptLog: boolean;
-  /** Monotonic time until which the crash of the previous process counts as recent. */
-  #recentCrashUntilMs: number;
+  readonly #mayLackRecords: boolean;
+  /** The monotonic time until which this broker counts as just restarted. */
+  #justRestartedUntilMs: number;
 
   constructor(environment: NodeEnvironment, logManager: LogManager) {
     this.#environment = environment;
     this.#logManager = logManager;
     this.#former = formerRun(environment.platform.fs, logManager);
-    this.#hasCorruptLog = [...logManager.logs()].some(wasFoundCorrupt);
-    const hasCrashed = this.#former.brokerEpoch < 0 && logManager.directories.some(({ isNew }) => !isNew);
-    this.#recentCrashUntilMs = hasCrashed ? Infinity : -Infinity;
+    // In page-cache mode every crash may lose records. Waiting for all replicas would then block recovery from any second
+    // failure.
+    const isUnverified = this.#former.brokerEpoch < 0 && this.#former.incarnationIds.length === 0;
+    const isNew = logManager.directories.every((directory) => directory.isNew);
+    const isDamaged = logManager.damagedLogs > 0 || [...logManager.logs()].some(({ upkeep }) => upkeep.hasSalvage);
+    this.#mayLackRecords = isNew || isDamaged || (isUnverified && environment.config.durability === 'fsync');
+    this.#justRestartedUntilMs = isNew ? -Infinity : Infinity;
     if (environment.config.roles.broker) this.#save([...this.#former.incarnationIds, environment.incarnationId]);
   }
 
@@ -39,13 +42,14 @@ export class OwnRegistration {
     return this.#former.brokerEpoch;
   }
 
-  get hasCrashedRecently(): boolean {
-    return this.#environment.platform.clock.monotonicMs() < this.#recentCrashUntilMs;
+  get hasJustRestarted(): boolean {
+    return this.#environment.platform.clock.monotonicMs() < this.#justRestartedUntilMs;
   }
 
   /** Tells the controller whether to compare this broker's logs with other replicas before electing it (A30). */
-  get recoveryState(): number {
-    return this.#hasCorruptLog || this.hasCrashedRecently ? brokerRecoveryStates.recovered : brokerRecoveryStates.normal;
+  get recoveryFlags(): number {
+    const { reportsLogs, justRestarted, mayLackRecords } = brokerRecoveryFlags;
+    return reportsLogs | (this.hasJustRestarted ? justRestarted : 0) | (this.#mayLackRecords ? mayLackRecords : 0);
   }
 
   request(listeners: readonly BoundListener[]): BrokerRegistrationRequestDraft {
@@ -65,7 +69,7 @@ export class OwnRegistration {
     this.#former = { brokerEpoch, incarnationIds: [] };
     const { config, platform } = this.#environment;
     const untilMs = platform.clock.monotonicMs() + recoverySessions * config.view.number('broker.session.timeout.ms');
-    this.#recentCrashUntilMs = Math.min(this.#recentCrashUntilMs, untilMs);
+    this.#justRestartedUntilMs = Math.min(this.#justRestartedUntilMs, untilMs);
   }
 
   /** Before the controller is told: its answer may never come. */

@@ -49,7 +49,7 @@ export interface BrokerLifecycleOptions {
   /** What the next heartbeat says about load; `withSizes` when the controller has asked for those of partitions. */
   readonly load: (withSizes: boolean) => LoadReport;
   readonly directories: () => DirectoryStates;
-  readonly recovery: { readonly recoveryState: number; readonly hasCrashedRecently: boolean };
+  readonly recovery: { readonly recoveryFlags: number; readonly hasJustRestarted: boolean };
   /** Returns null if the position cannot be reported yet; the controller then asks again. */
   readonly logPosition: (partition: PartitionId) => BrokerHeartbeatRequest['logPositions'][number] | null;
   /** `broker.heartbeat.interval.ms` */
@@ -82,7 +82,7 @@ const patientRetryMs = 1_000;
 const maxStallMs = 3_000;
 /** How often a broker that waits for something asks again: to be unfenced, to be let go. */
 const eagerBeatMs = 50;
-/** The heartbeat interval soon after a crash, when elections may be waiting for this broker's log positions. */
+/** The heartbeat interval soon after a restart, when elections may be waiting for this broker's log positions. */
 const recoveryIntervalMs = 250;
 
 export class BrokerLifecycle {
@@ -322,7 +322,7 @@ export class BrokerLifecycle {
           wantShutDown: this.#phase === 'shuttingDown',
           offlineLogDirs: [...states.offline],
           cordonedLogDirs: this.#isCaughtUp() ? [...states.cordoned] : null,
-          recoveryState: this.#options.recovery.recoveryState,
+          recoveryFlags: this.#options.recovery.recoveryFlags,
           logPositions: this.#requestedPositions.flatMap((partition) => this.#options.logPosition(partition) ?? []),
           ...this.#options.load(this.#wantsSizes),
         },
@@ -386,7 +386,7 @@ export class BrokerLifecycle {
     const { heartbeatIntervalMs, recovery } = this.#options;
     if (this.#hasChanges()) return 0;
     if (this.#phase !== 'active' || this.#wantsSizes || this.#requestedPositions.length > 0) return eagerBeatMs;
-    return recovery.hasCrashedRecently ? Math.min(heartbeatIntervalMs, recoveryIntervalMs) : heartbeatIntervalMs;
+    return recovery.hasJustRestarted ? Math.min(heartbeatIntervalMs, recoveryIntervalMs) : heartbeatIntervalMs;
   }
 
   #isStopped(): boolean {

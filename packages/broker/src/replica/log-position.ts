@@ -16,19 +16,14 @@ const maxEpochs = 8;
 export function logPositionOf(
   replica: Partition,
   log: PartitionLog | null,
-  saved: { readonly highWatermark: Offset; readonly dueOffset: Offset },
+  saved: { readonly salvageEndOffset: Offset; readonly dueOffset: Offset },
 ): LogPosition {
   const { topicId, partition, leaderEpoch } = replica;
   const id = { topicId, partition, leaderEpoch };
-  if (log === null) return { ...id, ...saved, startOffset: 0, endOffset: -1, epochs: [], isCorrupt: false };
+  if (log === null) return { ...id, ...saved, startOffset: 0, endOffset: -1, epochs: [] };
   // Records that are not durable yet must not win an election: another crash could take them.
   const endOffset = log.durableOffset;
   const entries = log.current.epochs.entries.filter(({ startOffset }) => startOffset < endOffset).slice(-maxEpochs);
   const epochs = entries.map(({ epoch }, i) => ({ epoch, endOffset: entries[i + 1]?.startOffset ?? endOffset }));
-  return { ...id, ...saved, startOffset: log.logStartOffset, endOffset, epochs, isCorrupt: wasFoundCorrupt(log) };
-}
-
-/** Whether recovery cut off records that had been durable, at this start or at an earlier one whose damage is not settled. */
-export function wasFoundCorrupt({ recovery, upkeep }: PartitionLog): boolean {
-  return recovery.lostDurableRecords || recovery.wasCutInTheMiddle || upkeep.hasSalvage;
+  return { ...id, ...saved, startOffset: log.logStartOffset, endOffset, epochs };
 }

@@ -22,8 +22,13 @@ export function canSettleSalvage({ desired: { state } }: Partition): boolean {
  */
 export async function settleSalvage(replica: Partition, log: PartitionLog, events: OnlyCopyEvents): Promise<void> {
   const { state, isOnlyCandidate } = replica.desired;
-  if (state.replicas.length > 1 && !isOnlyCandidate) await log.upkeep.discardSalvage();
-  else events.onSalvaged(replica, await log.upkeep.salvage(state.leaderEpoch));
+  if (state.replicas.length > 1 && !isOnlyCandidate) return log.upkeep.discardSalvage();
+  const result = await log.upkeep.salvage(state.leaderEpoch);
+  events.onSalvaged(replica, result);
+  // A replica that had fallen behind may still have the lost batches. Once it has caught up, it takes over, and this replica
+  // fetches them from it.
+  const [firstLost] = result.lost;
+  if (firstLost !== undefined && state.replicas.length > 1) replica.noteDamage(firstLost.firstOffset);
 }
 
 /** For damage that a read found. The caller retries for as long as the replica is marked as damaged. */

@@ -76,7 +76,7 @@ export class ReplicaManager implements PartitionHost {
   /** Openings that wait for that, one a partition at most. */
   #waitingForMetadata: (() => void)[] = [];
   /** Corrupt logs that stay closed until their partition has a leader. */
-  readonly #awaitingElection = new Map<Partition, { readonly log: PartitionLog; readonly wake: () => void }>();
+  readonly #awaitingElection = new Map<Partition, { log: PartitionLog; salvageEndOffset: Offset; wake: () => void }>();
   /** Those whose log found no room on the disk, and when to try again. */
   readonly #unopened = new Map<Partition, number>();
   readonly #haveLed = new WeakSet<Partition>();
@@ -331,10 +331,12 @@ export class ReplicaManager implements PartitionHost {
 
   async #settleSalvage(replica: Partition, log: PartitionLog): Promise<void> {
     const isGone = (): boolean => replica.isRemoved || this.#isClosed;
+    const highWatermark = this.#options.logManager.highWatermarkCheckpoint(log);
+    const salvageEndOffset = Math.min(highWatermark, await log.upkeep.salvageableEndOffset());
     await this.#untilCurrent(replica);
     if (!isGone() && !canSettleSalvage(replica)) this.#options.events.onAwaitingElection(replica);
     while (!isGone() && !canSettleSalvage(replica)) {
-      await new Promise<void>((wake) => this.#awaitingElection.set(replica, { log, wake }));
+      await new Promise<void>((wake) => this.#awaitingElection.set(replica, { log, salvageEndOffset, wake }));
     }
     this.#awaitingElection.delete(replica);
     if (!isGone()) await settleSalvage(replica, log, this.#options.events);
@@ -346,9 +348,8 @@ export class ReplicaManager implements PartitionHost {
     if (replica === undefined || replica.leaderId >= 0) return null;
     const log = replica.storageFailure === null ? (replica.log ?? this.#awaitingElection.get(replica)?.log) : null;
     if (log === undefined) return null;
-    const saved = log === null ? 0 : this.#options.logManager.highWatermarkCheckpoint(log);
-    const highWatermark = Math.max(saved, replica.highWatermark);
-    return logPositionOf(replica, log, { highWatermark, dueOffset: this.#dueOffsets.get(replica) ?? 0 });
+    const salvageEndOffset = this.#awaitingElection.get(replica)?.salvageEndOffset ?? 0;
+    return logPositionOf(replica, log, { salvageEndOffset, dueOffset: this.#dueOffsets.get(replica) ?? 0 });
   }
 
   /**

@@ -6,7 +6,7 @@
 
 import { Slices, sometimes } from '@jackdaw/base';
 import { utf8Encode, type Clock, type EventLoop, type Offset } from '@jackdaw/base';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { CheckpointWriter } from '../files/checkpoint-writer.ts';
 import { readOffsetCheckpoint, type OffsetCheckpoint } from '../files/checkpoint-file.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
@@ -19,6 +19,8 @@ import {
   logStartOffsetFile,
   metaPropertiesFile,
   recoveryPointFile,
+  parsePartitionDirectory,
+  partitionDirectoryName,
 } from '../files/file-names.ts';
 import { canWait, StorageError, writeFully, type Fs } from '../disk/fs.ts';
 import { noJournal, readJournal, type FoundJournal } from '../journal/found-journal.ts';
@@ -372,6 +374,14 @@ export class LogDirectory {
   async checkpointHighWatermarks(highWatermarkOf: (log: PartitionLog) => Offset): Promise<void> {
     const durableOf = (log: PartitionLog): Offset => Math.min(highWatermarkOf(log), log.durableOffset);
     await this.#guarded(() => this.#highWatermarkWriter.write(() => this.#offsetsOf(this.logs.values(), durableOf)));
+  }
+
+  /** Call this before a deleted log's directory is removed, so that the next start does not report the log as missing. */
+  async forgetHighWatermarkOf(deletedPath: string): Promise<void> {
+    const parsed = parsePartitionDirectory(basename(deletedPath));
+    if (parsed === null) return;
+    const name = partitionDirectoryName(parsed.topicName, parsed.partition);
+    if (!this.logs.has(name)) await this.#guarded(() => this.#highWatermarkWriter.forget(name));
   }
 
   /** Call this before a truncation, so that recovery does not report the removed records as lost. Throws StorageError. */

@@ -95,6 +95,7 @@ export class RemovedLogs {
     this.#pendingDeletes = this.#pendingDeletes.filter((entry) => entry.dueMs > nowMs && !entry.directory.isOffline);
     // What leaves the disk while a checkpoint names it would be missed at the next start.
     for (const directory of new Set(due.map((entry) => entry.directory))) await directory.checkpointRecoveryPoints();
+    for (const { directory, path } of due) await directory.forgetHighWatermarkOf(path);
     for (const entry of due) {
       sometimes('log: deleted directory removed');
       try {

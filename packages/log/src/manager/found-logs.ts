@@ -83,9 +83,9 @@ export class FoundLogs {
       const parsed = parsePartitionDirectory(name);
       if (parsed !== null) found.add(partitionDirectoryName(parsed.topicName, parsed.partition));
     }
-    for (const [name, recoveryPoint] of directory.recoveryPoints) {
-      if (recoveryPoint > 0 && !found.has(name)) this.missing.push(join(directory.path, name));
-    }
+    const entries = [...directory.recoveryPoints, ...directory.highWatermarks];
+    const hadRecords = new Set(entries.filter(([, offset]) => offset > 0).map(([name]) => name));
+    for (const name of hadRecords) if (!found.has(name)) this.missing.push(join(directory.path, name));
   }
 
   /** What a crash has left in the journal goes into the logs' own files. */
@@ -94,7 +94,7 @@ export class FoundLogs {
       if (directory.hasLostState) this.#options.onDamage?.();
       if (directory.damagedCheckpoints.size > 0) await directory.resetDamagedCheckpoints();
       await restoreLogs(directory, this.#options);
-      if (!directory.wasCleanlyShutDown) this.#checkEmptyActiveSegments(directory);
+      this.#checkHighWatermarks(directory);
       if (!directory.isOffline) directory.beginJournal();
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noSpace') throw error;
@@ -103,21 +103,20 @@ export class FoundLogs {
   }
 
   /**
-   * A crash can leave the active segment empty, but not if its records were committed. The high watermark is saved more often
-   * than the recovery point, so it reveals losses that the recovery point does not. It may cover records that only the journal
-   * had, so those must be restored first.
+   * A crash can shorten a log, but not below its high watermark. That is saved more often than the recovery point, so it reveals
+   * losses that the recovery point does not. It may cover records that only the journal had, so those must be restored first.
    */
-  #checkEmptyActiveSegments({ logs, highWatermarks }: LogDirectory): void {
+  #checkHighWatermarks({ logs, highWatermarks }: LogDirectory): void {
     for (const { name, current, recovery, logEndOffset } of logs.values()) {
       const { active } = current.segments;
       const highWatermark = highWatermarks.get(name) ?? 0;
-      if (current.config.flushMode !== 'durable' || active.sizeBytes > 0 || logEndOffset >= highWatermark) continue;
+      if (current.config.flushMode !== 'durable' || logEndOffset >= highWatermark) continue;
       if (recovery.lostDurableRecords || recovery.wasCutInTheMiddle) continue;
       recovery.lostDurableRecords = true;
       this.#options.onDamage?.();
       this.#options.onDamagedFile?.({
         path: active.path(logSuffix),
-        problem: `it is empty, but offsets ${logEndOffset}-${highWatermark - 1} were committed`,
+        problem: `the log ends here, but offsets ${logEndOffset}-${highWatermark - 1} were committed`,
         consequence: 'they are fetched again if another replica has them',
       });
     }

@@ -45,6 +45,7 @@ export class LogOpener {
       directory: path,
       // A directory that was used before and holds nothing for this name: the log is new or unknown, so it is walked.
       recoveryPoint: log.isNew ? 0 : (directory.recoveryPoints.get(name) ?? 0),
+      highWatermark: log.isNew ? 0 : (directory.highWatermarks.get(name) ?? 0),
       logStartOffset: log.isNew ? 0 : (directory.logStartOffsets.get(name) ?? 0),
       compactedOffset: log.isNew ? 0 : (directory.compactedOffsets.get(name) ?? 0),
       hadCleanShutdown: log.isNew || directory.wasCleanlyShutDown,

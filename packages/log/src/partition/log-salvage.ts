@@ -59,6 +59,13 @@ export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch): P
   return { lost };
 }
 
+/** The offset after the last batch that `salvageLog` would recover. Rejects with StorageError. */
+export async function salvageableEndOffset(log: PartitionLog): Promise<Offset> {
+  let endOffset = log.logEndOffset;
+  for await (const batch of recoverableBatches(log, [])) endOffset = Math.max(endOffset, batchLastOffset(batch, 0) + 1);
+  return endOffset;
+}
+
 /** Merges the batches of the salvaged segments with the journal's, in offset order. Duplicates are possible. */
 async function* recoverableBatches(log: PartitionLog, unusable: Uint8Array[]): AsyncGenerator<Uint8Array, void> {
   const { fs, directory } = log.current.segments.context;

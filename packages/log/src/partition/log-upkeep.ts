@@ -9,7 +9,7 @@ import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import { removeSalvage } from '../files/salvage-files.ts';
 import { rewriteUnsynced } from '../flush/rewrite-unsynced.ts';
 import { retainLog } from './log-retention.ts';
-import { salvageLog } from './log-salvage.ts';
+import { salvageableEndOffset, salvageLog } from './log-salvage.ts';
 import type { PartitionLog } from './partition-log.ts';
 import { repairSegment, type RepairResult } from './segment-repair.ts';
 
@@ -78,6 +78,11 @@ export class LogUpkeep {
   /** Whether recovery has set batches aside. Call `salvage` or `discardSalvage` before anything is appended. */
   get hasSalvage(): boolean {
     return this.#log.current.hasSalvage;
+  }
+
+  /** Where the log's records would end after `salvage`. Rejects with StorageError. */
+  salvageableEndOffset(): Promise<Offset> {
+    return salvageableEndOffset(this.#log);
   }
 
   /** Appends the intact batches that recovery has set aside. Rejects with StorageError. */

@@ -199,6 +199,7 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
   const directory = new PartitionDirectory(fs, options.directory, options.isNew);
   const loaded = await loadLog({
     ...{ clock, config, hadCleanShutdown, recoveryPoint, logStartOffset, onDamage, journaled },
+    highWatermark: config.flushMode === 'durable' ? (options.highWatermark ?? 0) : 0,
     context: { fs, directory, openSegments, indexIntervalBytes: config.indexIntervalBytes, onDamagedFile: options.onDamagedFile },
     producerExpirationMs: options.maxProducerIdExpirationMs,
   });

@@ -21,6 +21,8 @@ export interface PartitionLogOptions {
   topicId: string;
   config: LogConfig;
   recoveryPoint: Offset;
+  /** The saved high watermark. With `flushMode` `durable`, every record below it was once on disk. */
+  highWatermark?: Offset;
   logStartOffset: Offset;
   /** From the cleaner's checkpoint. Default: nothing has been compacted. */
   compactedOffset?: Offset;

@@ -50,6 +50,8 @@ export interface LoadOptions {
   hadCleanShutdown: boolean;
   /** From the checkpoint on disk. */
   recoveryPoint: Offset;
+  /** Every record below it was durable, in the log's files or in the journal. */
+  highWatermark: Offset;
   /** From the checkpoint on disk; records below it are gone even if their bytes are still there. */
   logStartOffset: Offset;
   /** `producer.id.expiration.ms`. */
@@ -339,12 +341,15 @@ class Loader {
   }
 
   get #syncedOffset(): Offset {
-    return Math.max(this.#options.recoveryPoint, this.#options.journaled?.from ?? 0);
+    const { recoveryPoint, journaled, highWatermark } = this.#options;
+    return Math.max(recoveryPoint, journaled?.from ?? highWatermark);
   }
 
   /** Rejects when the disk has no room for the copy: the log stays as it is rather than lose records. */
   async #keepEnd(segment: Segment, position: BytePosition): Promise<void> {
     const { fs, directory } = this.#options.context;
+    // Salvage must know that a gap below this offset is damage, even if it looks like a torn write.
+    if (this.#syncedOffset > this.#options.recoveryPoint) saveSyncedOffset(fs, directory.path, this.#syncedOffset);
     await saveSegmentEnd(fs, directory.path, {
       file: segment.file(),
       baseOffset: segment.indexes.nextOffset,

@@ -169,6 +169,29 @@ test('the high watermark reveals an emptied active segment above the recovery po
   assert.match(reports[0]?.problem ?? '', /offsets 2-3 were committed/);
 });
 
+test('the high watermark reveals a missing active segment and a missing partition directory', async () => {
+  for (const isWholeDirectory of [false, true]) {
+    const { disk } = await committedLog({ isSynced: true });
+    disk.crash('loseUnsynced', new Prng(1));
+    for (const name of disk.list('/data/t-0'))
+      if (isWholeDirectory || name === basename(pathOf(2))) disk.unlink(`/data/t-0/${name}`);
+    if (isWholeDirectory) disk.removeDirectory('/data/t-0');
+    assert.equal((await open(disk)).manager.damagedLogs, 1);
+  }
+});
+
+test('a log that was deleted is not missing, although its high watermark had been saved', async () => {
+  const { disk, log, running } = await committedLog({ isSynced: true });
+  await running.remove(log);
+  await running.removeDueFiles(startMs + 3_600_000);
+  disk.crash('processOnly', new Prng(1));
+  assert.deepEqual(
+    disk.list('/data').filter((name) => name.startsWith('t-0')),
+    [],
+  );
+  assert.equal((await open(disk)).manager.damagedLogs, 0);
+});
+
 test("an empty active segment is not damage if a follower had not synced the leader's committed records", async () => {
   const { disk } = await committedLog({ isSynced: false });
   disk.crash('loseUnsynced', new Prng(1));

@@ -1,16 +1,17 @@
 /**
- * Elections that wait until the replicas' logs have been compared, because the candidate has just recovered from a crash (A30).
+ * Elections that wait until the replicas' logs have been compared, because the candidate has just restarted or is not known to
+ * have every committed record (A30).
  *
  * The controller asks for log positions in heartbeat responses, and brokers send them in their next heartbeat. A position is
  * valid for one leader epoch: while a partition has no leader, its logs do not change. This state is not replicated; a new
  * controller asks again.
  *
- * An election waits for the brokers that are running. If no other replica has reported, it also waits for those that are down,
- * for one session timeout. A candidate that knows that its log is corrupt is elected only after every replica has reported,
- * unless unclean elections are enabled.
+ * An election waits for the brokers that are running, and for at most one session timeout for those that are down. The exception
+ * is a candidate that may have lost records: any replica that is down could hold the only copy of them, so the election waits for
+ * all replicas, unless unclean elections are enabled.
  */
 import { sometimes, type NodeId } from '@jackdaw/base';
-import { brokerRecoveryStates, type BrokerHeartbeatRequest } from '@jackdaw/protocol';
+import { brokerRecoveryFlags, type BrokerHeartbeatRequest } from '@jackdaw/protocol';
 import type { MetadataImage } from '../image.ts';
 import { noLeader } from '../records.ts';
 import type { BrokerHeartbeats } from './broker-heartbeats.ts';
@@ -50,7 +51,7 @@ export class CrashElections {
   readonly #heartbeats: BrokerHeartbeats;
   readonly #timeoutMs: number;
   /** From each broker's latest heartbeat. */
-  readonly #brokers = new Map<NodeId, { readonly brokerEpoch: number; readonly recoveryState: number }>();
+  readonly #brokers = new Map<NodeId, { readonly brokerEpoch: number; readonly recoveryFlags: number }>();
   /** At most one for each partition without a leader. */
   readonly #pending = new Map<string, PendingElection>();
   #nextRetryMs = Number.NEGATIVE_INFINITY;
@@ -62,10 +63,10 @@ export class CrashElections {
   }
 
   /** Records a heartbeat. Call this before the heartbeat unfences its broker. */
-  onHeartbeat({ brokerId, brokerEpoch, recoveryState, logPositions }: BrokerHeartbeatRequest): void {
-    const hasNews = logPositions.length > 0 || this.#recoveryStateOf(brokerId) !== recoveryState;
+  onHeartbeat({ brokerId, brokerEpoch, recoveryFlags, logPositions }: BrokerHeartbeatRequest): void {
+    const hasNews = logPositions.length > 0 || this.#flagsOf(brokerId) !== recoveryFlags;
     if (hasNews) this.#nextRetryMs = Number.NEGATIVE_INFINITY;
-    this.#brokers.set(brokerId, { brokerEpoch, recoveryState });
+    this.#brokers.set(brokerId, { brokerEpoch, recoveryFlags });
     for (const position of logPositions) {
       const pending = this.#pending.get(keyOf(position));
       if (pending?.leaderEpoch === position.leaderEpoch) pending.positions.set(brokerId, { brokerEpoch, position });
@@ -75,7 +76,7 @@ export class CrashElections {
   /** The partitions whose log positions the broker should send with its next heartbeat. */
   positionsNeededFrom(brokerId: NodeId): PartitionId[] {
     const needed: PartitionId[] = [];
-    if (this.#recoveryStateOf(brokerId) === brokerRecoveryStates.unsupported) return needed;
+    if (this.#has(brokerId, 'reportsLogs') === false) return needed;
     for (const [key, pending] of this.#pending) {
       const { topicId, partition, leaderEpoch } = pending;
       const registration = this.#image.partition(topicId, partition);
@@ -97,10 +98,12 @@ export class CrashElections {
   /** Returns the replica to elect, or `noLeader` if the election has to wait. */
   chooseLeader(election: CrashElection): NodeId {
     const { candidate, isEligible, registration, mayLead, nowMs } = election;
-    const state = this.#recoveryStateOf(candidate);
-    if (state !== null && state !== brokerRecoveryStates.recovered) return candidate;
+    if (this.#has(candidate, 'reportsLogs') === false) return candidate;
+    const hasJustRestarted = this.#has(candidate, 'justRestarted') ?? true;
+    if (isEligible && !hasJustRestarted) return candidate;
+    const needsAllReplicas = !isEligible && election.wait === 'unlimited' && (this.#has(candidate, 'mayLackRecords') ?? true);
     const pending = this.#pendingFor(election);
-    const canWait = election.wait !== 'never' && nowMs < pending.deadlineMs;
+    const canWait = needsAllReplicas || (election.wait !== 'never' && nowMs < pending.deadlineMs);
     const position = this.#positionOf(pending, candidate);
     if (position === null) return canWait ? noLeader : candidate;
 
@@ -112,12 +115,12 @@ export class CrashElections {
       if (other === null) missing.push(brokerId);
       else reported.push({ brokerId, position: other, isEligible: registration.elr.includes(brokerId) });
     }
-    const best = mostCompleteLog({ brokerId: candidate, position, isEligible }, reported);
-    if (missing.length > 0) {
-      if (best.position.isCorrupt && !isEligible && election.wait === 'unlimited') return noLeader;
+    if (missing.length > 0 && canWait) {
       const isRunning = (id: NodeId): boolean => this.#heartbeats.metadataIndexOf(id) >= 0;
-      if (canWait && (!isEligible || reported.length === 0 || missing.some(isRunning))) return noLeader;
+      const waitsForStopped = needsAllReplicas || (hasJustRestarted && (!isEligible || reported.length === 0));
+      if (waitsForStopped || missing.some(isRunning)) return noLeader;
     }
+    const best = mostCompleteLog({ brokerId: candidate, position, isEligible }, reported);
     if (best.brokerId !== candidate) sometimes('controller: replica with a longer log elected after a crash');
     return best.brokerId;
   }
@@ -140,7 +143,7 @@ export class CrashElections {
 
   /** False for a broker that has been unregistered, runs an older release, or is up without the replica's directory. */
   #canReport(brokerId: NodeId, mayLead: CrashElection['mayLead']): boolean {
-    if (!this.#image.brokers.has(brokerId) || this.#recoveryStateOf(brokerId) === brokerRecoveryStates.unsupported) return false;
+    if (!this.#image.brokers.has(brokerId) || this.#has(brokerId, 'reportsLogs') === false) return false;
     return mayLead(brokerId) || !this.#image.isActiveBroker(brokerId);
   }
 
@@ -149,10 +152,15 @@ export class CrashElections {
     return report?.brokerEpoch === this.#epochOf(brokerId) ? report.position : null;
   }
 
+  #has(brokerId: NodeId, flag: keyof typeof brokerRecoveryFlags): boolean | null {
+    const flags = this.#flagsOf(brokerId);
+    return flags === null ? null : (flags & brokerRecoveryFlags[flag]) !== 0;
+  }
+
   /** Returns null until this controller has had a heartbeat from the broker's current process. */
-  #recoveryStateOf(brokerId: NodeId): number | null {
+  #flagsOf(brokerId: NodeId): number | null {
     const broker = this.#brokers.get(brokerId);
-    return broker?.brokerEpoch === this.#epochOf(brokerId) ? broker.recoveryState : null;
+    return broker?.brokerEpoch === this.#epochOf(brokerId) ? broker.recoveryFlags : null;
   }
 
   #epochOf(brokerId: NodeId): number {

@@ -39,11 +39,9 @@ function byPreference(a: ReplicaLog, b: ReplicaLog): number {
 function canReplace(other: ReplicaLog, { position: current, isEligible }: ReplicaLog): boolean {
   const { position } = other;
   if (!isProperPrefix(current, position)) return false;
-  // A corrupt log ends at the damage, but its broker can salvage what follows. That is the smaller loss if the other replica had
-  // fallen behind.
-  if (current.isCorrupt && !isEligible) return position.endOffset >= current.highWatermark;
+  // A corrupt log ends at the damage, but its broker can salvage what follows, which the other replica may not have.
+  if (position.endOffset < current.salvageEndOffset) return false;
   if (other.isEligible) return true;
-  if (position.isCorrupt) return false;
   // A replica that was out of sync may have missed a DeleteRecords request (B14), or the release of delayed records (A28).
   return !isEligible || (position.startOffset >= current.startOffset && position.dueOffset >= current.dueOffset);
 }

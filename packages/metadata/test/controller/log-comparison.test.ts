@@ -6,8 +6,8 @@ import { mostCompleteLog, type LogPosition, type ReplicaLog } from '../../src/co
 /** `ends` maps each leader epoch to its end offset. */
 function replica(brokerId: number, ends: Record<number, number>, more: Partial<LogPosition & ReplicaLog> = {}): ReplicaLog {
   const epochs = Object.entries(ends).map(([epoch, endOffset]) => ({ epoch: Number(epoch), endOffset }));
-  const offsets = { startOffset: 0, endOffset: epochs.at(-1)?.endOffset ?? 0, highWatermark: 0, dueOffset: 0 };
-  const position = { topicId: '', partition: 0, leaderEpoch: 9, ...offsets, epochs, isCorrupt: false, ...more };
+  const offsets = { startOffset: 0, endOffset: epochs.at(-1)?.endOffset ?? 0, salvageEndOffset: 0, dueOffset: 0 };
+  const position = { topicId: '', partition: 0, leaderEpoch: 9, ...offsets, epochs, ...more };
   return { brokerId, position, isEligible: more.isEligible ?? false };
 }
 
@@ -34,8 +34,8 @@ test('A30: a replica that missed a deletion or a due offset does not replace an 
   assert.equal(winner(replica(1, { 0: 5 }, { ...eligible, dueOffset: 3 }), replica(2, { 0: 7 })), 1);
 });
 
-test('A30: a corrupt log is replaced only by one that reaches its high watermark', () => {
-  const corrupt = replica(1, { 0: 5 }, { isCorrupt: true, highWatermark: 20 });
+test('A30: a corrupt log is replaced only by one that has everything that it could salvage', () => {
+  const corrupt = replica(1, { 0: 5 }, { salvageEndOffset: 20 });
   assert.equal(winner(corrupt, replica(2, { 0: 19 })), 1);
   assert.equal(winner(corrupt, replica(2, { 0: 20 })), 2);
 });

@@ -24,8 +24,15 @@ import {
   withDefault,
 } from '../schema.ts';
 
-/** The values of `recoveryState`. Brokers before 0.4.0 do not send it, and never report log positions. */
-export const brokerRecoveryStates = { unsupported: -1, normal: 0, recovered: 1 } as const;
+/** The bits of `recoveryFlags`. */
+export const brokerRecoveryFlags = {
+  /** Always set from 0.4.0. Older brokers never report log positions. */
+  reportsLogs: 1,
+  /** The broker has recently restarted, so its logs may be damaged without its knowledge. */
+  justRestarted: 2,
+  /** The broker started with a corrupt, missing or empty log or directory. */
+  mayLackRecords: 4,
+} as const;
 
 export const brokerHeartbeatRequest = message(
   { name: 'BrokerHeartbeatRequest', key: 63, versions: [0, 2], flexibleFrom: 0 },
@@ -47,8 +54,7 @@ export const brokerHeartbeatRequest = message(
       ownTag + 3,
       withDefault(nullable(array({ topicId: uuid, partitions: array({ partition: int32, sizeBytes: int64 }) })), null),
     ),
-    /** `recovered` if the broker has just started after a crash, or has found a corrupt log. */
-    recoveryState: tagged(ownTag + 4, withDefault(int8, brokerRecoveryStates.unsupported)),
+    recoveryFlags: tagged(ownTag + 4, withDefault(int8, 0)),
     /** The log positions that the previous response requested, for partitions that have no leader. */
     logPositions: tagged(
       ownTag + 5,
@@ -59,12 +65,11 @@ export const brokerHeartbeatRequest = message(
         startOffset: int64,
         /** -1 if the log cannot be read. */
         endOffset: int64,
-        highWatermark: int64,
+        /** If the log was cut at damage: the end of the committed records that the broker could salvage. */
+        salvageEndOffset: int64,
         dueOffset: int64,
         /** The log's last leader epochs, oldest first. */
         epochs: array({ epoch: int32, endOffset: int64 }),
-        /** Whether recovery found corruption and truncated the log. */
-        isCorrupt: boolean,
       }),
     ),
   },

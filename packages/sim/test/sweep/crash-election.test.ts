@@ -20,11 +20,18 @@ function rewrite(disk: MemoryFs, change: (bytes: Uint8Array) => Uint8Array): voi
 }
 
 const flipBit = (disk: MemoryFs) => disk.flipBit(segment, ((batchesIn(disk, segment)[5] ?? 0) + 200) * 8);
+const zeroSector = (disk: MemoryFs) => rewrite(disk, (bytes) => bytes.fill(0, 2048, 2560));
+function removePartition(disk: MemoryFs): void {
+  for (const { path } of disk.files()) if (path.startsWith('/data/events-0/')) disk.unlink(path);
+  disk.removeDirectory('/data/events-0');
+}
 const damages = {
   'a flipped bit': flipBit,
   'an emptied segment': (disk: MemoryFs) => rewrite(disk, () => new Uint8Array(0)),
   'a segment cut between two batches': (disk: MemoryFs) =>
     rewrite(disk, (bytes) => bytes.subarray(0, batchesIn(disk, segment)[9])),
+  'a missing partition directory': removePartition,
+  'a replaced disk': (disk: MemoryFs) => disk.wipe(),
   'a zeroed last sector': (disk: MemoryFs) => rewrite(disk, (bytes) => bytes.fill(0, (bytes.length - 1) & ~511)),
 };
 
@@ -115,7 +122,7 @@ test('A30: a corrupt replica waits for the others, also across its own restart a
     startInOrder(sweep, [4, 1]);
     sweep.run(15_000);
     assert.equal(partitionOf(sweep)?.leader, -1);
-    startInOrder(sweep, [2]);
+    startInOrder(sweep, [2, 3]);
     assert.deepEqual(readAll(sweep), values(10));
   }));
 
@@ -126,18 +133,54 @@ test('A30: a forced unclean election salvages a corrupt replica, which loses onl
     assert.deepEqual(readAll(sweep), values(10).toSpliced(5, 1));
   }));
 
-test('A30: a corrupt replica is salvaged rather than replaced by replicas that had fallen behind', () =>
-  withCluster(1, (sweep) => {
-    sweep.cluster.node(2).kill('killed', 'processOnly');
-    sweep.cluster.node(3).kill('killed', 'processOnly');
-    produce(sweep, values(10, 10));
-    // Long enough for a high watermark checkpoint.
-    sweep.run(1_500);
-    crashAll(sweep);
-    flipBit(sweep.victim.disk);
-    startInOrder(sweep, [4, 1, 2, 3]);
-    sweep.until('broker 1 leads', () => sweep.isLedByVictim);
-    assert.deepEqual(readAll(sweep).slice(-10), values(10, 10));
+test('A30: a corrupt replica that was ahead of the others and their intact copies add up to the whole log', async () => {
+  for (const damage of [flipBit, zeroSector]) {
+    await withCluster(1, (sweep) => {
+      sweep.cluster.node(2).kill('killed', 'processOnly');
+      sweep.cluster.node(3).kill('killed', 'processOnly');
+      produce(sweep, values(10, 10));
+      // Long enough for a high watermark checkpoint.
+      sweep.run(1_500);
+      crashAll(sweep);
+      damage(sweep.victim.disk);
+      startInOrder(sweep, [4, 1, 2, 3]);
+      sweep.run(10_000);
+      sweep.until('broker 1 leads', () => sweep.isLedByVictim);
+      assert.deepEqual(readAll(sweep), values(20));
+    });
+  }
+});
+
+test('A30: a replica that had fallen behind is not elected while an intact one is down', async () => {
+  for (const minIsr of [1, 2]) {
+    for (const damage of Object.values(damages)) {
+      await withCluster(minIsr, (sweep) => {
+        sweep.cluster.node(3).kill('killed', 'processOnly');
+        produce(sweep, values(10, 10));
+        sweep.run(1_500);
+        sweep.cluster.node(2).kill('killed', 'processOnly');
+        sweep.until('the ISR shrinks', () => partitionOf(sweep)?.isr.length === 1);
+        crashAll(sweep);
+        damage(sweep.victim.disk);
+        startInOrder(sweep, [4, 1, 3]);
+        sweep.run(15_000);
+        startInOrder(sweep, [2]);
+        assert.deepEqual(readAll(sweep), values(20));
+      });
+    }
+  }
+});
+
+test('A30: damage that a clean shutdown leaves no evidence of is found by comparing the logs', () =>
+  withCluster(2, (sweep) => {
+    for (const node of [3, 2, 1].map((id) => sweep.cluster.node(id))) {
+      node.stop();
+      sweep.until('a broker stops', () => !node.isRunning);
+    }
+    for (const { path } of sweep.victim.disk.files()) if (path.endsWith('-offset-checkpoint')) sweep.victim.disk.unlink(path);
+    removePartition(sweep.victim.disk);
+    startInOrder(sweep, [1, 2, 3]);
+    assert.deepEqual(readAll(sweep), values(10));
   }));
 
 test('A30: an intact replica is elected after a session timeout if the others stay down', () =>
