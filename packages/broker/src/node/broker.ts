@@ -1,8 +1,8 @@
 /**
- * One node: starts its parts in order, and stops them in the reverse order.
+ * Starts a node's components in order, and stops them in reverse order.
  *
- * Start: log directories (recovery) → quorum's database → ports → Raft → registration → caught up and unfenced →
- * clients are served. Stop (F12): hand leaderships over → stop serving → checkpoint and mark the logs clean → quorum.
+ * Startup: log directories (recovery) → quorum database → ports → Raft → registration → catch up and get unfenced → serve
+ * clients. Shutdown (F12): transfer leaderships → stop serving → checkpoint the logs and mark them clean → stop the quorum.
  */
 import { missingDependencies } from '../codecs/missing-dependencies.ts';
 import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
@@ -22,12 +22,12 @@ import { openStorage } from './storage.ts';
 
 export type { Broker, StartOptions } from './started-broker.ts';
 
-/** A handover that takes longer is given up: the cluster fences this broker soon enough. */
+/** The timeout for a controlled shutdown. After it the broker stops anyway, and the controller soon fences it. */
 const controlledShutdownMs = 10_000;
 
 /**
- * Starts a node. Rejects with a text for the user when it cannot: a directory that is locked or belongs to another
- * cluster, a port that is taken, a disk that fails.
+ * Starts a node. Rejects with a user-facing message if a directory is locked or belongs to another cluster, a port is in use,
+ * or a disk fails.
  */
 export async function startBroker(config: BrokerConfig, options: StartOptions = {}): Promise<Broker> {
   installNodeRsCrc32c();
@@ -91,7 +91,7 @@ class RunningNode implements Broker {
     return this.#parts.core.controllerDriver.activeTerm;
   }
 
-  /** `startedMs`: on the monotonic clock, when the disk was about to be opened. */
+  /** Opens the ports and joins the cluster. `startedMs` is the monotonic time just before the storage was opened. */
   async start(startedMs: number): Promise<void> {
     const { core, services, ports, web, membership, maintenance, ownVote, environment } = this.#parts;
     const { config, platform, log, options } = environment;
@@ -136,7 +136,7 @@ class RunningNode implements Broker {
       if (outcome === 'notLetGo') log.warn({}, 'no controller has taken over the leaderships in time; stopping without');
       if (outcome === 'noQuorum') log.info({}, 'a majority of the voters has stopped: no controller is waited for');
     }
-    // After the last answer as a controller, the next one need not wait for an election timeout.
+    // Transfer quorum leadership, so that the next controller does not have to wait for an election timeout.
     await core.quorum.handOver(config.view.number('controller.quorum.election.timeout.ms'));
     await this.#tearDown(true);
     log.info({ stopMs: Math.round(platform.clock.monotonicMs() - startedMs) }, 'broker stopped');
@@ -147,7 +147,7 @@ class RunningNode implements Broker {
     environment.health.onStopping(new Error('the broker was stopped before it served'));
     membership.stop();
     ownVote?.close();
-    // A disk that has failed may hang as well: the others learn at once that this node is gone.
+    // A failed disk may also hang, so leave the cluster first to let the other nodes notice immediately.
     const leaving = isClean ? null : this.#leaveCluster();
     leaving?.catch(() => undefined);
     await web?.close();
@@ -180,7 +180,7 @@ class RunningNode implements Broker {
     await this.#parts.core.close();
   }
 
-  /** Marks the logs clean under the broker epoch that the controller knows (A18). */
+  /** Marks the logs as cleanly shut down, under the broker epoch that the controller knows (A18). */
   async #closeLogs(): Promise<void> {
     const { logManager, services, registration, environment } = this.#parts;
     try {
@@ -191,13 +191,13 @@ class RunningNode implements Broker {
     }
   }
 
-  /** The node cannot keep its promises any more: it stops, and whoever started it is told. */
+  /** Stops the node after an unrecoverable error, and notifies the caller that started it. */
   #onFatal(error: Error): void {
     const { membership, environment } = this.#parts;
     const { log, health, options } = environment;
     if (this.#closing !== null) {
       log.error(error, 'this node cannot go on; it is stopping already');
-      // Nothing that the stop still waits for would come.
+      // Abort the controlled shutdown, which can no longer complete.
       membership.lifecycle.stop();
       return;
     }

@@ -1,5 +1,5 @@
 /**
- * Creates the parts that bound what clients can make a broker hold, sized from its configuration and its memory.
+ * Creates the components that limit how much memory clients can make a broker use, sized from its configuration and memory.
  */
 import type { LogManager } from '@jackdaw/log';
 import type { BrokerServices } from '../api/broker-services.ts';

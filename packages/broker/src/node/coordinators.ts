@@ -1,6 +1,6 @@
 /**
- * The coordinators of one broker: who they are, and what they all get from it. Another kind is one more entry here, with a folder
- * of its own for its service and a line in `coordinatorTopics` of the metadata.
+ * Creates a broker's coordinators and their shared dependencies. To add a kind of coordinator, add an entry here, a folder for
+ * its service, and a line in the metadata package's `coordinatorTopics`.
  */
 import { coordinatorTopics, type CoordinatorTopic, type MetadataImage } from '@jackdaw/metadata';
 import type { Offset } from '@jackdaw/base';
@@ -33,9 +33,9 @@ export interface CoordinatorsOptions {
   readonly image: () => MetadataImage;
   readonly peers: PeerClient;
   readonly nextProducerId: () => Promise<number>;
-  /** Resolves when the topic can be used, or after a moment. */
+  /** Creates an internal topic. Resolves when it is usable, or after a short timeout. */
   readonly createTopic: (name: string) => Promise<void>;
-  /** A batch of a partition fails its CRC. */
+  /** Called when a batch fails its CRC check. */
   readonly onCorrupt: (partition: Partition, offset: Offset) => void;
 }
 
@@ -43,12 +43,12 @@ export class Coordinators implements Coordinator {
   readonly groups: GroupService;
   readonly transactions: TransactionService;
   readonly markers: MarkerSender;
-  /** How far share groups are, as far as this broker keeps it. */
+  /** The share coordinator shards on this broker. */
   readonly shareStates: ShareStateService;
-  /** The same wherever it is kept. */
+  /** Reaches the share coordinator on any broker. */
   readonly shareStateClient: ShareStateClient;
   readonly loadTimes = { groups: new LoadTimes(), transactions: new LoadTimes(), 'share states': new LoadTimes() };
-  /** Transactions that this broker has coordinated to their end; those that timed out are aborted ones. */
+  /** Counts the transactions that this broker has completed. Timed-out transactions also count as aborted. */
   readonly endedTransactions = { committed: 0, aborted: 0, timedOut: 0 };
   readonly #options: CoordinatorsOptions;
   readonly #all: readonly Coordinator[];

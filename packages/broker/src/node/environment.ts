@@ -1,5 +1,6 @@
 /**
- * What a node has before it opens its disk: who it is, where it runs, and what all its parts write to.
+ * What a node has before it opens its storage: its identity, its platform, and the logging and health state that its components
+ * share.
  */
 import { EventEmitter } from 'node:events';
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
@@ -22,13 +23,13 @@ export class NodeEnvironment {
   readonly config: BrokerConfig;
   readonly settled: SettledNode;
   readonly options: StartOptions;
-  /** Of this process, as it registers. */
+  /** The id with which this process registers with the controller. */
   readonly incarnationId: string;
   readonly loggers: Loggers;
   readonly log: BrokerLog;
   readonly timers: TimerWheel;
   readonly security: BrokerSecurity;
-  /** Links to other nodes are secured as the configuration says. */
+  /** The platform, with inter-node links secured as configured. */
   readonly platform: Platform;
   readonly health = new Health();
   readonly traffic = new TrafficCounters();

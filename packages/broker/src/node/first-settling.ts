@@ -1,9 +1,9 @@
 /**
- * Keeps a broker that has just started from being called ready before the cluster has settled, for orchestrators that restart the
- * next broker as soon as this one is ready (`jackdaw.ready.settled.timeout.ms`).
+ * Delays a newly started broker's readiness until the cluster has settled (`jackdaw.ready.settled.timeout.ms`). This is for
+ * orchestrators that restart the next broker as soon as this one is ready.
  *
- * It is waited for once, and for a limited time: a broker that is ready later stays so, whatever happens to others, and a cluster
- * that lacks a broker for good must not keep another one from serving.
+ * The wait happens once and has a timeout. A broker that has become ready stays ready whatever happens to others, and a
+ * permanently missing broker must not keep this one from serving.
  */
 import type { Clock } from '@jackdaw/base';
 import type { HealthReport } from '../observability/admin-server.ts';
@@ -11,18 +11,18 @@ import type { HealthReport } from '../observability/admin-server.ts';
 export class FirstSettling {
   readonly #clock: Clock;
   readonly #patienceMs: number;
-  /** Since the broker was ready first. */
+  /** When the broker first became ready. */
   #sinceMs: number | null = null;
   #isOver: boolean;
 
-  /** With a patience of 0 nothing is waited for. */
+  /** A timeout of 0 disables the wait. */
   constructor(clock: Clock, patienceMs: number) {
     this.#clock = clock;
     this.#patienceMs = patienceMs;
     this.#isOver = patienceMs === 0;
   }
 
-  /** What /health/ready answers. */
+  /** Returns the report for /health/ready. */
   report(ready: HealthReport, settled: () => HealthReport): HealthReport {
     if (this.#isOver || !ready.isOk) return ready;
     const nowMs = this.#clock.monotonicMs();

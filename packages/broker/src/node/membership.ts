@@ -1,6 +1,6 @@
 /**
- * This process as a member of its cluster: its registration, the id that nobody else may have, and what /health/ready says of
- * both.
+ * This process's cluster membership: its registration, the check that no other process has its node id, and how both affect
+ * /health/ready.
  */
 import type { BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../config/broker-config.ts';
@@ -47,7 +47,7 @@ export class Membership {
     this.ownId = this.#newOwnId();
   }
 
-  /** `join`: what makes this process a part of the quorum, called as soon as nobody else is known to have its id. */
+  /** Calls `join` to join the quorum, and starts the registration, once no other process is known to have this node id. */
   start(join: () => void): void {
     this.ownId.start(() => {
       join();
@@ -117,7 +117,7 @@ export class Membership {
     });
   }
 
-  /** A node that is only a controller does not register: the quorum's log says whether it is the one that votes. */
+  /** Whether the quorum's log lists this process as the voter. A controller-only node has no registration to check instead. */
   #isCounted(ownAddress: string): boolean {
     const { core, config } = this.#options;
     const { voters, directoryId } = core.quorum.status;

@@ -1,9 +1,9 @@
 /**
- * Carries committed metadata changes into this broker: roles, configurations, deletions, and who is alive.
+ * Applies committed metadata changes to this broker: replica roles, configs, deletions and broker liveness.
  *
- * Called after each applied entry, in the order of the quorum's log, and once at start with everything. Synchronous:
- * when it returns, every open partition is in its new role. Only what one change means to all partitions comes a little later,
- * in slices.
+ * It is called after each applied entry, in log order, and once at startup with the whole image. It is synchronous, so every
+ * open partition has its new role when it returns. Only changes that affect all partitions are applied slightly later, in time
+ * slices.
  */
 import { join } from 'node:path';
 import { sometimes, type NodeId } from '@jackdaw/base';
@@ -25,7 +25,7 @@ import type { IsrUpdater } from '../replica/isr-updater.ts';
 
 export interface PublisherOptions {
   readonly broker: BrokerServices;
-  /** Of this process, as it registers. */
+  /** The id with which this process registers with the controller. */
   readonly incarnationId: string;
   readonly isrUpdater: IsrUpdater;
   readonly onConfigComplaint: (complaint: string) => void;
@@ -35,7 +35,7 @@ export class MetadataPublisher {
   readonly #options: PublisherOptions;
   /** Whether the metadata has reached this incarnation's registration. */
   #isRegistered = false;
-  /** A broker was fenced, came back or is leaving: it may have to be waited for no longer, or may join an ISR again. */
+  /** Rechecks the ISRs after a broker was fenced, was unfenced or began to shut down. */
   readonly #brokersChanged: PartitionSweep;
   readonly #defaultsChanged: PartitionSweep;
 
@@ -45,7 +45,7 @@ export class MetadataPublisher {
     const { replicas, clock } = broker;
     const common = { loop: broker, partitions: () => replicas.partitions() };
     this.#brokersChanged = new PartitionSweep({
-      // Producers may wait for one that is gone.
+      // Urgent, because producers may be waiting for a replica that is gone.
       ...{ ...common, work: 'change of a broker', isUrgent: true },
       visit: (hosted) => {
         if (hosted.leader === null) return;
@@ -70,7 +70,10 @@ export class MetadataPublisher {
     if (delta.changedBrokers.size > 0) this.#brokersChanged.begin();
   }
 
-  /** A cluster.id that is damaged to another one would have every peer refuse this node, for ever and without a word of why. */
+  /**
+   * Fails fast if the cluster id on disk differs from the metadata's. Otherwise every peer would reject this node without
+   * explanation.
+   */
   #expectOwnCluster(ofMetadata: string | null): void {
     const { clusterId, config } = this.#options.broker;
     const ofDirectory = clusterId();
@@ -98,7 +101,7 @@ export class MetadataPublisher {
       dynamicDefault: image.overridesOf(configResourceTypes.broker, ''),
     });
     for (const complaint of complaints) onConfigComplaint(complaint);
-    // Other log directories may be cordoned now.
+    // The set of cordoned log directories may have changed.
     broker.lifecycle.onDirectoriesChanged();
     broker.topicConfigs.forgetAll();
     this.#defaultsChanged.begin();
@@ -123,10 +126,13 @@ export class MetadataPublisher {
   }
 
   /**
-   * What the metadata says up to the own registration was said to a former incarnation, which may have heard more than is on
-   * this disk, and may have had more in its log. Leaderships of that time are not taken up again, or two logs would differ in one
-   * epoch (A9). Nor is anybody followed: the leader may have been replaced, by this very broker, and must not commit by its
-   * word (A2, A8). As Kafka's brokers wait until they have caught up with the metadata.
+   * Activates the replicas' roles once the metadata contains this process's registration, much as a Kafka broker first catches
+   * up.
+   *
+   * Earlier metadata was addressed to a previous incarnation, which may have seen more metadata and had more records than this
+   * disk holds. Resuming its leaderships could make two logs diverge within one epoch (A9). Following its leaders is unsafe
+   * too: such a leader may have been replaced, even by this broker, and must not count this broker's acknowledgements toward a
+   * commit (A2, A8).
    */
   #noteRegistration(image: MetadataImage): void {
     const { broker, incarnationId } = this.#options;

@@ -1,5 +1,5 @@
 /**
- * The broker's numbers as the metrics read them at each scrape; nothing here runs on a request's path.
+ * Reads the broker's statistics at each metrics scrape. Nothing here runs on the request path.
  */
 import { transactionStatuses } from '@jackdaw/coordinator';
 import { isReassigning, type MetadataImage } from '@jackdaw/metadata';
@@ -93,7 +93,7 @@ export function metricSources(parts: MetricParts): MetricSources {
   };
 }
 
-/** Counted before the next pause is possible. */
+/** The number of partitions to process between opportunities to yield. */
 const partitionsInStep = 500;
 
 const raftStates: Readonly<Record<RaftRole, RaftState>> = {
@@ -148,13 +148,13 @@ function* replicaStats({ services, replica }: MetricParts): Counting<ReplicaStat
   };
 }
 
-/** What a follower knows of its distance to the leader: the committed records that it does not have yet. */
+/** Returns a follower's lag: the committed records that it does not have yet. */
 function lagOf(hosted: Partition): number {
   if (hosted.role.kind !== 'follower' || hosted.log === null) return 0;
   return Math.max(0, hosted.leaderEndOffset - hosted.log.logEndOffset);
 }
 
-/** Without an array: they are read with pauses in between. */
+/** Yields the statistics lazily, so that the reader can yield to the event loop in between. */
 function* allPartitionStats(services: BrokerServices): Generator<PartitionStats> {
   for (const hosted of services.replicas.partitions()) {
     const stats = partitionStats(services, hosted);
@@ -217,7 +217,10 @@ function* partitionCounts(
   return counts;
 }
 
-/** The lag where this broker has a replica of the partition; its high watermark may be a moment behind the leader's. */
+/**
+ * Yields committed offsets, with the lag if this broker has a replica. A follower's high watermark may slightly trail the
+ * leader's.
+ */
 function* groupOffsets({ groups, replicas, image }: BrokerServices): Generator<GroupOffsetStats> {
   for (const [group, { topics }] of groupPositions(groups.shards())) {
     for (const [topic, { offsets, isWhole }] of topics) {
@@ -257,7 +260,7 @@ function transactionStats({ services, replica }: MetricParts): TransactionStats 
   };
 }
 
-/** Most partitions of share groups with a series of their own. */
+/** The maximum number of partitions with their own series. */
 const maxSharePartitions = 1_000;
 const maxSchedulePartitions = 1_000;
 

@@ -1,6 +1,6 @@
 /**
- * The part of a node that every role has: the quorum's state machine, its disk and its links, and the controller that
- * comes to life when this node leads.
+ * The part of a node that all roles share: the quorum's state machine, storage and transport, and the controller, which becomes
+ * active when this node leads the quorum.
  */
 import { join } from 'node:path';
 import { Prng, type NodeId } from '@jackdaw/base';
@@ -35,30 +35,30 @@ export interface NodeCoreOptions {
   readonly config: BrokerConfig;
   readonly platform: Platform;
   readonly clusterId: string;
-  /** What this node was told of the quorum when it joined; null when it knows the voters itself. */
+  /** The quorum as reported to this node when it joined. Null if the node already knows the voters. */
   readonly quorumView: QuorumView | null;
   readonly logDirectoryIds: readonly string[];
-  /** Names that differ by case only are one on this node's disk, and so on those of the others, as far as it can know. */
+  /** Whether this node's file system is case-insensitive. The other nodes' file systems are assumed to be the same. */
   readonly ignoresCase: boolean;
   readonly incarnationId: string;
   readonly seed: number;
   readonly log: BrokerLog;
   readonly onSoftState: (state: SoftState) => void;
-  /** An own proposal was committed, so many milliseconds after it was made. */
+  /** Called with the latency when one of this node's proposals commits. */
   readonly onCommitted: (durationMs: number) => void;
-  /** This node knows a leader of the quorum again, so many milliseconds after it knew the last one. */
+  /** Called with the duration of the gap when this node learns of a new quorum leader after losing the last one. */
   readonly onControllerFailover: (durationMs: number) => void;
-  /** As the active controller, this node gave a partition another leader, so long after the one before was lost. */
+  /** Called on the active controller with the time from losing a partition's leader to electing a new one. */
   readonly onPartitionFailover: (durationMs: number) => void;
-  /** A voter says that another process has this node's id, at that address. Told again and again. */
+  /** Called repeatedly while a voter reports that another process, at `address`, has this node's id. */
   readonly onIdTaken: (address: string) => void;
-  /** Nothing listens at a majority of the voters: there is no controller until some of them start. Told again and again. */
+  /** Called when a corrupt file is found in the quorum's database. */
   readonly onDamagedFile?: (damage: DamagedFile) => void;
   readonly onQuorumGone: () => void;
   readonly onFatal: (error: Error) => void;
 }
 
-/** What the active controller on this node has done since the start, for metrics. */
+/** Counts the local controller's events since startup, for metrics. */
 export interface ControllerCounts {
   newActiveControllers: number;
   timedOutHeartbeats: number;
@@ -66,7 +66,7 @@ export interface ControllerCounts {
   uncleanLeaderElections: number;
 }
 
-/** A new voter has to say who it is within this time. */
+/** The timeout for a new voter to identify itself. */
 const introductionTimeoutMs = 2_000;
 
 export class NodeCore {
@@ -76,7 +76,7 @@ export class NodeCore {
     metadataErrors: 0,
     uncleanLeaderElections: 0,
   };
-  /** Nodes whose link to this one is broken, with the wall-clock ms at which it broke; as many as there are nodes. */
+  /** The nodes whose link to this one is broken, with the wall-clock time at which it broke. */
   readonly silentPeers = new Map<NodeId, number>();
   readonly metadata = new MetadataState();
   readonly members: QuorumMembers;
@@ -86,9 +86,9 @@ export class NodeCore {
   readonly controllerDriver: ControllerDriver;
   readonly controllerService: ControllerService;
   readonly #options: NodeCoreOptions;
-  /** Where the other nodes reach this one; null before the port is taken. */
+  /** The address at which other nodes reach this one. Null until the port is bound. */
   #endpoint: VoterEndpoint | null = null;
-  /** When the last known leader of the quorum was lost; null while there is one, and before the first. */
+  /** When the last known quorum leader was lost. Null while there is a leader, and before the first one. */
   #leaderLostMs: number | null = null;
   #hadLeader = false;
 
@@ -122,7 +122,7 @@ export class NodeCore {
     });
   }
 
-  /** Where the other nodes reach this one; null before {@link onBound}. */
+  /** The address at which other nodes reach this one. Null before {@link onBound}. */
   get endpoint(): VoterEndpoint | null {
     return this.#endpoint;
   }
@@ -132,7 +132,10 @@ export class NodeCore {
     if (advertised !== null) this.#endpoint = { name, ...advertised };
   }
 
-  /** Of the moves that the balancer may begin together, the share that producers put up with; null while it is elsewhere. */
+  /**
+   * The fraction of its allowed reassignments that the balancer starts, to protect producers. Null unless this is the active
+   * controller.
+   */
   get balancePace(): number | null {
     return this.controllerDriver.active?.balancePace ?? null;
   }
@@ -251,7 +254,7 @@ export class NodeCore {
     });
   }
 
-  /** What another node may be told of the quorum: nothing before it has ever agreed on something. */
+  /** Returns this node's view of the quorum for other nodes, or null if nothing has been committed yet. */
   #view(): QuorumView | null {
     const { commitIndex, leaderId } = this.quorum.status;
     const { addresses, voterIds } = this.members;
@@ -314,14 +317,14 @@ export class NodeCore {
     });
   }
 
-  /** Opens the quorum's database. Rejects when it is locked or damaged. */
+  /** Opens the quorum's database. Rejects if it is locked or corrupt. */
   static async open(options: NodeCoreOptions): Promise<NodeCore> {
     const { fs, openDatabase, random } = options.platform;
     const directory = join(options.config.metadataLogDir, 'raft');
     makeDirectoryDurable(fs, directory);
     const database = await openDatabase(directory, options.onDamagedFile);
     const opening = RaftStore.open(database, random).catch((error: unknown) => {
-      // The store does not know where the database is.
+      // Add the directory to the message, because the store does not know its path.
       if (!(error instanceof StorageError) || error.kind !== 'corrupt') throw error;
       const message = error.message.includes(directory) ? error.message : `${error.message}: ${directory}`;
       throw new StorageError('corrupt', directory, message, error);

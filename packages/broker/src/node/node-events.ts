@@ -1,27 +1,27 @@
 /**
- * What the logs and the quorum of a node tell. They are opened first; the parts that listen are made from them.
+ * Events from a node's logs and quorum. Those are opened first, so the components that are built on them subscribe later.
  */
 import type { EventEmitter } from 'node:events';
 import type { LogDirectory, PartitionLog } from '@jackdaw/log';
 import type { SoftState } from '@jackdaw/raft';
 
 export type NodeEvents = EventEmitter<{
-  /** Records of a log are durable up to `log.durableOffset` now. */
+  /** A log's records are now durable up to `log.durableOffset`. */
   durable: [log: PartitionLog];
-  /** A group commit of the logs took so long. */
+  /** A group commit of the logs completed. */
   synced: [durationMs: number];
   directoryFailed: [directory: LogDirectory, cause: Error];
   softState: [state: SoftState];
-  /** An own proposal to the quorum was committed, so long after it was made. */
+  /** One of this node's quorum proposals committed. */
   committed: [durationMs: number];
-  /** As the active controller, this node gave a partition another leader, so long after the one before was lost. */
+  /** The local active controller elected a new partition leader, `durationMs` after the old one was lost. */
   partitionFailover: [durationMs: number];
-  /** This node knows a leader of the quorum again, so long after it knew the last one. */
+  /** This node learned of a new quorum leader, `durationMs` after it lost the last one. */
   controllerFailover: [durationMs: number];
-  /** Nothing listens at a majority of the voters. Told again and again. */
+  /** A majority of the voters refuse connections. Emitted repeatedly. */
   quorumGone: [];
-  /** A voter says that another process has this node's id, at that address. Told again and again. */
+  /** A voter reports that another process, at `address`, has this node's id. Emitted repeatedly. */
   idTaken: [address: string];
-  /** The node cannot keep its promises any more. */
+  /** The node hit an unrecoverable error and must stop. */
   fatal: [error: Error];
 }>;

@@ -1,5 +1,6 @@
 /**
- * What this process says of itself when it registers, and what the next one may say of it (quorum/last-registration.ts).
+ * Builds this process's broker registration, and persists what the next process needs for its own
+ * (quorum/last-registration.ts).
  */
 import type { LogManager } from '@jackdaw/log';
 import { brokerRecoveryFlags, type BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
@@ -17,7 +18,7 @@ const recoverySessions = 4;
 export class OwnRegistration {
   readonly #environment: NodeEnvironment;
   readonly #logManager: LogManager;
-  /** What the next registration names as the epoch before it. */
+  /** The previous registration, as reported in the next one. */
   #former: FormerRun;
   readonly #mayLackRecords: boolean;
   /** The monotonic time until which this broker counts as just restarted. */
@@ -37,7 +38,7 @@ export class OwnRegistration {
     if (environment.config.roles.broker) this.#save([...this.#former.incarnationIds, environment.incarnationId]);
   }
 
-  /** The epoch that the controller knows: that of a former process until this one has registered; −1 when it is not known. */
+  /** The broker epoch that the controller knows. It is the previous process's until this one registers, or −1 if unknown. */
   get brokerEpoch(): number {
     return this.#former.brokerEpoch;
   }
@@ -58,13 +59,13 @@ export class OwnRegistration {
       clusterId: this.#logManager.clusterId,
       incarnationId,
       listeners,
-      // One that has failed since is in it as well: the heartbeat says so, and its replicas leave their ISRs.
+      // Include directories that have since failed. The heartbeat reports them, which removes their replicas from the ISRs.
       logDirs: this.#logManager.directories.map(({ directoryId }) => directoryId),
       former: this.#former,
     });
   }
 
-  /** Within this process nothing is lost any more: a second registration names the first one's epoch. */
+  /** Records the new epoch. A running process loses no data, so a re-registration reports this epoch as the previous one. */
   onRegistered(brokerEpoch: number): void {
     this.#former = { brokerEpoch, incarnationIds: [] };
     const { config, platform } = this.#environment;
@@ -72,7 +73,7 @@ export class OwnRegistration {
     this.#justRestartedUntilMs = Math.min(this.#justRestartedUntilMs, untilMs);
   }
 
-  /** Before the controller is told: its answer may never come. */
+  /** Persists the incarnation ids. This must precede the registration, whose response may never arrive. */
   #save(incarnationIds: readonly string[]): void {
     const { config, platform, log } = this.#environment;
     const { directories } = this.#logManager;

@@ -1,8 +1,8 @@
 /**
- * The parts of a node, made in order from what is open on its disk. None of them runs yet.
+ * Constructs a node's components, in dependency order, from its open storage. None of them is started here.
  *
- * They know each other through `BrokerServices`, `MetadataState`, the node's events, and functions that look here when they are
- * called: by then everything is there.
+ * They refer to each other through `BrokerServices`, `MetadataState`, the node's events, and closures that read this object
+ * lazily, after construction is complete.
  */
 import type { LogManager } from '@jackdaw/log';
 import { clientHost } from '@jackdaw/metadata';
@@ -62,22 +62,22 @@ export class NodeParts {
   readonly registration: OwnRegistration;
   readonly core: NodeCore;
   readonly ports: Ports;
-  /** Requests to the active controller, and to other brokers. */
+  /** The clients for the active controller and for other brokers. */
   readonly controller: ControllerClient;
   readonly peers: PeerClient;
   readonly replica: ReplicaCore;
   readonly membership: Membership;
   readonly services: BrokerServices;
-  /** Requests of other brokers. */
+  /** Handles requests from other brokers. */
   readonly peerService: PeerService;
   readonly dispatcher: Dispatcher;
-  /** Null where nobody can ask for them. */
+  /** Null if the admin server is disabled. */
   readonly metrics: BrokerMetrics | null;
   readonly console: ConsoleCore;
-  /** Null where there is no API port. */
+  /** Null if the API port is disabled. */
   readonly web: WebCore | null;
   readonly maintenance: Maintenance;
-  /** Null for a node that can have none. */
+  /** Null for a node without the controller role. */
   readonly ownVote: OwnVote | null;
   readonly #directoryFailures: DirectoryFailures;
 
@@ -111,7 +111,7 @@ export class NodeParts {
     for (const [directory, cause] of storage.failures) this.#directoryFailures.onFailure(directory, cause);
   }
 
-  /** Whatever the metadata says from now on, the parts of this broker are told. */
+  /** Subscribes the broker's components to metadata changes. */
   #followMetadata(): void {
     const { services, replica, core, environment } = this;
     const publisher = new MetadataPublisher({
@@ -139,7 +139,7 @@ export class NodeParts {
     events.on('softState', (state) => {
       controller.onControllerChanged();
       consoleCore.console?.onQuorum(state);
-      // A node that is only a controller serves as soon as it is part of a quorum.
+      // A controller-only node is ready as soon as the quorum has a leader.
       if (!config.roles.broker && state.leaderId !== null) health.onServing();
     });
     if (metrics === null) return;
@@ -409,7 +409,7 @@ export class NodeParts {
 
   #onUnfenced(): void {
     const { log } = this.environment;
-    // The metadata is up to date now: what it does not know on this disk is nobody's.
+    // The metadata is now current, so any partition directory that it does not list is a stray.
     this.replica.replicas.onMetadataCurrent().catch((error: unknown) => log.error(error, 'cannot put strays aside'));
     this.services.configuredUsers.whenSettled(() => this.#serve());
   }

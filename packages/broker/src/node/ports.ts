@@ -1,5 +1,5 @@
 /**
- * The ports of a node: for other nodes, for clients and for operators. All are taken before anything is promised to anybody.
+ * A node's inter-node, client and admin ports. All are bound before the node joins the cluster.
  */
 import type { BoundListener } from '../config/bound-listener.ts';
 import { boundListener } from '../config/bound-listener.ts';
@@ -13,7 +13,7 @@ export interface PortsOptions {
   readonly rpcHandlers: RpcHandlers;
   readonly onRpcBound: (port: number) => void;
   readonly clients: Omit<ClientListenersOptions, 'view' | 'platform' | 'onRefused'>;
-  /** Null where there is no admin port. */
+  /** Null if the admin server is disabled. */
   readonly admin: Omit<AdminServerOptions, 'host' | 'port' | 'tls' | 'onError'> | null;
 }
 
@@ -32,17 +32,19 @@ export class Ports {
     return this.#rpc?.port ?? 0;
   }
 
-  /** 0 without one. */
+  /** The admin server's port, or 0 if it is disabled. */
   get adminPort(): number {
     return this.#admin?.port ?? 0;
   }
 
-  /** Those of clients, and that of other nodes. */
+  /** The client listeners, followed by the controller listener. */
   get bound(): BoundListener[] {
     return [...this.listeners.bound, boundListener(this.#environment.config.controllerListener, this.rpcPort)];
   }
 
-  /** Rejects when one is taken, or when the node stops meanwhile: whatever was opened by then, the close functions close. */
+  /**
+   * Binds all ports. Rejects if one is in use or the node stops meanwhile; the close methods then release those already bound.
+   */
   async open({ rpcHandlers, onRpcBound, clients, admin }: PortsOptions): Promise<void> {
     const { config, platform, log } = this.#environment;
     const { controllerListener, listeners, view } = config;
@@ -50,7 +52,7 @@ export class Ports {
     this.#rpc = rpc;
     onRpcBound(rpc.port);
     if (this.#isClosing) {
-      // What has torn the rest down did not know of this one yet.
+      // The shutdown ran before this server existed, so close it here.
       await rpc.close();
       throw new Error('the node stopped while it started');
     }
@@ -67,7 +69,7 @@ export class Ports {
     await this.listeners.close();
   }
 
-  /** Those for other nodes and for operators, who see the rest of the node stop. */
+  /** Closes the inter-node and admin ports. They close last, so that operators can observe the shutdown. */
   async closeRest(): Promise<void> {
     await this.#rpc?.close();
     await this.#admin?.close();

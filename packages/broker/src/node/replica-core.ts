@@ -1,6 +1,5 @@
 /**
- * The part of a node that holds partitions: replica manager, replication streams, ISR changes, coordinators of groups and
- * transactions.
+ * The part of a node that hosts partitions: the replica manager, replication streams, ISR updates and the coordinators.
  */
 import type { NodeId } from '@jackdaw/base';
 import type { LogManager, PartitionLog } from '@jackdaw/log';
@@ -39,16 +38,16 @@ export interface ReplicaCoreOptions {
   readonly image: () => MetadataImage;
   readonly controller: ControllerClient;
   readonly brokerEpoch: () => number;
-  /** Whether this broker is in the cluster, as far as it knows. */
+  /** Whether this broker believes that it is still a cluster member, and so may accept writes. */
   readonly mayAppend: () => boolean;
   readonly peers: PeerClient;
   readonly nextProducerId: () => Promise<number>;
   readonly createTopic: (name: string) => Promise<void>;
-  /** Of the last seconds; null after too few requests. Partitions that move are copied as fast as it stays. */
+  /** The recent p99 produce latency, or null with too few samples. Reassignments are throttled to keep it steady. */
   readonly produceP99: () => MeasuredLatency | null;
 }
 
-/** How long to wait for the controller's answer to a change of the ISR, or of a replica's directory, before asking again. */
+/** How long to wait for the controller's response to an ISR change or a directory assignment before retrying. */
 const alterPartitionTimeoutMs = 3_000;
 
 export class ReplicaCore {
@@ -59,9 +58,9 @@ export class ReplicaCore {
   readonly coordinators: Coordinators;
   readonly directories: ReplicaDirectories;
   readonly directoryMoves: DirectoryMoves;
-  /** Of what this broker gives to replicas that catch up, and of what it takes. */
+  /** The replication throttles for bytes sent to, and fetched by, replicas that are catching up. */
   readonly throttles: { readonly leader: ReplicaThrottle; readonly follower: ReplicaThrottle };
-  /** The same while producers notice partitions that move. */
+  /** The adaptive leader throttle, which slows reassignments when they affect produce latency. */
   readonly pace: PacedThrottle;
   isrShrinks = 0;
   isrExpands = 0;
@@ -89,7 +88,7 @@ export class ReplicaCore {
     });
   }
 
-  /** The log flusher's notice. */
+  /** Called by the log flusher when a log's durable offset advances. */
   onDurable(log: PartitionLog): void {
     this.replicas.onDurable(log);
   }
@@ -234,9 +233,8 @@ export class ReplicaCore {
   }
 
   /**
-   * Records below the high watermark are given up only where that is expected (A6): after an unclean election, in
-   * page-cache mode, where a crash may have taken them from everybody, or when this disk has been found damaged, so that it
-   * is this replica that does not know better.
+   * Allows truncation below the high watermark only where it is expected (A6): after an unclean election, in page-cache mode,
+   * where a crash may have lost the records everywhere, or if this replica's own log was found corrupt.
    */
   #mayTruncate(partition: Partition, plan: Truncation): boolean {
     if (!plan.isBelowHighWatermark || partition.desired.isRecovering) return true;
@@ -249,7 +247,7 @@ export class ReplicaCore {
   }
 }
 
-/** What counts of a broker for its replica of a partition. */
+/** Returns the broker's state as far as it affects its replica of the partition. */
 function factsOf(image: MetadataImage, id: NodeId, { topicId, partition }: Partition): BrokerFacts | undefined {
   const broker = image.brokers.get(id);
   const registration = image.partition(topicId, partition);

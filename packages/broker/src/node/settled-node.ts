@@ -1,5 +1,6 @@
 /**
- * What `startBroker` does first: it finds out which node this is (quorum/join-cluster.ts), and says so when that takes long.
+ * The first step of `startBroker`: determines the node's identity (quorum/join-cluster.ts), and logs a warning if that takes
+ * long.
  */
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { BrokerLog } from '../observability/broker-log.ts';
@@ -11,13 +12,13 @@ import type { RpcNetwork } from '../rpc/rpc-network.ts';
 import { BrokerSecurity } from '../security/broker-security.ts';
 import type { StartOptions } from './started-broker.ts';
 
-/** Told once in so many milliseconds while a node looks for the quorum that it is to join. */
+/** The interval between warnings while the node is looking for a quorum to join. */
 const waitingRepeatMs = 5_000;
 
 export async function settledNode(config: BrokerConfig, options: StartOptions): Promise<SettledNode> {
   const platform = options.platform ?? systemPlatform;
   const { fs, clock, scheduler: timers } = platform;
-  // Most nodes know who they are, and need none of this.
+  // Create these lazily, because most nodes already know their identity.
   let log: BrokerLog | null = null;
   const ownLog = (): BrokerLog => {
     if (log !== null) return log;

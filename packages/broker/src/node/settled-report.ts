@@ -1,8 +1,8 @@
 /**
- * What /health/settled answers: whether the next broker of a rolling restart may be stopped.
+ * Computes /health/settled, which reports whether a rolling restart may stop the next broker.
  *
- * Ready means that this broker serves. Settled means that its replicas have caught up as well, and that the cluster has a replica
- * and a voter to spare wherever it can have one.
+ * "Ready" means that this broker is serving. "Settled" also requires that its replicas have caught up, and that the cluster can
+ * tolerate losing one more replica and one more voter wherever its size allows.
  */
 import type { NodeId } from '@jackdaw/base';
 import {
@@ -22,7 +22,7 @@ export interface SettledFacts {
   readonly image: MetadataImage;
   readonly minIsrOf: (topicName: string) => number;
   readonly voterIds: readonly NodeId[];
-  /** Voters that this node does not reach. */
+  /** The voters that this node cannot reach. */
   readonly unreached: readonly NodeId[];
 }
 
@@ -42,7 +42,7 @@ export function settledReport(facts: SettledFacts): HealthReport {
   return { isOk: reasons.length === 0, reasons, warnings };
 }
 
-/** Partitions that are counted, and of which the first are named. */
+/** Counts partitions, and keeps the names of the first few. */
 class Found {
   count = 0;
   readonly names: string[] = [];
@@ -52,7 +52,7 @@ class Found {
   }
 }
 
-/** One look at every partition, in plain loops: orchestrators ask every few seconds, and there may be tens of thousands. */
+/** Classifies all partitions in one pass. It uses plain loops, because it runs every few seconds on up to tens of thousands. */
 function look({ image, nodeId, minIsrOf }: SettledFacts): Readonly<Record<'behind' | 'atRisk' | 'interrupted', Found>> {
   const found = { behind: new Found(), atRisk: new Found(), interrupted: new Found() };
   const isAnother = (id: NodeId): boolean => id !== nodeId;
@@ -63,7 +63,7 @@ function look({ image, nodeId, minIsrOf }: SettledFacts): Readonly<Record<'behin
       const replicaCount = replicas.length - addingReplicas.length;
       const verdict = restartVerdict({ replicaCount, isr, minIsr: effectiveMinIsr(configured, registration) }, isAnother);
       if (verdict !== 'spared') found[verdict].add(name, id);
-      // A replica that a move is only bringing is not waited for: that may take hours.
+      // Do not wait for a replica that a reassignment is still adding, which may take hours.
       if (!isr.includes(nodeId) && replicas.includes(nodeId) && !addingReplicas.includes(nodeId)) found.behind.add(name, id);
     }
   }

@@ -1,28 +1,28 @@
 /**
- * What whoever starts a node gives to it, and sees of it.
+ * The options for starting a node, and the handle to a running one.
  */
 import type { BrokerServices } from '../api/broker-services.ts';
 import type { Logger } from '../logging/logger.ts';
 import type { Platform } from '../platform/platform.ts';
 
 export interface StartOptions {
-  /** By default pino on standard output, as the configuration says. */
+  /** Defaults to a pino logger on standard output, with the configured level and format. */
   readonly logger?: Logger;
-  /** What `loadConfig` warned of (ignored keys among it): each becomes one line of the log. */
+  /** The warnings from `loadConfig`, such as ignored keys. Each is logged as one line. */
   readonly warnings?: readonly string[];
-  /** Metrics of the process itself; off when several brokers share one. */
+  /** Whether to export process-level metrics. Disable this when several brokers share a process. */
   readonly includeProcessMetrics?: boolean;
-  /** The node cannot go on (its disk failed, the cluster refuses it): it has stopped itself. */
+  /** Called after the node has stopped itself, for example because its disk failed or the cluster rejected it. */
   readonly onFatal?: (error: Error) => void;
-  /** By default the real machine; a simulator gives each node its own. */
+  /** Defaults to the real system. The simulator supplies one per node. */
   readonly platform?: Platform;
-  /** Ends the start of a node that waits for a quorum to join: `startBroker` then rejects with the signal's reason. */
+  /** Aborts the startup of a node that is waiting for a quorum to join. `startBroker` then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
-  /** Gets the parts of the node once they are put together, before any of them runs: for whoever checks them. */
+  /** Receives the node's components after they are constructed and before they start, so that tests can inspect them. */
   readonly onAssembled?: (services: BrokerServices) => void;
 }
 
-/** A node that runs. */
+/** A running node. */
 export interface Broker {
   readonly nodeId: number;
   readonly clusterId: string;
@@ -35,12 +35,12 @@ export interface Broker {
   readonly registryPort: number;
   /** Whether the active controller is on this node now. */
   readonly isController: boolean;
-  /** The term of the quorum in which it decides; null while it is not on this node. */
+  /** The term in which this node is the active controller, or null if it is not. */
   readonly controllerTerm: number | null;
-  /** Resolves when clients are served; rejects when the node stops before. */
+  /** Resolves when the node starts serving clients. Rejects if it stops before that. */
   readonly whenReady: Promise<void>;
-  /** Hands over, flushes and stops; safe to call twice. */
+  /** Transfers leaderships, flushes the logs and stops. Idempotent. */
   close(): Promise<void>;
-  /** Lets everything go at once, as a crash would: nothing is handed over or marked clean. For tests. */
+  /** Stops immediately, like a crash, without transferring leaderships or marking the logs clean. For tests. */
   kill(): Promise<void>;
 }

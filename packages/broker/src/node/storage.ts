@@ -1,5 +1,5 @@
 /**
- * What a node has on its disk: the partition logs, what it was registered as, and the quorum's state. Opened in this order.
+ * Opens a node's persistent state: the partition logs, its last registration and the quorum's database, in that order.
  */
 import type { LogDirectory, LogManager } from '@jackdaw/log';
 import { isIndispensable } from '../storage/directory-failures.ts';
@@ -16,7 +16,7 @@ export interface NodeStorage {
   readonly failures: ReadonlyMap<LogDirectory, Error>;
 }
 
-/** Rejects when something cannot be opened, and then leaves nothing open. */
+/** Opens the storage. If any part fails, it closes the rest and rejects. */
 export async function openStorage(environment: NodeEnvironment): Promise<NodeStorage> {
   const { config, platform, log, events } = environment;
   const logManager = await openLogs(config, {
@@ -28,7 +28,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
   const failures = new Map<LogDirectory, Error>();
   let opening: Promise<NodeCore> | null = null;
   try {
-    // The quorum's database may hang on a disk that has failed.
+    // Opening the quorum's database may hang on a failed disk, so race it against a directory failure.
     const hasFailed = new Promise<never>((_resolve, reject) => {
       events.on('directoryFailed', (directory, cause) => {
         failures.set(directory, cause);

@@ -1,13 +1,13 @@
 /**
- * Where the admin server of a broker listens when nobody has said so. Several brokers on one machine have the same default, a
- * key that stands in none of their files: all but the first step aside.
+ * Picks the admin server's port when none is configured. Brokers on one machine share the same default, so all but the first
+ * move to a nearby port.
  */
 import { startAdminServer, type AdminServer, type AdminServerOptions } from './admin-server.ts';
 
-/** Ports from the default on that are tried before any free one, so that the brokers of a machine are found side by side. */
+/** How many consecutive ports to try before taking any free one, so that a machine's brokers are easy to find. */
 const neighbours = 10;
 
-/** Binds `options.port`, or a port near it while those before are taken. */
+/** Binds `options.port`, or the next free port if it is in use. */
 export async function startAdminServerNearby(options: AdminServerOptions): Promise<AdminServer> {
   for (let port = options.port; port < options.port + neighbours; port++) {
     try {

@@ -1,10 +1,12 @@
 /**
- * The small HTTP server for machines: Prometheus asks /metrics, orchestrators ask /health/*. These are only read: GET and
- * HEAD, no bodies, no parameters, so there is nothing to guard but the sizes. All else belongs to the applications of the broker,
- * the console above all. Each has a limit of its own for its connections, so that machines always get through.
+ * The admin HTTP server, which serves /metrics for Prometheus and /health/* for orchestrators. These endpoints are read-only
+ * (GET and HEAD, no bodies or parameters), so only request sizes need limits. All other paths go to the broker's HTTP
+ * applications, mainly the console. Each application has its own connection limit, so that probes always get through.
  *
- * live: the process answers (never the quorum's state: restarting a broker does not repair a quorum). started: the
- * broker has come up once. ready: it is registered, caught up and may get traffic. settled: another broker may be stopped.
+ * - live: the process responds. It ignores the quorum's state, because restarting a broker does not repair a quorum.
+ * - started: the broker has been ready at least once.
+ * - ready: the broker is registered, has caught up and can take traffic.
+ * - settled: another broker may be stopped.
  */
 
 import { during, settleWork } from '@jackdaw/base';
@@ -17,42 +19,42 @@ import { closed, listening, newHttpServer } from '../net/http-port.ts';
 import type { HttpTls } from '../security/broker-security.ts';
 import { bytesOf, type PagePiece } from './page-stream.ts';
 
-/** What keeps a broker from being ready or started; nothing when `isOk`. */
+/** The result of a health check. */
 export interface HealthReport {
   readonly isOk: boolean;
-  /** A sentence each, for people. */
+  /** Human-readable reasons for the failure. Empty if `isOk`. */
   readonly reasons: readonly string[];
-  /** What is wrong and does not keep it from serving. */
+  /** Problems that do not prevent the broker from serving. */
   readonly warnings?: readonly string[];
 }
 
 export interface AdminServerOptions {
   readonly host: string;
-  /** 0 takes a free port. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly metrics: { readonly contentType: string; page(): Promise<PagePiece> };
   readonly isReady: () => HealthReport;
   readonly isStarted: () => HealthReport;
   readonly isSettled: () => HealthReport;
-  /** For a whole request to arrive; default 10 s. */
+  /** The timeout for receiving a whole request. Defaults to 10 s. */
   readonly requestTimeoutMs?: number;
-  /** HTTPS, with these certificates. Null: HTTP. */
+  /** The certificates for HTTPS, or null for plain HTTP. */
   readonly tls?: HttpTls | null;
-  /** A request that is not a machine's goes to the first one that takes its path. */
+  /** Requests for other than metrics and health paths go to the first application that accepts the path. */
   readonly applications?: readonly HttpApplication[];
   /** Called with what a handler threw; the client gets status 500. */
   readonly onError: (error: unknown) => void;
 }
 
-/** Part of a broker that people or programs use over HTTP. */
+/** A broker component that is served over HTTP, such as the console. */
 export interface HttpApplication {
-  /** As an error names it: "the console". */
+  /** The name used in error messages, such as "the console". */
   readonly name: string;
   readonly maxConnections: number;
   takes(path: string): boolean;
   /** Calls `onAuthenticated` with the user whose share of the connections this one counts against. */
   handle(request: IncomingMessage, response: ServerResponse, onAuthenticated: (owner: string) => void): Promise<void>;
-  /** The port is bound. */
+  /** Called once the port is bound. */
   onListening(port: number): void;
 }
 
@@ -60,20 +62,20 @@ export interface AdminServer {
   readonly host: string;
   /** The port that is bound. */
   readonly port: number;
-  /** Ends open connections and frees the port. */
+  /** Closes open connections and releases the port. */
   close(): Promise<void>;
 }
 
-/** Scrapers and probes are few; more connections than this are refused. */
+/** The connection limit for scrapers and probes, of which there are few. */
 const maxProbeConnections = 64;
-/** A request line with its headers, where browsers come: cookies of other programs on the same machine are among them. */
+/** The header size limit when applications are served. Browsers also send the cookies of other programs on the same host. */
 const maxApplicationHeaderBytes = 32 * 1024;
-/** A request line with its headers. */
+/** The size limit for the request line and headers. */
 const maxHeaderBytes = 8 * 1024;
 const defaultRequestTimeoutMs = 10_000;
 const keepAliveTimeoutMs = 5_000;
 const timeoutCheckMs = 1_000;
-/** A scraper that reads nothing for so long is gone, or has given up itself. */
+/** A scraper that reads nothing for this long is disconnected. */
 const stuckMs = 60_000;
 
 interface Reply {
@@ -92,7 +94,7 @@ const routes: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/health/settled', ({ isSettled }) => healthReply(isSettled())],
 ]);
 
-/** Binds the address; rejects with the system's error when it is taken. */
+/** Starts the server. Rejects with the system error if the address is in use. */
 export async function startAdminServer(options: AdminServerOptions): Promise<AdminServer> {
   const { requestTimeoutMs = defaultRequestTimeoutMs } = options;
   const { applications = [] } = options;
@@ -109,7 +111,7 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
       requestTimeout: requestTimeoutMs,
       headersTimeout: requestTimeoutMs,
       keepAliveTimeout: keepAliveTimeoutMs,
-      // Node looks for requests that take too long every 30 s by itself: silent connections would keep probes out for as long.
+      // Node's default is 30 s, which would let idle connections lock out probes for that long.
       connectionsCheckingInterval: timeoutCheckMs,
     },
     (request, response) => {
@@ -150,13 +152,13 @@ async function handOver(
   }
 }
 
-/** Also who asks for `/` without wanting a page. */
+/** Whether the admin server handles the path itself. That includes `/` unless the client asks for HTML. */
 function isMachinePath(request: IncomingMessage): boolean {
   const path = pathOf(request);
   return routes.has(path) || path.startsWith('/health') || (path === '/' && !isHtmlWanted(request));
 }
 
-/** Browsers name HTML; curl and probes take anything, and are told the paths that are for them. */
+/** Browsers ask for HTML explicitly. curl and probes accept anything, and get a list of paths instead. */
 function isHtmlWanted({ headers }: IncomingMessage): boolean {
   return /\btext\/(html|\*)(?!\s*;\s*q=0(\.0*)?\s*(,|$))/i.test(headers.accept ?? '');
 }
@@ -165,14 +167,14 @@ function pathOf({ url = '' }: IncomingMessage): string {
   return url.split('?', 1)[0] ?? '';
 }
 
-/** For the watch of the event loop, which remembers names: never a stranger's text. */
+/** Names the request for the event-loop monitor. The monitor retains names, so this never includes client-supplied text. */
 function workOf(request: IncomingMessage): string {
   const path = pathOf(request);
   return routes.has(path) ? `GET ${path}` : 'GET of an unknown path';
 }
 
 async function handleRequest(options: AdminServerOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  // A body is neither read nor waited for: the connection ends with the answer.
+  // Close the connection after the response instead of reading a request body.
   if (hasBody(request)) response.shouldKeepAlive = false;
   const { status, contentType, body } = await replyTo(options, request);
   const bytes = typeof body === 'string' ? Buffer.from(body) : null;
@@ -189,13 +191,13 @@ async function handleRequest(options: AdminServerOptions, request: IncomingMessa
   settleWork(workOf(request));
 }
 
-/** No faster than it is read. */
+/** Streams the page with backpressure. */
 async function sendPage(response: ServerResponse, page: PagePiece): Promise<void> {
   response.setTimeout(stuckMs, () => response.destroy());
   try {
     await pipeline(Readable.from(bytesOf(page), { objectMode: true, highWaterMark: 1 }), response);
   } catch (error) {
-    // A scraper that hangs up is no failure of this broker.
+    // A scraper that disconnects is not a broker error.
     if (!response.destroyed || !isHangUp(error)) throw error;
   }
 }

@@ -1,8 +1,8 @@
 /**
- * The log lines of a broker: one for each event that an operator needs, with ids as fields.
+ * A broker's log messages: one per event that matters to operators, with ids as fields.
  *
- * Kept in one place, so that names of fields and messages stay the same wherever an event comes from. What happens to
- * very many partitions at once (a restart with a thousand of them) is told at `debug`, with a count at `info`.
+ * They are kept in one place so that messages and field names stay consistent. Events that affect many partitions at once, such
+ * as a restart, are logged at `debug`, with a count at `info`.
  */
 import { setRepeating, type Clock, type NodeId, type Timer, type Timers } from '@jackdaw/base';
 import type { RepairResult } from '@jackdaw/log';
@@ -27,12 +27,14 @@ import type { CleanerEvents } from '../storage/log-cleaner.ts';
 import type { LoginLog, LoginReport } from '../security/listener-guard.ts';
 
 const dayMs = 86_400_000;
-/** Repeated failures of one kind are told at most this often. */
+/** The minimum interval between repeats of the same warning. */
 const repeatMs = 5_000;
 const maxRemembered = 1_000;
-/** So long a pause shows in the latency of clients. */
+/** A stall of this length is visible in client latency. */
 const noticedStallMs = 100;
-/** Refused logins of one second that have a line: each may have another name. */
+/**
+ * The limit on authentication failures logged per second. Each may have a different user name, so deduplication is not enough.
+ */
 const maxLoginLinesInSecond = 20;
 
 interface LogPlatform {
@@ -50,7 +52,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   readonly #unfollowLoop: (() => void) | undefined;
   readonly #timers: Timers;
   #daily: Timer | undefined;
-  /** When a failure of this kind was last told, by its text. */
+  /** When each message was last logged. */
   readonly #lastTold = new Map<string, number>();
 
   constructor(loggers: Pick<Loggers, 'of'>, platform: LogPlatform) {
@@ -63,7 +65,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     this.#unfollowLoop = platform.loop?.follow({ onStall: (stall) => this.onStall(stall) });
   }
 
-  /** Lines can still be told afterwards, but none waits any more. */
+  /** Flushes pending summaries and cancels timers. Logging still works afterwards. */
   end(): void {
     this.#controllerBursts.end();
     this.#isrBursts.end();
@@ -71,7 +73,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     this.#daily?.cancel();
   }
 
-  /** The lasting ones are told every day, until somebody changes the configuration. */
+  /** Logs the configuration warnings, and repeats the `lasting` ones daily. */
   onConfiguration(warnings: readonly string[], lasting: readonly string[]): void {
     const tell = (sentences: readonly string[]): void => {
       for (const sentence of sentences) this.warn({}, `configuration: ${sentence}`);
@@ -88,7 +90,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     this.#loggers.of('broker').warn(fields, message);
   }
 
-  /** What may come very often: told once, then again after some seconds. */
+  /** Logs a warning that may recur often: immediately the first time, then at most once every few seconds. */
   warnSometimes(fields: object, message: string, kind: LoggerKind = 'broker'): void {
     if (this.#isToldAgain(message)) this.#loggers.of(kind).warn(fields, message);
   }
@@ -300,7 +302,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     }
   }
 
-  /** Called for every request: nothing is put together unless somebody has asked for it. */
+  /** Called for every request, so it builds nothing unless request logging is enabled. */
   onResponse({ apiKey, version, localMs, remoteMs, errorCode, context }: AnsweredRequest): void {
     const logger = this.#loggers.of('requests');
     if (!logger.isLevelEnabled('debug')) return;
@@ -319,7 +321,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     this.#loggers.of('network').debug(shownLogin(login), 'login');
   }
 
-  /** Who, from where and why, in one line; what one client repeats is told every few seconds. */
+  /** Logs the user, address and reason of a failed authentication. Repeats are logged only every few seconds. */
   onLoginRefused(login: LoginReport, reason: string): void {
     const fields = { ...shownLogin(login), reason: clientText(reason) };
     const line = `login refused: ${fields.user ?? 'somebody'} from ${fields.client}: ${fields.reason}`;
@@ -338,7 +340,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     );
   }
 
-  /** Every turn of 20 ms at the debug level; those that clients notice are told, each kind of work every few seconds. */
+  /** Logs every stall of 20 ms or more at debug level. Stalls that clients notice are warnings, rate-limited per kind of work. */
   onStall({ work, heldMs, ...parts }: Stall): void {
     const { computingMs, garbageMs, diskMs, waitingMs } = parts;
     const [ms, computing, garbage, disk, waiting] = [heldMs, computingMs, garbageMs, diskMs, waitingMs].map(Math.round);

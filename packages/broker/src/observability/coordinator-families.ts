@@ -1,12 +1,12 @@
 /**
- * Metric families of the transaction coordinators of this broker, and of the loading of all coordinators.
+ * Metric families for this broker's group and transaction coordinators, including their partition load times.
  */
 import type { LoadStats, CountedSources, TransactionStats } from './metric-sources.ts';
 import { gauge } from './scalar-families.ts';
 import type { Family } from './text-format.ts';
 
 const groups = 'kafka_server_group_coordinator_metrics_';
-/** Kafka's, so that each has a series even at 0. */
+/** Kafka's group states, listed so that each has a series even when its count is 0. */
 const consumerGroupStates = ['Empty', 'Assigning', 'Reconciling', 'Stable', 'Dead'];
 const classicGroupStates = ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead'];
 

@@ -1,15 +1,15 @@
 /**
- * Durations by size, each bucket 8 % wider than the one before, for quantiles that are right to a few percent from 10 µs to a
- * minute. Counts may be weights. (`LatencyHistogram` has the few fixed buckets that Prometheus gets.)
+ * A histogram of durations whose buckets grow by 8 %, which gives quantiles accurate to a few percent from 10 µs to a minute.
+ * Samples may be weighted. `LatencyHistogram`, in contrast, has the few fixed buckets that are exported to Prometheus.
  */
 
 const firstBucketMs = 0.01;
 const bucketRatio = Math.log(1.08);
-/** The last one ends after a minute. */
+/** Enough buckets to cover one minute. */
 const bucketCount = Math.ceil(Math.log(60_000 / firstBucketMs) / bucketRatio) + 1;
 
 export class DurationCounts {
-  /** The first bucket is for what took no time worth speaking of. */
+  /** The first bucket holds negligible durations. */
   readonly #counts = new Float64Array(bucketCount);
   #total = 0;
 
@@ -20,7 +20,7 @@ export class DurationCounts {
     this.#total += count;
   }
 
-  /** Makes all that was counted so far weigh less. */
+  /** Multiplies the weight of all existing samples by `factor`. */
   scale(factor: number): void {
     for (const [bucket, count] of this.#counts.entries()) this.#counts[bucket] = count * factor;
     this.#total *= factor;
@@ -31,7 +31,7 @@ export class DurationCounts {
     this.#total = 0;
   }
 
-  /** Milliseconds below which the share `quantile` lies, also of what `others` have counted; 0 when there is nothing. */
+  /** Returns the quantile in milliseconds, over this histogram and `others` combined. Returns 0 if both are empty. */
   quantileMs(quantile: number, others: DurationCounts = nothing): number {
     const above = (1 - quantile) * (this.#total + others.#total);
     let seen = 0;

@@ -1,4 +1,4 @@
-/** The public names of the broker's log, metrics and admin server; `src/index.ts` exports this file whole. */
+/** The public exports of the broker's logging, metrics and admin server, re-exported by `src/index.ts`. */
 
 export { startAdminServer, type AdminServer, type AdminServerOptions, type HealthReport } from './admin-server.ts';
 export { latencyBucketsSeconds, LatencyHistogram } from './latency-histogram.ts';

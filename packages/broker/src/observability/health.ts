@@ -1,18 +1,18 @@
 /**
- * Whether this node serves, and if not, why: what /health/ready and /health/started answer.
+ * Tracks whether this node is serving and, if not, why. It backs /health/ready and /health/started.
  */
 import type { FailedDirectory } from '@jackdaw/log';
 import type { HealthReport } from './admin-server.ts';
 import type { UnreachedVoter } from '../quorum/unreached-voters.ts';
 
 export class Health {
-  /** Resolves when the node serves for the first time; rejects when it stops before. */
+  /** Resolves when the node first starts serving. Rejects if it stops before that. */
   readonly whenReady: Promise<void>;
   #resolveReady: () => void = () => undefined;
   #rejectReady: (error: Error) => void = () => undefined;
   #hasStarted = false;
   #reasons: string[] = ['the broker is joining the cluster'];
-  /** Another process is this node; null: none. */
+  /** The error message while another process has this node's id, and otherwise null. */
   #idTaken: string | null = null;
 
   constructor() {
@@ -28,7 +28,7 @@ export class Health {
     this.#resolveReady();
   }
 
-  /** The cluster has put this broker out, for the time being. */
+  /** Marks the broker as not ready because it was fenced or lost its registration. */
   onOut(reason: string): void {
     this.#reasons = [reason];
   }
@@ -43,8 +43,8 @@ export class Health {
   }
 
   /**
-   * With voters that are not reached: without a majority of them no broker gets ready. A broker serves without a disk that has
-   * failed, and is not to be taken out of service for it: that is a warning.
+   * Reports readiness. Unreachable voters are listed among the reasons, because no broker becomes ready without a majority. A
+   * failed log directory is only a warning, because the broker keeps serving without it.
    */
   ready(unreached: readonly UnreachedVoter[] = [], failed: readonly FailedDirectory[] = []): HealthReport {
     const warnings = failed.map(({ path, error }) => `log directory ${path} failed: ${error.message}`);

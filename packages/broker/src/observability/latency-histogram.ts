@@ -1,9 +1,9 @@
 /**
- * A histogram of durations that costs one array increment: the hot path calls `observe`, and /metrics turns the counts
- * into a Prometheus histogram.
+ * A latency histogram that costs one array increment per sample. The hot path calls `observe`, and /metrics exports the counts
+ * as a Prometheus histogram.
  */
 
-/** Upper bounds in seconds; what is longer counts in the last, unbounded bucket. */
+/** The buckets' upper bounds. Longer durations go into a final, unbounded bucket. */
 export const latencyBucketsSeconds: readonly number[] = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30,
 ];
@@ -28,7 +28,7 @@ export class LatencyHistogram {
     return this.#sumSeconds;
   }
 
-  /** Observations at or below each bound of `latencyBucketsSeconds`, as Prometheus wants them. */
+  /** Returns the number of samples at or below each bound, which is the form that Prometheus expects. */
   cumulativeCounts(): number[] {
     let total = 0;
     return latencyBucketsSeconds.map((_, bucket) => (total += this.#counts[bucket] ?? 0));

@@ -1,5 +1,5 @@
 /**
- * What /metrics says about the event loop: how late it was lately, how busy, and who has held it up since the start.
+ * Event-loop metrics: recent lag, utilization, and the stalls since startup by cause.
  */
 import { performance } from 'node:perf_hooks';
 import type { LoopWatch } from '../platform/loop-watch.ts';
@@ -8,9 +8,9 @@ import { DurationCounts } from './duration-counts.ts';
 import { gauge } from './scalar-families.ts';
 import type { Family, Sample } from './text-format.ts';
 
-/** Two windows take turns: every scrape sees what was worst in the last one to two minutes, however many scrape. */
+/** Two windows alternate, so that every scrape sees the worst of the last one to two minutes, however many scrapers there are. */
 const windowMs = 60_000;
-/** Names of work are the broker's own and few; what comes beyond is counted together. */
+/** The limit on distinct work names. They are defined by the broker and few; any excess is counted as 'other'. */
 const maxNames = 500;
 const otherWork = 'other';
 
@@ -41,7 +41,7 @@ export class LoopStats {
   #last = emptyWindow();
   #current = emptyWindow();
   #turnMs = performance.now() + windowMs;
-  /** There from the start, so that the first stall is an increase. */
+  /** Starts with a zero entry, so that the first stall shows up as an increase. */
   readonly #stalls = new Map<string, WorkStalls>([[unnamedWork, noStalls()]]);
   #utilization = performance.eventLoopUtilization();
 
@@ -82,7 +82,7 @@ export class LoopStats {
     this.#stalls.set(name, known);
   }
 
-  /** 0 to 1, since the last call. */
+  /** Returns the event loop's utilization since the last call, from 0 to 1. */
   busyShare(): number {
     const current = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(current, this.#utilization);
@@ -116,7 +116,7 @@ export class LoopStats {
     ];
   }
 
-  /** In the place of prom-client's, which have these names and helps. */
+  /** Replacements for prom-client's event-loop metrics, with the same names and help texts. */
   processFamilies(): Family[] {
     const [last, current] = [this.#last, this.#current];
     const looks = Math.max(1, last.looks + current.looks);

@@ -1,6 +1,6 @@
 /**
- * What the metrics read from the broker, as functions that are called at each scrape. The broker's parts keep plain
- * numbers and implement these; none of them knows Prometheus. Counters only grow while the broker runs.
+ * The functions through which the metrics read the broker at each scrape. Components keep plain numbers and know nothing about
+ * Prometheus. Counters never decrease while the broker runs.
  */
 
 import type { RegistryStats } from '@jackdaw/registry';
@@ -10,7 +10,7 @@ import type { LoginCounts } from '../security/listener-guard.ts';
 export interface TrafficCounts {
   readonly messagesIn: number;
   readonly bytesIn: number;
-  /** To consumers; bytes to followers are `replicationBytesOut`. */
+  /** Bytes sent to consumers. Bytes sent to followers are in `replicationBytesOut`. */
   readonly bytesOut: number;
   readonly bytesRejected: number;
   readonly produceRequests: number;
@@ -24,11 +24,11 @@ export interface TopicCounters extends TrafficCounts {
 }
 
 export interface ReplicaStats {
-  /** Partitions that this broker leads, and partitions that it holds at all. */
+  /** The partitions that this broker leads. `partitionCount` counts all of its replicas. */
   readonly leaderCount: number;
   readonly partitionCount: number;
   readonly offlineReplicaCount: number;
-  /** Of the partitions that this broker leads. */
+  /** These three counts cover only the partitions that this broker leads. */
   readonly underReplicatedCount: number;
   readonly underMinIsrCount: number;
   readonly atMinIsrCount: number;
@@ -37,18 +37,18 @@ export interface ReplicaStats {
   readonly failedIsrUpdates: number;
   readonly replicationBytesIn: number;
   readonly replicationBytesOut: number;
-  /** Of these, what went to or came for replicas that a move brings. */
+  /** The part of the replication traffic that is for replicas being added by a reassignment. */
   readonly reassignmentBytesIn: number;
   readonly reassignmentBytesOut: number;
-  /** Led partitions that are on their way to other brokers. */
+  /** The partitions led by this broker that are being reassigned. */
   readonly reassigningCount: number;
-  /** Bytes a second of the replicas for which a limit may be set. */
+  /** The byte rate of the replicas that are subject to the replication throttle. */
   readonly leaderThrottledBytesPerSecond: number;
   readonly followerThrottledBytesPerSecond: number;
-  /** Records by which this broker's furthest follower partition is behind its leader. */
+  /** The largest lag of any follower replica on this broker. */
   readonly maxLagRecords: number;
   readonly offlineLogDirCount: number;
-  /** Places where a log was found damaged, by a read or when it was opened. */
+  /** The number of times that log corruption was found, by a read or during recovery. */
   readonly corruptBatches: number;
   readonly damagedFiles: number;
 }
@@ -61,22 +61,22 @@ export interface PartitionStats {
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly segmentCount: number;
-  /** −1 on a follower. */
+  /** A follower's lag behind its leader, or −1 on the leader. */
   readonly lagRecords: number;
-  /** The following are the leader's knowledge; on a follower they are not read. */
-  /** Without those that a move brings. */
+  /** The remaining fields are used only on the leader. */
+  /** Excludes replicas that a reassignment is adding. */
   readonly replicaCount: number;
   readonly inSyncCount: number;
   readonly minInsyncReplicas: number;
   readonly leaderId: number;
   readonly isPreferredLeader: boolean;
-  /** Of the whole topic. */
+  /** The number of partitions in the topic. */
   readonly topicPartitionCount: number;
-  /** Log end offset less last stable offset. */
+  /** The log end offset minus the last stable offset. */
   readonly lastStableLagRecords: number;
 }
 
-/** The controller's numbers; on a broker that is not the active controller, what its image knows. */
+/** Controller statistics. Brokers other than the active controller derive them from their metadata image. */
 export interface ControllerStats {
   readonly isActive: boolean;
   readonly activeBrokerCount: number;
@@ -95,7 +95,7 @@ export interface ControllerStats {
 export interface LogDirectoryStats {
   /** Absolute path. */
   readonly path: string;
-  /** Its disk has failed. */
+  /** True if the directory's disk has failed. */
   readonly isOffline: boolean;
 }
 
@@ -103,27 +103,27 @@ export type RaftState = 'leader' | 'candidate' | 'prospective' | 'follower' | 'o
 
 export interface RaftStats {
   readonly state: RaftState;
-  /** −1 is none. */
+  /** −1 if no leader is known. */
   readonly leaderId: number;
   readonly term: number;
-  /** −1 is none. */
+  /** −1 if this node has not voted in this term. */
   readonly votedFor: number;
   readonly highWatermark: number;
   readonly logEndOffset: number;
-  /** Records a second over the last minute: as the leader, and from it. */
+  /** Metadata records per second over the last minute: appended as the leader, and fetched from the leader. */
   readonly appendedPerSecond: number;
   readonly fetchedPerSecond: number;
-  /** Messages to and from other nodes of the quorum. */
+  /** The number of Raft messages sent and received. */
   readonly messagesOut: number;
   readonly messagesIn: number;
 }
 
 export interface GroupStats {
-  /** Groups whose coordinator this broker is, by state ("Stable", "PreparingRebalance", …). */
+  /** The number of groups that this broker coordinates, by state ("Stable", "PreparingRebalance", …). */
   readonly byState: ReadonlyMap<string, number>;
-  /** Of them, groups of KIP-848. */
+  /** The number of KIP-848 groups by state. They are also included in `byState`. */
   readonly consumerByState: ReadonlyMap<string, number>;
-  /** Of these. */
+  /** The rebalances of KIP-848 groups. */
   readonly rebalances: { readonly count: number; readonly perSecond: number };
   readonly loading: LoadStats | null;
 }
@@ -132,9 +132,9 @@ export interface GroupOffsetStats {
   readonly group: string;
   readonly topic: string;
   readonly partition: number;
-  /** Null: the group reads the topic and has committed nothing for this partition. */
+  /** Null if the group consumes the topic but has no committed offset for this partition. */
   readonly committedOffset: number | null;
-  /** Null when the partition's end is not known here. Without a commit: all its records. */
+  /** Null if this broker does not know the partition's end offset. Without a committed offset, all records count as lag. */
   readonly lagRecords: number | null;
 }
 
@@ -143,7 +143,7 @@ export interface ListenerStats {
   readonly connectionCount: number;
   readonly connectionsCreated: number;
   readonly bytes: { readonly incoming: number; readonly outgoing: number };
-  /** Null on a listener that everybody may use. */
+  /** Authentication counts, or null on a listener without authentication. */
   readonly logins: LoginCounts | null;
 }
 
@@ -158,24 +158,24 @@ export const brokerStates = {
 } as const;
 
 export interface LoadStats {
-  /** Over the last minute. */
+  /** The longest load time in the last minute. */
   readonly longestMs: number;
   readonly meanMs: number;
 }
 
-/** Of the transactional ids that this broker coordinates. */
+/** Statistics for the transactional ids that this broker coordinates. */
 export interface TransactionStats {
   readonly idsByState: ReadonlyMap<string, number>;
   readonly markersWithoutLeader: number;
   readonly appendRetries: number;
   readonly committed: number;
   readonly aborted: number;
-  /** Of `aborted`: by the coordinator, because they were open for too long. */
+  /** Transactions that the coordinator aborted after their timeout. They are included in `aborted`. */
   readonly timedOut: number;
   readonly loading: LoadStats | null;
 }
 
-/** A partition that this broker leads, as a share group reads it. */
+/** Statistics for a share partition that this broker leads. */
 export interface SharePartitionStats {
   readonly group: string;
   readonly topic: string;
@@ -190,25 +190,25 @@ export interface ShareStats {
   readonly sessionCount: number;
   readonly sessionPartitionCount: number;
   readonly sessionEvictions: number;
-  /** By type, as on the wire. */
+  /** Acknowledged record counts, indexed by the protocol's acknowledgement type. */
   readonly acknowledgedRecords: readonly number[];
   readonly partitions: readonly SharePartitionStats[];
 }
 
-/** What this broker copies for a mirror. */
+/** Statistics for this broker's part of a mirror. */
 export interface MirrorStats {
   readonly mirror: string;
-  /** Since the broker has started. */
+  /** The bytes copied since the broker started. */
   readonly copiedBytes: number;
   readonly topics: readonly {
     readonly topic: string;
-    /** Null until the source has said where its logs end. */
+    /** Null until the source's log end offsets are known. */
     readonly lagRecords: number | null;
     readonly stoppedPartitions: number;
   }[];
 }
 
-/** Records that wait in a partition until they are due. */
+/** Statistics for the pending records of a schedule partition. */
 export interface SchedulePartitionStats {
   readonly topic: string;
   readonly partition: number;
@@ -216,9 +216,9 @@ export interface SchedulePartitionStats {
   readonly lateMs: number;
 }
 
-/** Requests to the API port that have ended. */
+/** The number of completed requests on the API port, for one application and status. */
 export interface HttpRequestStats {
-  /** Never a client's text. */
+  /** A fixed name, never client-supplied text. */
   readonly application: string;
   readonly status: number;
   readonly count: number;
@@ -230,36 +230,36 @@ export interface WebStats {
   readonly consumers: number;
 }
 
-/** Requests to one API that wait for replicas, records, a group or the controller. */
+/** One API's requests that are waiting for replicas, records, a group or the controller. */
 export interface WaitingRequestStats {
-  /** The API's name, never a client's text. */
+  /** The API's name, never client-supplied text. */
   readonly request: string;
   readonly count: number;
-  /** Since the first of them came. */
+  /** The age of the oldest request. */
   readonly ageMs: number;
 }
 
-/** A count over all partitions, which may pause wherever it yields. */
+/** A computation over all partitions that can be suspended at each `yield`. */
 export type Counting<Stats> = Generator<void, Stats>;
 
 export interface MetricSources {
   /** One of `brokerStates`. */
   brokerState(): number;
   topics(): Iterable<TopicCounters>;
-  /** Of all topics since the start, those that are gone included. */
+  /** Totals for all topics since startup, including deleted ones. */
   traffic(): TrafficCounts;
   replicas(): Counting<ReplicaStats>;
   partitions(): Iterable<PartitionStats>;
   logDirectories(): Iterable<LogDirectoryStats>;
   controller(): Counting<ControllerStats>;
-  /** null before the quorum has started. */
+  /** Null before the quorum has started. */
   raft(): RaftStats | null;
   groups(): GroupStats;
   transactions(): TransactionStats;
   shares(): ShareStats;
   mirrors(): readonly MirrorStats[];
   schedules(): readonly SchedulePartitionStats[];
-  /** Null without an API port. */
+  /** Null if the API port is disabled. */
   web(): WebStats | null;
   /** Null until this broker has read the schemas. */
   registry(): RegistryStats | null;
@@ -267,14 +267,14 @@ export interface MetricSources {
   groupOffsets(): Iterable<GroupOffsetStats>;
   listeners(): Iterable<ListenerStats>;
   certificates(): Iterable<CertificateStats>;
-  /** What clients have asked for and may not have; null without access control. */
+  /** The number of authorization denials, or null without an authorizer. */
   denials(): number | null;
-  /** Requests that are decoded and not yet answered. */
+  /** The number of requests that have been decoded and have no response yet. */
   requestQueueSize(): number;
   waitingRequests(): readonly WaitingRequestStats[];
 }
 
-/** The same once everything is counted, as the families of one page read it. */
+/** The metric sources with their per-partition counts already computed, as used to render one page. */
 export interface CountedSources extends Omit<MetricSources, 'replicas' | 'controller'> {
   replicas(): ReplicaStats;
   controller(): ControllerStats;

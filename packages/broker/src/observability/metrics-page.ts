@@ -1,8 +1,8 @@
 /**
- * The text of /metrics in the order in which it is written, in parts of a fraction of a millisecond each (`page-stream.ts`).
+ * Generates the text of /metrics in small parts that each take a fraction of a millisecond (`page-stream.ts`).
  *
- * Pauses lie between the parts: counters may grow meanwhile, and a topic that is deleted then is still told of. Every figure that
- * costs a look at all partitions is read once for the page.
+ * Other work runs between the parts, so counters may grow meanwhile, and a topic that is deleted meanwhile is still reported.
+ * Any statistic that requires scanning all partitions is computed once per page.
  */
 import { coordinatorFamilies } from './coordinator-families.ts';
 import type { CountedSources, Counting, GroupOffsetStats, MetricSources, PartitionStats } from './metric-sources.ts';
@@ -16,9 +16,9 @@ import { familyParts, histogramText, labelsText, type Family, type HistogramFami
 import { topicFamilies } from './topic-families.ts';
 import { webFamilies } from './web-families.ts';
 
-/** With `metrics.per.partition=auto`, no series for single partitions above this many local ones. */
+/** With `metrics.per.partition=auto`, per-partition series are omitted if the broker has more partitions than this. */
 export const maxAutoPartitions = 2_000;
-/** Most groups' partitions with a series of their own. */
+/** The maximum number of group partitions with their own series. */
 const maxGroupOffsets = 10_000;
 const itemsInPart = 100;
 
@@ -26,7 +26,7 @@ export interface PageContent {
   readonly sources: MetricSources;
   readonly perPartition: 'auto' | 'on' | 'off';
   readonly apis: readonly ApiMetrics[];
-  /** Of the process and of the event loop. */
+  /** The process and event-loop metrics. */
   readonly families: readonly Family[];
   readonly histograms: readonly HistogramFamily[];
 }
@@ -49,7 +49,7 @@ export function* pageParts({ perPartition, apis, families, histograms, ...conten
   for (const family of groupFamilies(offsets)) yield* familyParts(family);
 }
 
-/** Families ask for the same stats one by one: they are counted once. */
+/** Computes each statistic once, because many families read the same ones. */
 function* counted(sources: MetricSources): Generator<string, CountedSources> {
   const replicas = yield* withPauses(sources.replicas());
   const controller = yield* withPauses(sources.controller());
@@ -66,7 +66,7 @@ function* counted(sources: MetricSources): Generator<string, CountedSources> {
   };
 }
 
-/** An empty part of the page is a pause. */
+/** Runs a computation, yielding an empty part at each point where it can be suspended. */
 function* withPauses<Stats>(counting: Counting<Stats>): Generator<string, Stats> {
   for (;;) {
     const step = counting.next();
@@ -80,7 +80,7 @@ function once<T>(read: () => T): () => T {
   return () => (known ??= { value: read() }).value;
 }
 
-/** The same labels stand in many families: they are written once. Yields nothing but pauses. */
+/** Renders each item's labels once, because many families share them. Yields only empty parts. */
 function* labelled<T>(items: Iterable<T>, labelsOf: (item: T) => Labels): Generator<string, { labels: string; item: T }[]> {
   const all: { labels: string; item: T }[] = [];
   for (const item of items) {

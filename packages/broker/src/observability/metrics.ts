@@ -1,6 +1,6 @@
 /**
- * The metrics of one broker. Its parts count in plain numbers; everything is read when /metrics is asked for. prom-client adds
- * what it knows of the process.
+ * One broker's metrics. Components keep plain counters, which are read when /metrics is scraped. prom-client adds the process
+ * metrics.
  */
 
 import { prometheusContentType } from 'prom-client';
@@ -26,13 +26,13 @@ export interface MetricsOptions {
   readonly sources: MetricSources;
   readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'loop'>;
   readonly perPartition: 'auto' | 'on' | 'off';
-  /** `process_*` and `nodejs_*`; off where several brokers share a process, whose numbers they are. */
+  /** Whether to export `process_*` and `nodejs_*`. Disable this when several brokers share a process. */
   readonly includeProcess: boolean;
-  /** How long a page is given again; 1,000 by default. */
+  /** How long a page is cached. Defaults to 1,000 ms. */
   readonly cacheMs?: number;
 }
 
-/** Which leadership moved: for `jackdaw_failover_duration_seconds`. */
+/** The kind of leader that failed over, as a label of `jackdaw_failover_duration_seconds`. */
 export type FailoverKind = 'controller' | 'partition';
 
 interface CachedPage {
@@ -40,27 +40,27 @@ interface CachedPage {
   readonly untilMs: number;
   readonly timer: Timer;
   readonly denials: number | null;
-  /** It has replaced a page that had not expired. */
+  /** True if this page replaced one that had not expired yet. */
   readonly isEarly: boolean;
 }
 
 export class BrokerMetrics {
   readonly contentType = prometheusContentType;
-  /** Fed by the connections. */
+  /** Updated as requests complete. */
   readonly requests: RequestMetrics;
-  /** Fed by the parts that measure; durations in seconds. */
+  /** These histograms are updated by the components that take the measurements, in seconds. */
   readonly fsyncDuration = new LatencyHistogram();
   readonly raftCommitDuration = new LatencyHistogram();
   readonly failoverDuration: Readonly<Record<FailoverKind, LatencyHistogram>> = {
-    /** As this node sees it: from losing the quorum's leader to knowing the next one. */
+    /** The time from losing the quorum leader to learning of the next one, as seen by this node. */
     controller: new LatencyHistogram(),
-    /** As the active controller sees it: from a broken stream to the commit of another leader, for each partition. */
+    /** Per partition, the time from a broken broker stream to the commit of a new leader, as seen by the active controller. */
     partition: new LatencyHistogram(),
   };
   readonly #options: MetricsOptions;
   readonly #loop: LoopStats;
   readonly #process: ProcessMetrics | null;
-  /** Its text stays in memory as long as it is held here. */
+  /** The cached page. Its whole text stays in memory while it is referenced here. */
   #cached: CachedPage | null = null;
 
   constructor(options: MetricsOptions) {
@@ -70,7 +70,7 @@ export class BrokerMetrics {
     this.#process = options.includeProcess ? new ProcessMetrics(this.#loop) : null;
   }
 
-  /** The beginning of the whole page, in Prometheus' text format. */
+  /** Returns the first piece of the page, in Prometheus' text format. */
   page(): Promise<PagePiece> {
     const { cacheMs = defaultCacheMs, platform, sources } = this.#options;
     const nowMs = platform.clock.monotonicMs();
@@ -104,7 +104,7 @@ export class BrokerMetrics {
 
   #ownFamilies(): Family[] {
     const idleShare = 1 - this.#loop.busyShare();
-    // There are no request threads here: the idle share of the event loop says what the idle share of threads says.
+    // There are no request handler threads, so report the event loop's idle fraction in their place.
     const idle = [
       'kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent',
       'kafka_network_socketserver_networkprocessoravgidle_percent',

@@ -1,5 +1,5 @@
 /**
- * Metric families of mirrors: what this broker has copied, and what the topics lack whose partitions it leads.
+ * Metric families for mirrors: the bytes that this broker has copied, and the lag of the partitions that it leads.
  */
 import type { CountedSources, MirrorStats } from './metric-sources.ts';
 import type { Family } from './text-format.ts';

@@ -1,21 +1,21 @@
 /**
- * A long text that several readers may take, each at its own pace. It is made in slices, as far as the fastest of them has read:
- * a page for a slow scraper takes no more memory than what another one is ahead of it.
+ * A long text that several readers can consume at their own pace. It is generated in time slices, only as far as the fastest
+ * reader has read. Memory is held only for the distance between the slowest and the fastest reader.
  */
 import { Buffer } from 'node:buffer';
 import { Slices, type EventLoop } from '@jackdaw/base';
 
-/** One piece. Whoever holds it can go on; what nobody holds is gone. */
+/** One piece of the text, linked to the next. Pieces that no reader holds are garbage collected. */
 export interface PagePiece {
   readonly bytes: Buffer;
-  /** Null at the end. Rejects with what the text's source has thrown. */
+  /** Resolves to the next piece, or null at the end. Rejects if generating the text threw. */
   next(): Promise<PagePiece | null>;
 }
 
-/** Of one piece, or a little more. */
+/** The target length of a piece, which may be slightly exceeded. */
 const pieceLength = 64 * 1024;
 
-/** `parts` are small: a part is made in one go. The first piece of an empty text is empty. */
+/** Returns the first piece, which is empty for an empty text. Each part must be small, because it is generated synchronously. */
 export async function pageStream(parts: Iterator<string, void>, work: string, loop: EventLoop): Promise<PagePiece> {
   const read = async (): Promise<PagePiece | null> => {
     const slices = new Slices(work, loop);
@@ -32,7 +32,7 @@ export async function pageStream(parts: Iterator<string, void>, work: string, lo
   };
   const pieceOf = (text: string): PagePiece => {
     let following: Promise<PagePiece | null> | null = null;
-    // One reader asks for it, and all others get the same.
+    // Generate the next piece once, and share it among all readers.
     return { bytes: Buffer.from(text), next: () => (following ??= read()) };
   };
   return (await read()) ?? pieceOf('');

@@ -1,7 +1,7 @@
 /**
- * Metric families with one series for each partition, or for each partition of a group, and those of requests. Each
- * series comes from one broker of the cluster (the leader, the coordinator), or dashboards would count it twice;
- * `kafka_log_log_*` alone is told by every replica, as in Kafka.
+ * Per-partition, per-group and per-request metric families. Each partition series comes from only one broker (the leader or the
+ * coordinator), or dashboards would count it twice. As in Kafka, `kafka_log_log_*` is the exception and is reported by every
+ * replica.
  */
 
 import { groupLabel } from './group-label.ts';
@@ -53,7 +53,7 @@ const leaderOnly: readonly PartitionRow[] = [
   ],
 ];
 
-/** From the leader of its first partition, so that it comes once. */
+/** Per-topic series, reported only by the leader of partition 0 so that each appears once. */
 const onceForTopic: readonly PartitionRow[] = [
   ['kafka_topic_partitions', 'Partitions of the topic', (stats) => stats.topicPartitionCount],
 ];

@@ -1,6 +1,6 @@
 /**
- * `process_*` and `nodejs_*`: what prom-client knows of the process. Two things it cannot do in a process with many files: count
- * them without a look at each, which holds up the event loop, and remember what held up the loop while the last page was made.
+ * The `process_*` and `nodejs_*` metrics, from prom-client. Two are replaced. Its open file count lists every descriptor, which
+ * blocks the event loop when there are many. Its event-loop lag misses stalls that happen while a page is being generated.
  */
 import { readdir, stat } from 'node:fs/promises';
 import { collectDefaultMetrics, Registry } from 'prom-client';
@@ -8,7 +8,7 @@ import type { LoopStats } from './loop-stats.ts';
 import { gauge } from './scalar-families.ts';
 import { familyParts, type Family } from './text-format.ts';
 
-/** Its timer for the event loop cannot be left out, only made rare. */
+/** prom-client's event-loop timer cannot be disabled, so it gets the longest possible interval. */
 const neverMs = 2 ** 31 - 1;
 const descriptors = '/proc/self/fd';
 const openFiles = 'process_open_fds';
@@ -24,7 +24,7 @@ export class ProcessMetrics {
     for (const { name } of loop.processFamilies()) this.#registry.removeSingleMetric(name);
   }
 
-  /** In Prometheus' text format. */
+  /** Returns the metrics in Prometheus' text format. */
   async text(): Promise<string> {
     const files = await countDescriptors();
     const own: Family[] = [
@@ -39,10 +39,10 @@ export class ProcessMetrics {
   }
 }
 
-/** Null where the system has no such list. */
+/** Returns null on systems without /proc/self/fd. */
 async function countDescriptors(): Promise<number | null> {
   try {
-    // Linux 6.2 and later have their number as the size.
+    // Linux 6.2 and later report the descriptor count as the directory's size.
     const { size } = await stat(descriptors);
     return size > 0 ? size : (await readdir(descriptors)).length;
   } catch {

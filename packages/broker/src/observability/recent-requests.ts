@@ -1,14 +1,14 @@
 /**
- * What this broker has lately answered, and how fast: for the balancer and for the console.
+ * This broker's recent request latencies and its request count, for the balancer and the console.
  */
 import type { Clock } from '@jackdaw/base';
 import { RecentLatency } from '../time/recent-latency.ts';
 
 export class RecentRequests {
   readonly produce: RecentLatency;
-  /** Without the time for which a fetch has waited for records. */
+  /** Excludes the time that a fetch spent waiting for records. */
   readonly fetch: RecentLatency;
-  /** Of all kinds, since the start. */
+  /** The number of completed requests of all kinds since startup. */
   answered = 0;
 
   constructor(clock: Clock) {

@@ -1,26 +1,26 @@
 /**
- * Counts and durations of requests by API, fed by the connection that answers them. Kept as plain numbers; /metrics
- * reads them. The tables are bounded by what the broker itself names: APIs of its table, their versions, error codes.
+ * Request counts and latencies by API, kept as plain numbers for /metrics to read. The tables are bounded, because their keys
+ * are the broker's own APIs, versions and error codes.
  *
- * Quantiles are those of the last minutes, as in Kafka, whose histograms are "biased" samples: an observation weighs e times as
- * much as one that is 67 s older.
+ * Quantiles favor the last few minutes, like Kafka's "biased" histograms: a sample weighs e times as much as one that is 67 s
+ * older.
  */
 import type { Clock } from '@jackdaw/base';
 import { DurationCounts } from './duration-counts.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 
-/** One answered request; durations in seconds. */
+/** One completed request. */
 export interface RequestObservation {
-  /** The API's name as in Kafka's metrics ("Produce", "FetchConsumer", "FetchFollower", …), never a client's text. */
+  /** The API's name as in Kafka's metrics ("Produce", "FetchConsumer", "FetchFollower", …), never client-supplied text. */
   readonly api: string;
   readonly version: number;
-  /** With which the request failed as a whole, or 0. */
+  /** The error code if the whole request failed, or 0. */
   readonly errorCode: number;
-  /** In the handler, until the order was fixed. */
+  /** The time spent in the handler before its first await. */
   readonly localSeconds: number;
-  /** Waiting for replicas, for data or for the group. */
+  /** The time spent waiting for replicas, data or the group. */
   readonly remoteSeconds: number;
-  /** For how long the client was told to pause. */
+  /** The throttle time returned to the client. */
   readonly throttleSeconds: number;
 }
 
@@ -30,21 +30,21 @@ export interface ApiMetrics {
   readonly requests: ReadonlyMap<number, number>;
   /** Responses by error code, 0 included. */
   readonly errors: ReadonlyMap<number, number>;
-  /** Since the start. */
+  /** All latencies since startup, unweighted. */
   readonly sinceStart: LatencyHistogram;
-  /** Weighted by age. */
+  /** Latencies weighted toward recent samples. */
   readonly total: DurationCounts;
   readonly local: DurationCounts;
   readonly remote: DurationCounts;
   readonly throttle: DurationCounts;
 }
 
-/** More API names, versions or error codes than Kafka has: what comes beyond is a bug and is not counted. */
+/** More than Kafka's number of APIs, versions or error codes. Any excess indicates a bug and is not counted. */
 const maxEntries = 512;
 
-/** Of Kafka's samples, per millisecond. */
+/** Kafka's sample decay rate, per millisecond. */
 const decay = 0.015 / 1_000;
-/** New observations weigh more and more instead of old ones less and less; after so long, all weights are made small again. */
+/** Decay is implemented by giving new samples ever larger weights, so all weights are rescaled at this interval. */
 const rescaleMs = 3_600_000;
 
 export class RequestMetrics {

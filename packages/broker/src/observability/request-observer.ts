@@ -1,5 +1,5 @@
 /**
- * Where requests are counted and their failures told.
+ * Feeds completed and failed requests into the metrics and the log.
  */
 import { apiDefinitions, ApiKey } from '@jackdaw/protocol';
 import type { RequestObserver } from '../api/dispatcher.ts';

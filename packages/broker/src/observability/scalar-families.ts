@@ -1,7 +1,6 @@
 /**
- * Metric families with few series, by their names in the JMX exporter's dialect (those of the popular Kafka
- * dashboards). A meter has two names for one number:
- * `…_total`, and Kafka's `…persec`, because dashboards use either.
+ * Metric families with few series, named as by the JMX exporter so that the popular Kafka dashboards work. Each meter is
+ * exported as both `…_total` and Kafka's `…persec`, because dashboards use either.
  */
 
 import type { ControllerStats, CountedSources, RaftState, RaftStats, ReplicaStats } from './metric-sources.ts';
@@ -148,7 +147,7 @@ function raftFamilies(sources: CountedSources): Family[] {
       name: 'kafka_server_raftmetrics_current_state',
       help: 'State of this node in the quorum: 1 for the one it is in',
       type: 'gauge',
-      // Dashboards of Strimzi list the values of current_state, whatever the sample's own value is.
+      // Strimzi's dashboards read the current_state label and ignore the sample's value.
       samples: withStats(({ state: current }) =>
         raftStates.map((state) => ({ labels: { state, current_state: current }, value: state === current ? 1 : 0 })),
       ),
@@ -220,7 +219,7 @@ function otherFamilies(sources: CountedSources): Family[] {
   ];
 }
 
-/** Kafka's names (`Selector` and `SocketServer`). */
+/** The authentication meters, named as in Kafka's `Selector` and `SocketServer`. */
 const loginMeters: readonly (readonly [string, keyof LoginCounts, string])[] = [
   ['successful_authentication', 'accepted', 'Logins that succeeded'],
   ['failed_authentication', 'refused', 'Logins that failed, TLS handshakes among them'],

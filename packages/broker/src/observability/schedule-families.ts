@@ -1,5 +1,5 @@
 /**
- * Metric families of topics whose records wait until they are due: how many there are, and whether they get away in time.
+ * Metric families for schedule topics: how many records are pending, and whether they are delivered on time.
  */
 import type { CountedSources, SchedulePartitionStats } from './metric-sources.ts';
 import type { Family } from './text-format.ts';

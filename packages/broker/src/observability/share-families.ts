@@ -1,6 +1,6 @@
 /**
- * Metric families of share groups: what members fetch here, and what they say of it. One series for each partition of a group
- * comes from its leader.
+ * Metric families for share groups: sessions, acknowledgements and in-flight records. Each share partition's series is reported
+ * by its leader.
  */
 import { groupLabel } from './group-label.ts';
 import type { CountedSources, SharePartitionStats } from './metric-sources.ts';
@@ -9,7 +9,7 @@ import type { Family, Labels } from './text-format.ts';
 
 const sessions = 'kafka_server_sharesessioncache_';
 const partitions = 'kafka_server_sharepartitionmetrics_';
-/** As Kafka's `AcknowledgeType` spells them; a gap is no record. */
+/** The type names as in Kafka's `AcknowledgeType`. Gaps are omitted, because they are not records. */
 const acknowledgeTypes = ['Accept', 'Release', 'Reject', 'Renew'];
 
 export function shareFamilies({ shares }: CountedSources): Family[] {

@@ -1,6 +1,7 @@
 /**
- * Writes metric families in Prometheus' text format, in parts of some lines: a family may have a series for each of ten thousand
- * topics, and no other request waits for all of them. (prom-client, which has the metrics of the process, writes all at once.)
+ * Renders metric families in Prometheus' text format, a few lines at a time. A family may have a series for each of ten
+ * thousand topics, and must not block other requests. prom-client, which supplies the process metrics, renders everything at
+ * once.
  */
 
 import { latencyBucketsSeconds, type LatencyHistogram } from './latency-histogram.ts';
@@ -8,7 +9,7 @@ import { latencyBucketsSeconds, type LatencyHistogram } from './latency-histogra
 export type Labels = Readonly<Record<string, string | number>>;
 
 export interface Sample {
-  /** A text is what {@link labelsText} has made of labels that many samples share. */
+  /** The labels, or a string pre-rendered by {@link labelsText} for labels that many samples share. */
   readonly labels: Labels | string;
   readonly value: number;
 }
@@ -17,13 +18,13 @@ export interface Family {
   readonly name: string;
   readonly help: string;
   readonly type: 'gauge' | 'counter';
-  /** Called when the page comes to it. */
+  /** Called lazily, when the page reaches this family. */
   readonly samples: () => Iterable<Sample>;
 }
 
 const linesInPart = 100;
 
-/** A family without samples is not mentioned. */
+/** Renders a family in parts. A family without samples is omitted. */
 export function* familyParts({ name, help, type, samples }: Family): Generator<string> {
   let text = '';
   let lines = 0;

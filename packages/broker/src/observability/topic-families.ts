@@ -1,5 +1,5 @@
 /**
- * Metric families with one series for each topic, and one without a label for all of them, as JMX has it.
+ * Per-topic metric families. As in JMX, each also has an unlabeled series with the total.
  */
 import type { TopicCounters, TrafficCounts } from './metric-sources.ts';
 import { meter } from './scalar-families.ts';

@@ -1,6 +1,6 @@
 /**
- * Metric families of the API port: its requests, the schema registry and the HTTP gateway. A broker without the port has none of
- * them, unless it leads `_schemas` and registers for the others.
+ * Metric families for the API port: its requests, the schema registry and the HTTP gateway. A broker without that port exports
+ * none of them, unless it leads `_schemas` and registers schemas on behalf of other brokers.
  */
 import type { CountedSources } from './metric-sources.ts';
 import type { Family } from './text-format.ts';
@@ -22,7 +22,7 @@ export function webFamilies(sources: CountedSources): Family[] {
   ];
 }
 
-/** Without a value it is not on the page. */
+/** Builds a single-series family, which is omitted if the value is undefined. */
 function single(name: string, help: string, value: number | undefined): Family {
   const type = name.endsWith('_total') ? 'counter' : 'gauge';
   return { name, help, type, samples: () => (value === undefined ? [] : [{ labels: {}, value }]) };

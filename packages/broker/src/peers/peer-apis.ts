@@ -1,5 +1,5 @@
 /**
- * What brokers ask each other: the version in which each message travels.
+ * The APIs that brokers call on each other, and the version used for each.
  */
 import {
   type Api,
@@ -13,7 +13,7 @@ import {
   readSchemaLogResponse,
 } from '@jackdaw/protocol';
 
-/** One operation: the schemas of a Kafka API, at the version that travels. */
+/** One inter-broker API: the schemas of a Kafka API, and the version that is sent. */
 export interface PeerApi<Request, RequestDraft, Response, ResponseDraft> {
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -38,20 +38,20 @@ function ofKafka<Request, RequestDraft, Response, ResponseDraft>({
 }
 
 export const peerApis = {
-  // From `jackdaw.version` 1 on.
+  // These require `jackdaw.version` 1.
   writeTxnMarkers: ofKafka(apis.writeTxnMarkers),
   addPartitionsToTxn: ofKafka(apis.addPartitionsToTxn),
-  // From `share.version` 1 on.
+  // These require `share.version` 1.
   listOffsets: ofKafka(apis.listOffsets),
   initializeShareGroupState: ofKafka(apis.initializeShareGroupState),
   readShareGroupState: ofKafka(apis.readShareGroupState),
   writeShareGroupState: ofKafka(apis.writeShareGroupState),
   deleteShareGroupState: ofKafka(apis.deleteShareGroupState),
   readShareGroupStateSummary: ofKafka(apis.readShareGroupStateSummary),
-  // From `share.version` 2 on.
+  // These require `share.version` 2.
   produce: ofKafka(apis.produce),
   shareAcknowledge: ofKafka(apis.shareAcknowledge),
-  // From `jackdaw.version` 2 on.
+  // These require `jackdaw.version` 2.
   describeGroups: ofKafka(apis.describeGroups),
   readSchemaLog: api(readSchemaLogKey, readSchemaLogRequest, readSchemaLogResponse),
   forwardToRegistry: api(forwardToRegistryKey, forwardToRegistryRequest, forwardToRegistryResponse),

@@ -1,7 +1,8 @@
 /**
- * A broker's way to the others: one stream to each, Kafka's own messages, answers by correlation id.
+ * The client for requests to other brokers. It keeps one stream per broker, sends Kafka messages, and matches responses by
+ * correlation id.
  *
- * Whoever calls decides what a failure means and whether to ask again, perhaps another broker. Calls to itself skip the network.
+ * It does not retry; the caller decides whether to, and on which broker. Requests to the local broker bypass the network.
  */
 import type { NodeId, Timers } from '@jackdaw/base';
 import { decodeBody, encodeBody, ErrorCode } from '@jackdaw/protocol';
@@ -11,7 +12,7 @@ import type { RpcChannel, RpcNetwork, RpcStream } from '../rpc/rpc-network.ts';
 import { rpcMethods } from '../rpc/services.ts';
 import type { PeerApi } from './peer-apis.ts';
 
-/** No answer: the broker is not reached, or has refused. `errorCode` is Kafka's. */
+/** The broker was unreachable or rejected the request. `errorCode` is a Kafka error code. */
 export class PeerError extends Error {
   override readonly name = 'PeerError';
   readonly errorCode: number;
@@ -27,13 +28,13 @@ export interface PeerClientOptions {
   readonly timers: Timers;
   readonly nodeId: NodeId;
   readonly clusterId: () => string;
-  /** `host:port` of a broker's gRPC listener; undefined when it is not registered. */
+  /** Returns the `host:port` of a broker's gRPC listener, or undefined if the broker is not registered. */
   readonly addressOf: (brokerId: NodeId) => string | undefined;
-  /** The same service on this broker. */
+  /** Handles a request that is addressed to this broker. */
   readonly local: (apiKey: number, apiVersion: number, payload: Uint8Array) => Promise<Uint8Array>;
 }
 
-/** Calls that may wait for an answer of one broker at once. */
+/** The maximum number of in-flight requests per broker. */
 const maxCalls = 10_000;
 
 interface Message {
@@ -57,7 +58,7 @@ export class PeerClient {
     this.#options = options;
   }
 
-  /** Rejects with {@link PeerError}. */
+  /** Sends a request to a broker. Rejects with {@link PeerError}. */
   async call<RequestDraft, Response>(
     brokerId: NodeId,
     api: PeerApi<unknown, RequestDraft, Response, unknown>,

@@ -1,12 +1,12 @@
 /**
- * The asked broker's end of the streams between brokers: decodes a request, has it carried out, encodes the answer.
+ * The server side of the inter-broker streams. It decodes each request, calls its handler and encodes the response.
  */
 import { decodeBody, encodeBody, ErrorCode, ProtocolError } from '@jackdaw/protocol';
 import type { PeerRequestMessage, PeerResponseMessage } from '../rpc/messages.ts';
 import type { RpcStream, RpcStreamEvents } from '../rpc/rpc-network.ts';
 import type { PeerApi } from './peer-apis.ts';
 
-/** What one API does here. */
+/** The handler of one inter-broker API. */
 export interface PeerHandler {
   readonly apiKey: number;
   answer(apiVersion: number, payload: Uint8Array): Promise<Uint8Array>;
@@ -31,7 +31,7 @@ export interface PeerServiceOptions {
 
 type LinkStream = RpcStream<PeerResponseMessage>;
 
-/** Answers that may wait for a slow broker before its stream is given up. */
+/** The maximum number of responses queued for a slow broker before its stream is cancelled. */
 const maxQueuedResponses = 10_000;
 
 export class PeerService {
@@ -52,7 +52,7 @@ export class PeerService {
     };
   };
 
-  /** Rejects when there is no such API, or it has failed. */
+  /** Handles an encoded request. Rejects if the API is unknown or its handler fails. */
   async handle(apiKey: number, apiVersion: number, payload: Uint8Array): Promise<Uint8Array> {
     const handler = this.#handlers.get(apiKey);
     if (handler === undefined) throw new ProtocolError(`api key ${apiKey} is not served to brokers`);

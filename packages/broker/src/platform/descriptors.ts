@@ -1,24 +1,25 @@
 /**
- * File descriptors, shared out: without one no log can roll, and a log directory in which that fails is offline. So clients must
- * not take them all (F11), and sealed segments, which stay open for the next reader, may take half of what is left to files.
+ * Divides up the process's file descriptors. A log cannot roll without one, and that failure takes its directory offline, so
+ * clients must not use them all (F11). Sealed segments, which stay open for later reads, may use half of the share reserved for
+ * files.
  */
 import { readFileSync } from 'node:fs';
 
-/** Descriptors that are left to files and to the other nodes: so many, or this share where there are few. */
+/** The descriptors reserved for files and inter-node links: this many, or `reserveShare` of the limit if that is smaller. */
 const maxReserve = 1024;
 const reserveShare = 0.2;
 
-/** Of `maxDescriptors`, those that no client gets. */
+/** Returns the number of descriptors that clients may not use. */
 export function reservedForFiles(maxDescriptors: number): number {
   return Math.min(maxReserve, Math.floor(maxDescriptors * reserveShare));
 }
 
-/** So many sealed segments may stay open while nobody reads them. */
+/** Returns how many sealed segments may stay open while they are not being read. */
 export function idleSegmentLimit(maxDescriptors: number): number {
   return Math.max(1, Math.floor(reservedForFiles(maxDescriptors) / 2));
 }
 
-/** What this process may have open (`ulimit -n`); no limit where the system does not say. */
+/** Returns the process's open file limit (`ulimit -n`), or infinity if it is unknown. */
 export function descriptorLimit(): number {
   try {
     const soft = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];

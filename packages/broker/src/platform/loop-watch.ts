@@ -1,10 +1,10 @@
 /**
- * Watches the event loop of this process for as long as somebody wants to know: how late it is, and which turns hold it up.
+ * Monitors this process's event loop while it has subscribers, measuring its lag and the turns that block it.
  *
- * A timer looks every 20 ms while the loop has work. Beside a loop that has next to none, the watch rests: it looks when
- * something else has woken the process, and the first 5 ms of work start the timer again.
+ * A timer samples every 20 ms while the loop is busy. When the loop is nearly idle, the monitor rests and samples only when
+ * something else wakes the process. The first 5 ms of work restart the timer.
  *
- * There is one for the process. Brokers that share it are told the same, but only one of them logs it.
+ * There is one monitor per process. Brokers that share a process get the same reports, but only one of them logs them.
  */
 import { performance, PerformanceObserver } from 'node:perf_hooks';
 import { setTurnWatch, type TurnWatch } from '@jackdaw/base';
@@ -12,18 +12,18 @@ import { StallDetector, stallMs, type LoopTimes, type Stall } from './stall-dete
 import { threadTimesReader, type ThreadTimesReader } from './thread-time.ts';
 
 export interface LoopFollower {
-  /** At each look, which is every 20 ms while the loop has work. */
+  /** Called at each sample, which is every 20 ms while the loop is busy. */
   readonly onLook?: () => void;
-  /** By how much the loop was late for the timer, or held up. */
+  /** Called with how late the timer was, or how long the loop was blocked. */
   readonly onLag?: (lagMs: number) => void;
   readonly onStall?: (stall: Stall) => void;
 }
 
-/** A wake-up costs some 0.1 ms of CPU time: this is half a percent of a core. */
+/** A wake-up costs about 0.1 ms of CPU time, so this interval uses half a percent of a core. */
 const intervalMs = 20;
-/** At rest the timer only finds a process that was stopped. */
+/** The interval while resting, when the timer serves only to detect that the process was suspended. */
 const restingIntervalMs = 500;
-/** Less work than this between two looks is next to none. */
+/** The loop counts as idle if it did less work than this between two samples. */
 const quietMs = 5;
 const quietLooksBeforeRest = 25;
 
@@ -33,7 +33,7 @@ export class LoopWatch {
   #timer: NodeJS.Timeout | null = null;
   #collections: PerformanceObserver | null = null;
   #thread: ThreadTimesReader | null = null;
-  /** At the last look: the time that the loop had not spent on waiting for events, in all. */
+  /** The loop's cumulative busy time as of the last sample. */
   #busyMs = 0;
   #lookedMs = 0;
   /** When the timer should fire. */
@@ -44,7 +44,7 @@ export class LoopWatch {
     return this.#quietLooks >= quietLooksBeforeRest;
   }
 
-  /** Returns what ends it. */
+  /** Subscribes to the monitor. Returns a function that unsubscribes. */
   follow(follower: LoopFollower): () => void {
     this.#followers.add(follower);
     if (this.#followers.size === 1) this.#start();
@@ -53,7 +53,7 @@ export class LoopWatch {
     };
   }
 
-  /** A synchronous call to the disk took so long. */
+  /** Records the duration of a synchronous disk call. */
   onDisk(durationMs: number): void {
     this.#detector?.onDisk(durationMs);
   }
@@ -91,7 +91,7 @@ export class LoopWatch {
       if (hasWork) this.#wake(detector);
       return hasWork;
     };
-    /** A wait for events must not count for the work that follows it. */
+    /** Takes a sample before work starts, so that the preceding idle time is not attributed to it. */
     const beforeWork = (): void => {
       if (!hasWoken() && detector.isBetweenWorks && performance.now() - this.#lookedMs >= intervalMs) this.#look(null);
     };
@@ -106,7 +106,7 @@ export class LoopWatch {
     });
   }
 
-  /** `then` gets for how long the loop was busy since the look before. */
+  /** Restarts the sampling timer. `then` receives the loop's busy time since the previous sample. */
   #lookEvery(everyMs: number, then: (busyMs: number) => void): void {
     if (this.#timer !== null) clearInterval(this.#timer);
     this.#dueMs = performance.now() + everyMs;
@@ -118,7 +118,7 @@ export class LoopWatch {
     }, everyMs).unref();
   }
 
-  /** `dueMs` is null where no timer has fired, and so nothing can be late. */
+  /** Takes a sample. `dueMs` is null if it was not triggered by the timer, in which case there is no lag to measure. */
   #look(dueMs: number | null): void {
     if (this.#detector === null || this.#thread === null) return;
     const expectedMs = dueMs === null ? Number.POSITIVE_INFINITY : dueMs - this.#lookedMs;

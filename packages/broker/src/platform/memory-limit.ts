@@ -7,15 +7,15 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 const smallMemoryBytes = 2 * 1024 ** 3;
 
-/** The smallest of the machine's memory, the container's limit, `ulimit -d` and twice V8's heap limit. */
+/** Returns the smallest of the machine's memory, the container's limit, `ulimit -d` and twice V8's heap limit. */
 export function memoryLimitBytes(): number {
   const containerBytes = process.constrainedMemory() || Infinity;
   return Math.min(totalmem(), containerBytes, dataLimitBytes(), 2 * getHeapStatistics().heap_size_limit);
 }
 
 /**
- * V8 lets the heap grow to as much as four times its live data before it collects garbage, and does not know of `ulimit -d`. With
- * little memory, the garbage of a few large requests would then end the process.
+ * Makes V8 collect garbage sooner when memory is small. By default it lets the heap grow to four times its live data and
+ * ignores `ulimit -d`, so the garbage from a few large requests could crash the process.
  */
 export function fitGarbageCollectorTo(limitBytes: number): void {
   if (limitBytes <= smallMemoryBytes) setFlagsFromString('--heap-growing-percent=50');

@@ -1,17 +1,17 @@
 /**
- * Divides a broker's memory among the totals that clients can fill. docs/limits.md shows their sum.
+ * Divides a broker's memory among the pools that clients can fill. docs/limits.md shows their sum.
  */
 import type { ConfigView } from '@jackdaw/metadata';
 import { memoryLimitOf, type Platform } from './platform.ts';
 
 const mebibyte = 1024 * 1024;
-/** Set aside on a small broker for the process itself and for the totals that do not scale, such as those of the HTTP ports. */
+/** Reserved on a small broker for the process itself and for fixed-size pools, such as those of the HTTP ports. */
 const fixedBytes = 512 * mebibyte;
-/** From this size on, the fractions leave enough for the fixed part. */
+/** From this memory size on, the pools' fractions leave enough for the fixed part. */
 const largeMemoryBytes = 4096 * mebibyte;
 const maxResponseMemoryBytes = 256 * mebibyte;
 
-/** All in bytes. */
+/** The size of each pool, in bytes. */
 export interface MemoryTotals {
   readonly requests: number;
   readonly responses: number;

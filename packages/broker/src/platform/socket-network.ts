@@ -1,6 +1,6 @@
 /**
- * Byte streams between clients and this node, as far as the broker uses them: `node:net` in production (tcp-network.ts),
- * memory in the simulator. The names and meanings are those of node:net.
+ * The socket interface between clients and this node. It is `node:net` in production (tcp-network.ts), and in-memory in the
+ * simulator. Names and semantics follow node:net.
  */
 import type { Buffer } from 'node:buffer';
 
@@ -10,17 +10,17 @@ export interface ClientSocket {
   readonly remotePort?: number | undefined;
   readonly localAddress?: string | undefined;
   readonly localPort?: number | undefined;
-  /** Bytes that were written and that the system has not taken. */
+  /** The bytes that were written but not yet accepted by the operating system. */
   readonly writableLength: number;
   on(event: 'data', listener: (chunk: Buffer) => void): unknown;
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'drain' | 'close', listener: () => void): unknown;
   setNoDelay(noDelay: boolean): unknown;
-  /** Calls the listener once nothing has moved for so long. */
+  /** Calls the listener after `timeoutMs` of inactivity. */
   setTimeout(timeoutMs: number, listener: () => void): unknown;
   cork(): void;
   uncork(): void;
-  /** `taken` is called when the system has taken the chunk. */
+  /** `taken` is called once the operating system has accepted the chunk. */
   write(chunk: Uint8Array, taken?: () => void): boolean;
   pause(): unknown;
   resume(): unknown;
@@ -31,18 +31,18 @@ export interface ClientSocket {
 
 export interface ListenOptions {
   readonly host: string;
-  /** 0 takes a free port. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly backlog: number;
   readonly onSocket: (socket: ClientSocket) => void;
-  /** A connection could not be accepted (EMFILE and the like); the listener goes on. */
+  /** Called when accepting a connection fails, such as with EMFILE. The listener keeps running. */
   readonly onAcceptError: (error: Error) => void;
 }
 
 export interface BoundServer {
   /** The port that was bound. */
   readonly port: number;
-  /** Accepts nothing any more; resolves when all its sockets are closed. */
+  /** Stops accepting connections, and resolves when all sockets are closed. */
   close(): Promise<void>;
 }
 

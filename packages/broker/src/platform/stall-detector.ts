@@ -1,44 +1,44 @@
 /**
- * Finds the turns of the event loop that took too long, and says what ran in them and where the time went.
+ * Detects event-loop turns that took too long, and reports what ran in them and where the time went.
  *
- * A timer looks every 20 ms (`LoopWatch`). Between two looks, work leaves marks (`base/turns.ts`): a start and an end cost a
- * look at the clock and a comparison, and only the longest stretch is remembered. A turn cannot end between two marks that are
- * far apart, so no long one is missed, whether its work has a name or not.
+ * A timer samples every 20 ms (`LoopWatch`). Between samples, work marks its start and end (`base/turns.ts`). Each mark costs a
+ * clock read and a comparison, and only the longest interval between marks is kept. That catches every long turn, whether or
+ * not its work is named.
  */
 import type { TurnWatch, Work } from '@jackdaw/base';
 import type { ThreadTimes } from './thread-time.ts';
 
-/** A turn of the event loop in which everybody else had to wait. The parts add up to the whole. */
+/** An event-loop turn that blocked all other work. Its parts add up to `heldMs`. */
 export interface Stall {
-  /** What ran: an API, an HTTP path, a job, a timer. `after …` is what its promises have let go on. {@link unnamedWork}. */
+  /** What ran: an API, an HTTP path, a job, a timer or {@link unnamedWork}. `after …` means that work's promise continuations. */
   readonly work: string;
   readonly heldMs: number;
-  /** CPU time of this thread, but for the next. */
+  /** This thread's CPU time, excluding garbage collection. */
   readonly computingMs: number;
   readonly garbageMs: number;
-  /** Asleep in calls to a disk that did not answer at once. */
+  /** The time spent blocked in synchronous disk calls. */
   readonly diskMs: number;
-  /** The machine was busy with others, or the process was stopped or swapped out. */
+  /** The time spent without a CPU, because the machine was busy or the process was suspended or swapped out. */
   readonly waitingMs: number;
 }
 
-/** What the clocks say at one look. */
+/** The clock readings of one sample. */
 export interface LoopTimes extends ThreadTimes {
   readonly nowMs: number;
-  /** For how long the loop has waited for events, in all. */
+  /** The loop's cumulative time spent waiting for events. */
   readonly idleMs: number;
 }
 
 interface Stretch {
   readonly work: Work | null;
-  /** What ended right before, when this has no name. */
+  /** The work that ended just before this interval, used to label it if it is unnamed. */
   readonly after: Work | null;
   readonly durationMs: number;
 }
 
 const none: Stretch = { work: null, after: null, durationMs: 0 };
 
-/** A stall of which nobody knows yet how much was garbage collection. */
+/** A stall whose garbage collection time is not known yet. */
 interface Suspect extends Omit<Stall, 'garbageMs'> {
   readonly sinceMs: number;
   readonly untilMs: number;
@@ -51,22 +51,22 @@ interface Collection {
 
 export const unnamedWork = 'unnamed';
 const maxSourceLength = 60;
-/** From here on a turn is a stall. */
+/** A turn of at least this length is a stall. */
 export const stallMs = 20;
 
 export class StallDetector implements TurnWatch {
   readonly #nowMs: () => number;
-  /** What runs now and has a name; null between two named pieces of work. */
+  /** The named work that is running, or null if there is none. */
   #work: Work | null = null;
-  /** Whose unnamed time this is, as far as that is known. */
+  /** The work to which the current unnamed time is attributed, if it is known. */
   #resumed: Work | null = null;
-  /** The last named work since the last look. */
+  /** The most recent named work since the last sample. */
   #ended: Work | null = null;
   #markMs: number;
   #longest = none;
   #last: LoopTimes;
   #diskMs = 0;
-  /** Of garbage, since the look before the last one: they are told a moment after they end. */
+  /** The garbage collections of the last two sampling intervals. They are reported shortly after they end. */
   #collections: Collection[] = [];
   #suspect: Suspect | null = null;
 
@@ -86,7 +86,7 @@ export class StallDetector implements TurnWatch {
       this.#mark(this.#resumed);
       this.#resumed = null;
       this.#work = work;
-      // A timer's callback is only called by its source until something inside says better what it is.
+      // A timer callback is labeled with its source code until nested work supplies a better name.
     } else if (typeof outer === 'function') this.#work = work;
     return outer;
   }
@@ -108,7 +108,7 @@ export class StallDetector implements TurnWatch {
     this.#resumed = null;
   }
 
-  /** A synchronous call to the disk took so long. */
+  /** Records the duration of a synchronous disk call. */
   onDisk(durationMs: number): void {
     this.#diskMs += durationMs;
   }
@@ -118,8 +118,8 @@ export class StallDetector implements TurnWatch {
   }
 
   /**
-   * To be called between two pieces of work, `intervalMs` after the last look if all is well. Returns the stall that ended before
-   * that look: what it spent on garbage is known only now.
+   * Takes a sample. Call it between pieces of work, nominally `intervalMs` after the last one. The returned stall is from the
+   * previous interval, because its garbage collection time is known only now.
    */
   look(times: LoopTimes, intervalMs: number): { readonly lagMs: number; readonly stall: Stall | null } {
     this.#mark(this.#work ?? this.#resumed);
@@ -129,7 +129,7 @@ export class StallDetector implements TurnWatch {
     const last = this.#last;
     const elapsedMs = times.nowMs - last.nowMs;
     const lagMs = Math.max(0, elapsedMs - intervalMs);
-    // A stretch may have begun with a wait for events, and the loop may have been late without any work.
+    // The longest interval may include idle time, and the timer may be late even without any work.
     const heldMs = Math.max(lagMs, Math.min(this.#longest.durationMs, elapsedMs - (times.idleMs - last.idleMs)));
     this.#suspect = heldMs < stallMs ? null : this.#suspectOf(heldMs, times);
     this.#collections = this.#collections.filter(({ startMs }) => startMs >= last.nowMs);
@@ -158,7 +158,7 @@ export class StallDetector implements TurnWatch {
   }
 }
 
-/** The parts of `stall` are those of its time, and a collection is interrupted like everything else. */
+/** Splits off the garbage collection time. It is scaled by the stall's CPU share, because a collection can be preempted too. */
 function withCollections({ sinceMs, untilMs, ...stall }: Suspect, collections: readonly Collection[]): Stall {
   const { heldMs, computingMs } = stall;
   let collectedMs = 0;
@@ -172,7 +172,7 @@ function nameOf({ work, after }: Stretch): string {
   return after === null ? unnamedWork : `after ${textOf(after)}`;
 }
 
-/** A callback without a better name: the beginning of its source, as in `timer () => this.#beat()`. */
+/** Labels an unnamed callback with the start of its source code, as in `timer () => this.#beat()`. */
 function textOf(work: Work): string {
   return typeof work === 'string' ? work : `timer ${work.toString().replace(/\s+/g, ' ').slice(0, maxSourceLength)}`;
 }

@@ -1,5 +1,5 @@
 /**
- * The real machine: Node's timers and clock, node:fs, sockets, grpc-js, LevelDB.
+ * The production `Platform`: Node's timers and clock, node:fs, sockets, grpc-js and LevelDB.
  */
 import { randomBytes } from 'node:crypto';
 import { beginWork, endWork, type Randomness, type Scheduler } from '@jackdaw/base';
@@ -23,7 +23,7 @@ const systemScheduler: Scheduler = {
   defer: (callback) => void setImmediate(run, callback),
 };
 
-/** As work that is called by its source, unless it names itself. */
+/** Runs a callback under the event-loop monitor, labeled with its source code unless it names its own work. */
 function run(callback: () => void): void {
   const outer = beginWork(callback);
   try {
@@ -43,7 +43,7 @@ const memoryBytes = memoryLimitBytes();
 fitGarbageCollectorTo(memoryBytes);
 const loop = new LoopWatch();
 
-/** Calls `look` every 20 ms while the process has work, and now and then while it has none. Wakes nobody for it. */
+/** Calls the callback every 20 ms while the process is busy, and occasionally while it is idle. It adds no wake-ups. */
 export function whileBusy(look: () => void): void {
   loop.follow({ onLook: look });
 }

@@ -1,5 +1,5 @@
 /**
- * A thread beside the event loop for tasks that take longer than clients, the quorum and the other brokers may wait.
+ * A worker thread for tasks that would block the event loop for longer than clients, the quorum and other brokers can wait.
  *
  * It runs one task at a time. Users share its time equally (start-time fair queuing), so one user's expensive tasks delay
  * another user by at most one task. The thread starts with the first task and stops when it is idle. If a task exceeds the time
@@ -13,13 +13,13 @@ import { unavailable } from '@jackdaw/http';
 export interface TaskThreadOptions<Task, Answer> {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Made by `npm run build`: the thread's own file, with all that it imports. */
+  /** The worker's self-contained bundle, built by `npm run build`. */
   readonly program: URL;
-  /** For one task. */
+  /** The timeout for one task. */
   readonly timeoutMs: number;
-  /** What is sent for a task, and the memory that goes with it; by default the task itself. */
+  /** Builds the message and the transfer list for a task. By default the task itself is sent. */
   readonly pack?: (task: Task) => { readonly message: unknown; readonly transfer: readonly ArrayBuffer[] };
-  /** How long the thread rests after an answer, so that others have the processor. */
+  /** How long the thread sleeps after a result, to leave CPU time for other work. */
   readonly restMs?: (answer: Answer) => number;
   readonly tooLong: (task: Task) => Error;
   readonly failed: (error: Error) => Error;
@@ -64,7 +64,7 @@ export class TaskThread<Task, Answer> {
   #isWorkerUsed = false;
   #timer: Timer | null = null;
   #restsUntilMs = 0;
-  /** The highest `usedMs` of the owners that caused the current rest. A much lighter owner need not wait for its end. */
+  /** The highest `usedMs` among the owners that caused the current sleep. An owner with much less usage can skip it. */
   #restCauseUsedMs = 0;
   #anticipated: { readonly account: Account<Task, Answer>; readonly untilMs: number } | null = null;
   #isClosed = false;
@@ -119,7 +119,7 @@ export class TaskThread<Task, Answer> {
     this.#send(account.jobs.shift() as Job<Task, Answer>);
   }
 
-  /** The waiting owner that has used the least time. Also rejects tasks that have waited too long, and forgets idle owners. */
+  /** Returns the waiting owner with the least usage. Also rejects tasks that have waited too long, and removes idle owners. */
   #nextAccount(nowMs: number): Account<Task, Answer> | null {
     let next: Account<Task, Answer> | null = null;
     for (const [owner, account] of this.#accounts) {
@@ -146,7 +146,7 @@ export class TaskThread<Task, Answer> {
 
   #startWorker(): Worker {
     const resourceLimits = { maxOldGenerationSizeMb: maxThreadHeapBytes / 2 ** 20, maxYoungGenerationSizeMb: youngGenerationMb };
-    // Options of this process are not the thread's: a test runner's would have it load that runner.
+    // Do not inherit this process's options. Under a test runner they would make the worker load the runner.
     const worker = new Worker(this.#options.program, { execArgv: [], env: {}, resourceLimits });
     worker.unref();
     worker.on('message', (answer: Answer) => {
@@ -162,7 +162,7 @@ export class TaskThread<Task, Answer> {
     const { clock, restMs } = this.#options;
     const job = this.#finish();
     this.#isWorkerUsed = true;
-    // A task that ran during a rest extends it, so the thread's share of the processor stays the same.
+    // A task that ran during a sleep extends it, so that the thread's CPU share stays the same.
     const skippedMs = Math.max(0, this.#restsUntilMs - this.#startedMs);
     this.#restCauseUsedMs = Math.max(skippedMs > 0 ? this.#restCauseUsedMs : 0, job?.account.usedMs ?? 0);
     this.#restsUntilMs = clock.monotonicMs() + skippedMs + (restMs?.(answer) ?? 0);

@@ -1,19 +1,18 @@
 /**
- * The clients' network over TCP, as a thin layer on node:net.
+ * The client network over TCP, as a thin layer on node:net.
  *
- * A name is listened to on all its addresses: on most machines `localhost` is 127.0.0.1 and ::1, and clients take either one.
- * It sets the options of the listening sockets and of those that they accept. Connections, limits and idle times are the
- * listener's; but clients must not use up the process's file descriptors, without which no log can roll (F11), and how
- * many there are is known here only.
+ * A host name is bound on all of its addresses: `localhost` is usually both 127.0.0.1 and ::1, and clients may use either. This
+ * module sets the socket options, while connection limits and idle timeouts belong to the listener. The exception is the file
+ * descriptor limit, which is visible only here: clients must leave enough descriptors for logs to roll (F11).
  */
 import { lookup } from 'node:dns/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { reservedForFiles } from './descriptors.ts';
 import type { BoundServer, ListenOptions, SocketNetwork } from './socket-network.ts';
 
-/** A silent peer is probed after this time, so that one that vanished is noticed. */
+/** The idle time before TCP keepalive starts probing for a dead peer. */
 const keepAliveInitialDelayMs = 30_000;
-/** `maxDescriptors` is what the process may have open. */
+/** `maxDescriptors` is the process's open file limit. */
 export function createTcpNetwork(maxDescriptors: number): SocketNetwork {
   const highest = maxDescriptors - reservedForFiles(maxDescriptors);
   return { listen: (options) => listen(options, highest) };
@@ -34,7 +33,8 @@ async function listen(options: ListenOptions, highestDescriptor: number): Promis
     try {
       servers.push(await bind(address, { ...options, port }, accept));
     } catch (error) {
-      // A hosts file may name an address that the machine does not have; a port that is taken there would split the name in two.
+      // Skip a hosts file address that the machine lacks. Fail on a port in use, or the name would lead to two different
+      // servers.
       if (isMissingAddress(error)) continue;
       await close();
       throw error;
@@ -43,7 +43,7 @@ async function listen(options: ListenOptions, highestDescriptor: number): Promis
   return { port, close };
 }
 
-/** Of a name, all; else the address itself, or '' for every address of the machine. */
+/** Resolves a host name to all of its addresses. An IP address, or '' for all interfaces, is returned unchanged. */
 async function addressesOf(host: string): Promise<string[]> {
   if (host === '') return [host];
   const found = await lookup(host, { all: true });
@@ -78,7 +78,7 @@ function boundPort(server: Server | undefined, askedPort: number): number {
   return typeof address === 'object' && address !== null ? address.port : askedPort;
 }
 
-/** The lowest number that was free: about as many are open. −1 where the system has no such numbers. */
+/** Returns the socket's descriptor, or −1 if there is none. It approximates the open count, as the lowest free number is used. */
 function descriptorOf(socket: Socket): number {
   const handle: unknown = Reflect.get(socket, '_handle');
   const number: unknown = typeof handle === 'object' && handle !== null ? Reflect.get(handle, 'fd') : undefined;

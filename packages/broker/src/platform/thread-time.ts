@@ -1,25 +1,25 @@
 /**
- * How this thread has spent its time, which tells computing from waiting for a CPU.
+ * Measures this thread's CPU time and its time spent waiting for a CPU.
  *
- * Linux keeps that for each thread in a file. Elsewhere, and in containers that hide the file, the CPU time of the whole process
- * stands for it: helpers that collect garbage or sync files then count as computing.
+ * Linux exposes both per thread in a file. Elsewhere, and in containers that hide the file, the whole process's CPU time is
+ * used instead, which also includes the threads that collect garbage or sync files.
  */
 import { openSync, readSync } from 'node:fs';
 
-/** In milliseconds since some start. */
+/** Cumulative times in milliseconds, from an arbitrary origin. */
 export interface ThreadTimes {
   readonly cpuMs: number;
-  /** Able to run, and waiting for a CPU; 0 where nobody counts it. */
+  /** The time spent runnable but waiting for a CPU, or 0 if the system does not track it. */
   readonly queuedMs: number;
 }
 
-/** Nanoseconds on a CPU, nanoseconds of waiting for one, and how often. */
+/** Contains the nanoseconds on a CPU, the nanoseconds waiting for one, and the number of time slices. */
 const statisticsPath = '/proc/thread-self/schedstat';
 const maxTextLength = 64;
 
 /**
- * Exact, or as of the last tick of the kernel's scheduler, some milliseconds ago. Who asks for the exact time may lose the CPU to
- * others for it.
+ * Reads the times. Unless `isExact` is set, they are as of the kernel's last scheduler tick, a few milliseconds ago. An exact
+ * read may cause the thread to be preempted.
  */
 export type ThreadTimesReader = (isExact: boolean) => ThreadTimes;
 
@@ -29,7 +29,7 @@ export function threadTimesReader(): ThreadTimesReader {
 }
 
 function readStatistics(file: number, isExact: boolean): ThreadTimes {
-  // Linux brings the time of a running thread up to date for whoever asks for it in this way.
+  // This call makes Linux update the running thread's CPU time.
   if (isExact) process.cpuUsage();
   const text = Buffer.alloc(maxTextLength);
   const [cpu, queued] = text.toString('latin1', 0, readSync(file, text, 0, maxTextLength, 0)).split(' ');
@@ -41,7 +41,7 @@ function processTimes(): ThreadTimes {
   return { cpuMs: (user + system) / 1_000, queuedMs: 0 };
 }
 
-/** Stays open as long as the process. Null where there is none, or none that counts. */
+/** Opens the statistics file for the life of the process. Returns null if it is missing or not being updated. */
 function openStatistics(): number | null {
   try {
     const file = openSync(statisticsPath, 'r');

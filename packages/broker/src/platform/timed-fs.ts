@@ -1,10 +1,10 @@
 /**
- * The disk, with an ear for calls that hold up the event loop: synchronous ones end in the page cache and are short, until a disk
- * is slow, full of other people's writes, or broken.
+ * Wraps the file system to measure synchronous calls that block the event loop. They normally hit the page cache and are short,
+ * unless the disk is slow, saturated or failing.
  */
 import type { Fs } from '@jackdaw/log';
 
-/** What is shorter is no wait but the copying of bytes. */
+/** Shorter calls are just copying bytes, not waiting for the disk. */
 const slowMs = 1;
 
 export function timedFs(disk: Fs, onSlow: (durationMs: number) => void): Fs {

@@ -1,5 +1,6 @@
 /**
- * Asks whoever listens at an address who it is: over a connection of its own, so that nothing of a former one is believed.
+ * Pings an address to identify the node there. It uses a fresh connection, so that no stale connection state affects the
+ * result.
  */
 import type { NodeId } from '@jackdaw/base';
 import type { PingResponseMessage } from '../rpc/messages.ts';
@@ -7,7 +8,7 @@ import type { RpcFailure, RpcNetwork } from '../rpc/rpc-network.ts';
 import { rpcMethods } from '../rpc/services.ts';
 
 export interface Question {
-  /** Of the one that asks; '' while it has none. Only the own cluster is told of the other's process. */
+  /** The caller's cluster id, or '' if it has none yet. The incarnation id is returned only to callers that send one. */
   readonly clusterId: string;
   readonly timeoutMs: number;
 }
@@ -21,15 +22,15 @@ export async function askNode(rpc: RpcNetwork, address: string, { clusterId, tim
   return answer;
 }
 
-/** Who a process says to be. */
+/** The identity that a process reports. */
 export interface Introduction {
   readonly nodeId: NodeId;
   readonly incarnationId: string;
-  /** Of the directory that its vote lives in; '' from 0.1.0. */
+  /** The id of the directory that stores its vote, or '' for release 0.1.0. */
   readonly directoryId: string;
 }
 
-/** Null when no node of this cluster has answered. */
+/** Extracts the identity from a ping result. Returns null unless a node of this cluster responded. */
 export function introductionIn(answer: NodeAnswer, clusterId: string): Introduction | null {
   if (answer === 'refused' || answer === 'failed' || answer.clusterId !== clusterId || answer.incarnationId === '') return null;
   return { nodeId: answer.nodeId, incarnationId: answer.incarnationId, directoryId: answer.directoryId ?? '' };

@@ -1,12 +1,13 @@
 /**
- * A broker's life in the cluster: register, catch up, be unfenced, beat, and at the end be relieved of its leaderships.
+ * A broker's lifecycle in the cluster: register, catch up, get unfenced, send heartbeats, and finally perform a controlled
+ * shutdown.
  *
- * Each start of the process is another incarnation with another broker epoch. A heartbeat that is answered with
- * STALE_BROKER_EPOCH or BROKER_ID_NOT_REGISTERED means that the controller forgot this one: it registers again. Timing is
- * monotonic; the controller's session for this broker is several heartbeats long, so one lost beat costs nothing.
+ * Each process start is a new incarnation with a new broker epoch. If a heartbeat returns STALE_BROKER_EPOCH or
+ * BROKER_ID_NOT_REGISTERED, the controller has dropped the registration and the broker registers again. All timing is
+ * monotonic. The session spans several heartbeats, so losing one is harmless.
  *
- * A process that stood still for longer than that may have been replaced. It is out of the cluster until a controller has said
- * that it is not, and while another process has its id: it takes no records then, because nobody would ever read them.
+ * A process that was paused for too long may have been replaced. It rejects writes until a controller confirms its membership,
+ * and also while another process has its id, because no consumer would ever read those records.
  */
 import { buggify, sometimes } from '@jackdaw/base';
 import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
@@ -23,7 +24,7 @@ import { controllerApis } from './controller-apis.ts';
 import type { MetadataState } from './metadata-state.ts';
 import { NodeIdTakenError } from './own-id.ts';
 
-/** What a heartbeat says of this broker's load. */
+/** The load statistics in a heartbeat. */
 export type LoadReport = Pick<
   BrokerHeartbeatRequestDraft,
   'diskTotalBytes' | 'diskFreeBytes' | 'produceP99Ms' | 'partitionSizes'
@@ -31,11 +32,11 @@ export type LoadReport = Pick<
 
 type PartitionId = BrokerHeartbeatResponse['wantsLogPositions'][number];
 
-/** Log directories that the controller has to know of, by their ids. */
+/** The ids of the log directories whose state is reported to the controller. */
 export interface DirectoryStates {
-  /** Those that have failed since this process registered. */
+  /** The directories that have failed since this process registered. */
   readonly offline: readonly string[];
-  /** Those that take no new replicas (KIP-1066). */
+  /** The directories that accept no new replicas (KIP-1066). */
   readonly cordoned: readonly string[];
 }
 
@@ -46,7 +47,7 @@ export interface BrokerLifecycleOptions {
   readonly controller: ControllerClient;
   readonly metadata: MetadataState;
   readonly registration: () => BrokerRegistrationRequestDraft;
-  /** What the next heartbeat says about load; `withSizes` when the controller has asked for those of partitions. */
+  /** Returns the load for the next heartbeat. `withSizes` is set if the controller has asked for partition sizes. */
   readonly load: (withSizes: boolean) => LoadReport;
   readonly directories: () => DirectoryStates;
   readonly recovery: { readonly recoveryFlags: number; readonly hasJustRestarted: boolean };
@@ -59,28 +60,28 @@ export interface BrokerLifecycleOptions {
   readonly onRegistered: (brokerEpoch: number) => void;
   readonly onUnfenced: () => void;
   readonly onFenced: () => void;
-  /** The controller does not know this process any more: it registers anew. */
+  /** Called when the controller no longer recognizes this process, which then registers again. */
   readonly onForgotten: () => void;
-  /** The controller says that another process has this broker's id. */
+  /** Called when the controller reports that another process has this broker's id. */
   readonly onDuplicate: () => void;
   readonly onFailure: (what: string, error: unknown) => void;
-  /** The cluster refuses this broker for good: a duplicate id that lives, another cluster. The broker must stop. */
+  /** Called when the cluster permanently rejects this broker, for a duplicate id or a wrong cluster id. The broker must stop. */
   readonly onRefused: (error: Error) => void;
 }
 
-/** How a broker's wish to be relieved of its leaderships ended: nobody answers it when a majority of the voters is gone. */
+/** How a controlled shutdown ended: approved by the controller, skipped for lack of a quorum, or not approved in time. */
 export type ShutDownOutcome = 'letGo' | 'noQuorum' | 'notLetGo';
 
 type Phase = 'starting' | 'registered' | 'active' | 'shuttingDown' | 'stopped';
 
-/** Pause before a failed registration is tried again. */
+/** The backoff before retrying a failed registration. */
 const retryMs = 100;
-/** So often the end of another process with the id is waited for with that pause, and then with a longer one. */
+/** After this many duplicate-id rejections, the registration switches to the longer backoff. */
 const eagerRetries = 20;
 const patientRetryMs = 1_000;
-/** A process may be late with its heartbeat by so much before anybody takes its connections for dead, or its session for over. */
+/** A heartbeat that is later than this means that the process was paused long enough to possibly have been replaced. */
 const maxStallMs = 3_000;
-/** How often a broker that waits for something asks again: to be unfenced, to be let go. */
+/** The heartbeat interval while waiting to be unfenced or for a controlled shutdown. */
 const eagerBeatMs = 50;
 /** The heartbeat interval soon after a restart, when elections may be waiting for this broker's log positions. */
 const recoveryIntervalMs = 250;
@@ -94,22 +95,22 @@ export class BrokerLifecycle {
   /** The controller has asked for the sizes of partitions. */
   #wantsSizes = false;
   #requestedPositions: readonly PartitionId[] = [];
-  /** When the last heartbeat that was answered was sent, monotonic ms; null while there was none. */
+  /** The monotonic send time of the last heartbeat that got a response, or null if none has. */
   #answeredMs: number | null = null;
   #endShutDown: ((outcome: ShutDownOutcome) => void) | null = null;
-  /** What the controller has answered to. */
+  /** The directory states that the controller has acknowledged. */
   #toldDirectories: DirectoryStates = { offline: [], cordoned: [] };
-  /** Monotonic ms until which a duplicate of this id is given time to expire. */
+  /** The monotonic deadline for a duplicate registration of this id to expire. */
   #duplicateUntilMs = Number.POSITIVE_INFINITY;
   #duplicateAnswers = 0;
   #hasServed = false;
-  /** The controller has taken this process out of the cluster. */
+  /** True while the controller has fenced this process or dropped its registration. */
   #isOut = false;
   #isIdTaken = false;
   readonly #stallMs: number;
-  /** Monotonic ms at which the next heartbeat is to leave; null while none is planned. */
+  /** The monotonic time of the next heartbeat, or null if none is scheduled. */
   #nextBeatMs: number | null = null;
-  /** This process stood still, and no controller has answered since: monotonic ms until which one is waited for. */
+  /** After a process pause, writes are rejected until a controller responds or this monotonic deadline passes. */
   #unsureUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: BrokerLifecycleOptions) {
@@ -136,20 +137,20 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Whether no controller has answered for so long that this broker may have been fenced, and its partitions may be led by
-   * others (A26). By its own clock it learns that before a controller that still counts its session.
+   * Whether the controller has been silent for so long that this broker may have been fenced and lost its leaderships (A26).
+   * The time is measured from when the heartbeat was sent, so this becomes true before the controller's session expires.
    */
   get isOutOfTouch(): boolean {
     if (this.#answeredMs === null) return false;
     return this.#options.clock.monotonicMs() - this.#answeredMs > this.#options.sessionTimeoutMs;
   }
 
-  /** Registered, and not fenced. */
+  /** Whether the broker is registered and not fenced. */
   get isIn(): boolean {
     return this.#phase === 'active' || this.#phase === 'shuttingDown' || this.#phase === 'stopped';
   }
 
-  /** Why no records may be taken here, although this broker may not have heard yet that others lead; null: they may. */
+  /** The reason why this broker must reject writes even if it has not seen a leader change, or null if it may accept them. */
   get whyOut(): string | null {
     if (this.#isIdTaken) return `another process is broker ${this.#options.nodeId} now`;
     if (this.#isOut) return 'the controller has taken this broker out of the cluster';
@@ -158,23 +159,23 @@ export class BrokerLifecycle {
     return isStalled || nowMs < this.#unsureUntilMs ? 'this process stood still, and may have been replaced' : null;
   }
 
-  /** Another living process has this node's id, or it has ended. */
+  /** Records whether another running process has this node's id. */
   onIdTaken(isTaken: boolean): void {
     this.#isIdTaken = isTaken;
   }
 
   start(): void {
-    // A process that was killed leaves a session behind that blocks its own id until it ends (E13).
+    // A killed process leaves a session behind, which blocks its id until it expires (E13).
     this.#duplicateUntilMs = this.#options.clock.monotonicMs() + 2 * this.#options.sessionTimeoutMs;
     void this.#register();
   }
 
-  /** The stream to the controller broke: beat as soon as there is another, long before the grace for it ends. */
+  /** Sends a heartbeat soon. Called when the controller stream breaks, to reconnect well within the grace period. */
   beatSoon(): void {
     if (this.#phase === 'registered' || this.#phase === 'active') this.#schedule(eagerBeatMs);
   }
 
-  /** A log directory has failed, or takes no more replicas, or takes them again: the controller hears of it at once. */
+  /** Reports a failed, cordoned or uncordoned log directory to the controller immediately. */
   onDirectoriesChanged(): void {
     if (this.#phase === 'starting' || this.#phase === 'stopped' || this.#isBeating || !this.#hasChanges()) return;
     this.#schedule(0);
@@ -184,7 +185,9 @@ export class BrokerLifecycle {
     return !isSameState(this.#toldDirectories, this.#directories());
   }
 
-  /** What is cordoned may have been changed at run time: it is told when the metadata is as new as the registration. */
+  /**
+   * Returns the states to report. Cordoning is a dynamic config, so changes are reported only once the metadata has caught up.
+   */
   #directories(): DirectoryStates {
     const { offline, cordoned } = this.#options.directories();
     return { offline, cordoned: this.#isCaughtUp() ? cordoned : this.#toldDirectories.cordoned };
@@ -195,8 +198,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Asks to be relieved of all leaderships; resolves when the controller lets go, after `timeoutMs` (F12), or when
-   * {@link onQuorumGone} or {@link stop} says that there is nothing to wait for any more.
+   * Requests a controlled shutdown. Resolves when the controller approves it, after `timeoutMs` (F12), or when {@link
+   * onQuorumGone} or {@link stop} ends the wait.
    */
   async shutDown(timeoutMs: number): Promise<ShutDownOutcome> {
     if (this.#phase !== 'active' && this.#phase !== 'registered') {
@@ -221,8 +224,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * There can be no controller before other voters start. When a whole cluster stops, its last nodes would wait in vain
-   * for one: whoever starts first finds their leaderships as they are.
+   * Ends a controlled shutdown, because no controller can be elected until more voters start. Otherwise the last nodes of a
+   * stopping cluster would wait for the full timeout. Their leaderships stay unchanged until the cluster restarts.
    */
   onQuorumGone(): void {
     if (this.#phase !== 'shuttingDown') return;
@@ -271,7 +274,7 @@ export class BrokerLifecycle {
     const error = isDuplicate
       ? new NodeIdTakenError(nodeId, null)
       : new Error(`the controller refused the registration of broker ${nodeId}: ${errorName(errorCode)}`);
-    // One that has served has records that others may lack: it waits until it may come back.
+    // A broker that has served may hold records that others lack, so it keeps retrying instead of exiting.
     const mayPass = isDuplicate
       ? this.#hasServed || this.#options.clock.monotonicMs() < this.#duplicateUntilMs
       : errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID;
@@ -303,7 +306,7 @@ export class BrokerLifecycle {
 
   async #beat(): Promise<void> {
     if (this.#isBeating || this.#isStopped()) {
-      // The answer to the one under way plans the next.
+      // The response to the in-flight heartbeat schedules the next one.
       this.#nextBeatMs = null;
       return;
     }
@@ -335,14 +338,16 @@ export class BrokerLifecycle {
       if (!this.#isStopped()) this.#onBeat(response);
     } catch (error) {
       this.#isBeating = false;
-      // What a stop gives up ends with an error, too, which is nobody's failure.
+      // Stopping also fails the in-flight request, which is not worth reporting.
       if (this.#isStopped()) return;
       this.#options.onFailure('heartbeat', error);
       this.#schedule(eagerBeatMs);
     }
   }
 
-  /** Without a controller for a whole session, who can be served is served, as by a broker that did not stand still (A26). */
+  /**
+   * Detects a process pause. If no controller responds for a whole session afterwards, the broker resumes serving anyway (A26).
+   */
   #noteStall(nowMs: number): void {
     const isLate = this.#isLate(nowMs);
     this.#nextBeatMs = null;

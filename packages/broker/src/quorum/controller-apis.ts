@@ -1,7 +1,7 @@
 /**
- * The operations of the controller and the version in which each travels between brokers.
+ * The controller's APIs, and the version that brokers use for each.
  *
- * Brokers of one cluster speak the newest version to each other; a client's version ends at its own broker.
+ * Brokers always send the newest version. A client's version is handled by the broker that receives its request.
  */
 import {
   allocateNodeIdKey,
@@ -24,7 +24,7 @@ function api<RequestDraft, Response>(
   return { apiKey, apiVersion: request.versions[1], request, response };
 }
 
-/** Brokers speak the newest version to each other. */
+/** Uses the newest version of a Kafka API. */
 function ofKafka<RequestDraft, Response>({
   key,
   request,
@@ -44,14 +44,14 @@ export const controllerApis = {
   brokerRegistration: ofKafka(apis.brokerRegistration),
   brokerHeartbeat: ofKafka(apis.brokerHeartbeat),
   unregisterBroker: ofKafka(apis.unregisterBroker),
-  /** Answered by the quorum's leader beside the controller. */
+  /** Handled by the quorum leader, not by the controller's state machine. */
   describeQuorum: ofKafka(apis.describeQuorum),
   allocateProducerIds: ofKafka(apis.allocateProducerIds),
-  /** Only when all brokers know `jackdaw.version`. */
+  /** Used only when all brokers support `jackdaw.version`. */
   updateFeatures: ofKafka(apis.updateFeatures),
-  /** From `jackdaw.version` 1 on. */
+  /** Requires `jackdaw.version` 1. */
   alterPartitionReassignments: ofKafka(apis.alterPartitionReassignments),
-  /** From `jackdaw.version` 1 on, as all that follow here. */
+  /** This and the following APIs require `jackdaw.version` 1. */
   createAcls: ofKafka(apis.createAcls),
   deleteAcls: ofKafka(apis.deleteAcls),
   createDelegationToken: ofKafka(apis.createDelegationToken),
@@ -60,12 +60,12 @@ export const controllerApis = {
   alterClientQuotas: ofKafka(apis.alterClientQuotas),
   alterUserScramCredentials: ofKafka(apis.alterUserScramCredentials),
   assignReplicasToDirs: ofKafka(apis.assignReplicasToDirs),
-  /** Before a node has an id. */
+  /** Used by a node that has no id yet. */
   allocateNodeId: api(allocateNodeIdKey, allocateNodeIdRequest, allocateNodeIdResponse),
-  /** From `jackdaw.version` 2 on. */
+  /** Requires `jackdaw.version` 2. */
   registerFirstUsers: api(registerFirstUsersKey, registerFirstUsersRequest, registerFirstUsersResponse),
   importUsers: ofKafka(apis.importUsers),
-  /** Changes of voters, answered by the quorum's leader: from `kraft.version` 1 on. */
+  /** Voter changes are handled by the quorum leader, and require `kraft.version` 1. */
   addRaftVoter: ofKafka(apis.addRaftVoter),
   removeRaftVoter: ofKafka(apis.removeRaftVoter),
   updateRaftVoter: ofKafka(apis.updateRaftVoter),

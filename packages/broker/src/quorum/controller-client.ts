@@ -1,9 +1,10 @@
 /**
- * A broker's way to the active controller: one stream, Kafka's own messages, answers by correlation id.
+ * A broker's client for the active controller. It uses one stream, sends Kafka messages, and matches responses by correlation
+ * id.
  *
- * Whoever leads the quorum is the controller; every node knows it from Raft. Calls to itself skip the network. A call
- * is tried again until its deadline while the controller moves, because every controller operation is safe to repeat:
- * a compare-and-set, or answered with an "already so" error of its own.
+ * The controller is the quorum leader, which every node knows from Raft. Requests to the local node bypass the network. A
+ * request is retried across controller changes until its deadline. That is safe because every controller operation is either a
+ * compare-and-set or has its own "already done" error.
  */
 import { sometimes } from '@jackdaw/base';
 import type { Clock, NodeId, Timers } from '@jackdaw/base';
@@ -14,13 +15,13 @@ import { rpcMethods } from '../rpc/services.ts';
 import type { ControllerRequestMessage, ControllerResponseMessage } from '../rpc/messages.ts';
 import { ControllerError } from './controller-driver.ts';
 
-/** One operation of the controller: request and response schema of a Kafka API, at the version that travels. */
+/** One controller API: the request and response schemas of a Kafka API, and the version that is sent. */
 export interface ControllerApi<RequestDraft, Response> {
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly request: MessageSchema<unknown, RequestDraft>;
   readonly response: MessageSchema<Response>;
-  /** On whose behalf, as `User:alice`, where the controller has to know. */
+  /** The client principal, such as `User:alice`, for requests where the controller needs it. */
   readonly principal?: string;
 }
 
@@ -39,21 +40,21 @@ export interface ControllerClientOptions {
   readonly nodeId: NodeId;
   readonly clusterId: () => string;
   readonly brokerEpoch: () => number;
-  /** Who leads the quorum as far as this node knows; null for nobody. */
+  /** Returns the quorum leader as known to this node, or null. */
   readonly controllerId: () => NodeId | null;
   readonly voterAddresses: ReadonlyMap<NodeId, string>;
-  /** The stream to the controller broke: the broker should show soon that it is alive. */
+  /** Called when the stream to the controller breaks. The broker should send a heartbeat soon. */
   readonly onBroken: () => void;
-  /** The controller on this node. */
+  /** Handles a request when the controller is on this node. */
   readonly local: (call: ControllerCall) => Promise<Uint8Array>;
 }
 
 type Stream = RpcStream<ControllerRequestMessage>;
 
-/** Longest pause between two tries of one call; the first are shorter: a leader that was just elected is active in a moment. */
+/** The maximum retry backoff. Early retries are faster, because a newly elected leader becomes active almost immediately. */
 const retryMs = 50;
 const firstRetryMs = 5;
-/** Calls that may wait for an answer at once. */
+/** The maximum number of in-flight requests. */
 const maxCalls = 10_000;
 
 export class ControllerClient {
@@ -70,8 +71,8 @@ export class ControllerClient {
   }
 
   /**
-   * Asks the active controller. Rejects with {@link ControllerError}: REQUEST_TIMED_OUT when no controller answered
-   * within `timeoutMs`, or what the controller refused with.
+   * Sends a request to the active controller. Rejects with {@link ControllerError}: REQUEST_TIMED_OUT if no controller
+   * responded within `timeoutMs`, or the controller's own error.
    */
   async call<RequestDraft, Response>(
     api: ControllerApi<RequestDraft, Response>,
@@ -93,7 +94,7 @@ export class ControllerClient {
     );
   }
 
-  /** The quorum has another leader: what waits for the old one is asked again elsewhere. */
+  /** Called when the quorum leader changes, so that in-flight requests are retried on the new controller. */
   onControllerChanged(): void {
     if (this.#streamTo !== this.#options.controllerId()) this.#dropStream('the controller has moved');
   }
@@ -129,7 +130,10 @@ export class ControllerClient {
     });
   }
 
-  /** The controller on this node waits for the disks of others, as any does: a heartbeat must not wait with it for ever. */
+  /**
+   * Calls the local controller with a timeout, because it too depends on other voters' disks and could block a heartbeat
+   * forever.
+   */
   #askOwn(call: ControllerCall, timeoutMs: number): Promise<Uint8Array> {
     return answeredWithin(this.#options.local(call), {
       ...{ timers: this.#options.timers, timeoutMs },
@@ -142,7 +146,7 @@ export class ControllerClient {
 
   #streamFor(controllerId: NodeId): Stream | null {
     const address = this.#options.voterAddresses.get(controllerId);
-    // Where the controller was, another node may listen by now: it would refuse every call.
+    // If the controller's address has changed, another node may be at the old one and would reject every request.
     const isSame = this.#streamTo === controllerId && this.#channels.get(controllerId)?.address === address;
     if (this.#stream !== null && isSame) return this.#stream;
     this.#dropStream('the controller has moved');
@@ -165,7 +169,7 @@ export class ControllerClient {
     return stream;
   }
 
-  /** A controller that has moved has another channel. */
+  /** Returns the channel to the controller, replacing it if the address has changed. */
   #channelTo(controllerId: NodeId, address: string): RpcChannel {
     const known = this.#channels.get(controllerId);
     if (known?.address === address) return known.channel;

@@ -1,12 +1,12 @@
 /**
  * Runs the active controller on the node that leads the quorum.
  *
- * It comes to life when the leader's first entry of its term has been applied here, on a copy of the committed image;
- * it is dropped, and its uncommitted thoughts with it, when leadership is lost (E11). Decisions are proposed in the
- * order in which they are made; an answer leaves when everything that it depends on is committed.
+ * The controller activates, on a copy of the committed image, once the first entry of the leader's term has been applied. It is
+ * discarded with all its uncommitted state when leadership is lost (E11). Decisions are proposed in the order in which they are
+ * made, and a response is sent once everything that it depends on is committed.
  *
- * The soft state tells of a lost leadership only when the step-down is on disk. Until then the Raft node refuses
- * proposals, and its log may already hold another leader's entries: so before each decision the node itself is asked.
+ * The soft state reports a lost leadership only after the step-down is on disk. Until then the Raft node rejects proposals, and
+ * its log may already hold another leader's entries, so the node's status is checked directly before each decision.
  */
 import {
   during,
@@ -36,19 +36,19 @@ export interface ControllerDriverOptions {
   readonly prng: Prng;
   readonly settings: ControllerSettings;
   readonly metadata: MetadataState;
-  /** Incarnation of the broker in this process; null on a node without one. */
+  /** The incarnation id of the broker in this process, or null on a controller-only node. */
   readonly localIncarnationId: string | null;
   readonly quorum: () => QuorumDriver;
   /** This node's own cluster id, proposed when the cluster has none yet. */
   readonly clusterId: string;
   readonly onActive: (isActive: boolean) => void;
   readonly onEvent: (event: ControllerEvent) => void;
-  /** Another leader of a partition was committed, so long after the stream of the one before broke. */
+  /** Called when a new partition leader is committed, with the time since the old leader's stream broke. */
   readonly onPartitionFailover: (durationMs: number) => void;
   readonly onError: (error: unknown) => void;
 }
 
-/** A Kafka error in place of a response: the request was not carried out, or its outcome is not known. */
+/** A Kafka error instead of a response. The request was not executed, or its outcome is unknown. */
 export class ControllerError extends Error {
   override readonly name = 'ControllerError';
   readonly errorCode: number;
@@ -60,23 +60,26 @@ export class ControllerError extends Error {
 }
 
 interface BrokenStream {
-  /** On the monotonic clock. */
+  /** The monotonic time at which the stream broke. */
   readonly sinceMs: number;
-  /** After which time each of its partitions had another leader: one with many partitions loses them before it is fenced. */
+  /**
+   * The failover time of each partition so far. A broker with many partitions loses them over several decisions before it is
+   * fenced.
+   */
   readonly failoversMs: number[];
 }
 
-/** How often sessions and leader balance are looked at. */
+/** How often to check broker sessions and leader balance. */
 const tickMs = 100;
 
 export class ControllerDriver {
   readonly #options: ControllerDriverOptions;
   #active: ActiveController | null = null;
-  /** In which {@link #active} was made: it decides in this term only. */
+  /** The term in which {@link #active} was created. It may make decisions only in this term. */
   #activeTerm = 0;
   /** Resolves when everything proposed so far is committed. */
   #lastCommitted: Promise<void> = Promise.resolve();
-  /** Brokers whose heartbeat stream broke; one entry for each at most. */
+  /** The brokers whose heartbeat stream has broken. */
   readonly #broken = new Map<NodeId, BrokenStream>();
   #isRebuilding = false;
   #isTickPlanned = false;
@@ -91,7 +94,7 @@ export class ControllerDriver {
     return this.#active !== null;
   }
 
-  /** The term in which the active controller decides; null while none is active. */
+  /** The active controller's term, or null if it is not active. */
   get activeTerm(): Term | null {
     return this.#active === null ? null : this.#activeTerm;
   }
@@ -102,12 +105,12 @@ export class ControllerDriver {
   }
 
   onSoftState(state: SoftState): void {
-    // A node that lost the lead and has it again may be told of its new term only.
+    // A node that lost and regained leadership may see only the term change.
     if (state.role !== 'leader' || state.term !== this.#activeTerm) this.#deactivate();
     if (state.role === 'leader') this.onApplied();
   }
 
-  /** The committed image has moved: a new leader may be ready to become the active controller. */
+  /** Called when the committed image advances, which may allow a new leader to activate its controller. */
   onApplied(): void {
     const quorum = this.#options.quorum();
     if (this.#active !== null || this.#isRebuilding || this.#isClosed) return;
@@ -117,14 +120,14 @@ export class ControllerDriver {
   }
 
   /**
-   * Carries out one request. Rejects with {@link ControllerError}: NOT_CONTROLLER when this node does not lead (or lost
-   * the lead before the outcome was known).
+   * Executes one request. Rejects with a NOT_CONTROLLER {@link ControllerError} if this node is not the leader, or loses
+   * leadership before the outcome is known.
    */
   async handle<Response>(apiKey: number, apiVersion: number, body: object): Promise<Response> {
     return await this.handleFor<Response>('', { apiKey, apiVersion, body });
   }
 
-  /** The same on behalf of a client, `User:alice`. */
+  /** Like `handle`, but on behalf of a client principal such as `User:alice`. */
   async handleFor<Response>(
     principal: string,
     request: { readonly apiKey: number; readonly apiVersion: number; readonly body: object },
@@ -154,7 +157,7 @@ export class ControllerDriver {
     return step.value.response as Response;
   }
 
-  /** The heartbeat stream of a broker broke. `isGone`: nothing listens at its address any more. */
+  /** Called when a broker's heartbeat stream breaks. `isGone` means that its process is known to have exited. */
   onBrokerStreamBroken(brokerId: NodeId, isGone: boolean): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (isGone) this.#active?.onBrokerGone(brokerId);
@@ -169,8 +172,8 @@ export class ControllerDriver {
   }
 
   /**
-   * The controller that may decide now: null from the moment in which the Raft node stops to lead in its term, and while it
-   * hands the lead over, because it takes no proposal then.
+   * Returns the controller if it may make decisions now. Returns null once the Raft node has stopped leading in that term, and
+   * during a leadership transfer, when it accepts no proposals.
    */
   #deciding(): ActiveController | null {
     if (this.#active === null) return null;
@@ -202,7 +205,7 @@ export class ControllerDriver {
     this.#start();
   }
 
-  /** First decisions of a new active controller: the cluster's id and features, if nobody has set them. */
+  /** Makes a new controller's first decision: sets the cluster id and feature levels if they are not set yet. */
   #start(): void {
     const controller = this.#active;
     if (controller === null) return;
@@ -226,7 +229,7 @@ export class ControllerDriver {
     this.#commit(decision).catch((error: unknown) => this.#onBackgroundError(error));
   }
 
-  /** There is more to do than one turn may take. */
+  /** Schedules an extra tick, for work that did not fit into one event-loop turn. */
   #tickSoon(): void {
     if (this.#isTickPlanned) return;
     this.#isTickPlanned = true;
@@ -240,13 +243,13 @@ export class ControllerDriver {
     return { nowMs: this.#options.clock.monotonicMs(), nextIndex: this.#options.quorum().status.lastIndex + 1 };
   }
 
-  /** Proposes a decision's entries; resolves when they, and all before them, are committed and applied here. */
+  /** Proposes a decision's entries. Resolves when they and all earlier entries are committed and applied locally. */
   async #commit(decision: ControllerDecision): Promise<void> {
     if (decision.isPart === true) this.#tickSoon();
     for (const entry of decision.entries) {
       const { result, committed } = this.#propose(entry);
       if (result.kind !== 'accepted') {
-        // The controller has already moved its own image ahead: it must start again from what is committed.
+        // The controller has already applied the decision to its own image, so it must be rebuilt from the committed state.
         this.#rebuild();
         committed.catch(() => undefined);
         throw new ControllerError(refusalCode(result.kind), `the quorum did not take the change: ${result.kind}`);
@@ -265,12 +268,12 @@ export class ControllerDriver {
   }
 
   #propose(entry: Uint8Array): ReturnType<QuorumDriver['propose']> {
-    // As when more is uncommitted than the quorum keeps.
+    // Simulates reaching the quorum's limit on uncommitted bytes.
     if (buggify('broker: quorum is busy')) return { result: { kind: 'busy' }, committed: Promise.resolve() };
     return this.#options.quorum().propose(entry);
   }
 
-  /** Only of brokers that are fenced because their stream broke: of others, nobody knows when they were lost. */
+  /** Reports failover times for brokers that were fenced after their stream broke. For others, the time of failure is unknown. */
   #tellFailovers(events: readonly ControllerEvent[]): void {
     if (this.#broken.size === 0) return;
     const nowMs = this.#options.clock.monotonicMs();
@@ -296,7 +299,7 @@ export class ControllerDriver {
       this.#isRebuilding = false;
       this.onApplied();
     };
-    // What was refused once is refused again in the same moment: without the pause a decision that is due would go round.
+    // Back off first. A pending decision would be rejected again immediately, causing a busy loop.
     const pause = (): void => void this.#options.scheduler.setTimer(tickMs, finish);
     this.#lastCommitted.then(pause, pause);
   }

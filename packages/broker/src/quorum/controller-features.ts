@@ -1,5 +1,5 @@
 /**
- * Whether the controllers that are no brokers can run a feature level: what UpdateFeatures has to know beside the registrations.
+ * Checks that controller-only nodes support a feature level. They do not register, so UpdateFeatures has to query them.
  */
 import type { NodeId } from '@jackdaw/base';
 import { failedUpdateFeatures, invalidUpdate, reasonNotSupported, type BrokerFeature } from '@jackdaw/metadata';
@@ -7,11 +7,11 @@ import type { UpdateFeaturesRequest, UpdateFeaturesResponseDraft } from '@jackda
 
 export interface AskedController {
   readonly id: NodeId;
-  /** Null when it has not answered. */
+  /** Null if the controller did not respond. */
   readonly features: readonly BrokerFeature[] | null;
 }
 
-/** The answer that refuses the request for a controller's sake; null when none stands against it. */
+/** Returns an error response if any controller does not support the update, and otherwise null. */
 export function refusalOfControllers(
   request: UpdateFeaturesRequest,
   controllers: readonly AskedController[],

@@ -1,11 +1,10 @@
 /**
- * The controller's end of the brokers' streams: decodes a request, has it carried out, encodes the answer.
+ * The controller's side of the broker streams. It decodes each request, executes it and encodes the response.
  *
- * A stream is its broker's lease (F2, E13): when it breaks, the broker is asked over a fresh connection whether it is
- * still there. Nobody listening, or another process in its place, means that it is gone, and it is fenced at once;
- * silence or another fault leaves it a short grace, and the session timeout as the last resort. A new controller has no
- * streams whose end it could see, so it asks every broker once; and a broker that registers again need not wait for the
- * session of the process that it replaces.
+ * A broker's stream acts as its lease (F2, E13). When it breaks, the controller pings the broker over a fresh connection. If
+ * the connection is refused or a different process responds, the broker is gone and is fenced immediately. A timeout or another
+ * error gives it a short grace period, with the session timeout as the last resort. A new controller has no streams yet, so it
+ * pings every broker once. Likewise, a restarted broker need not wait for its previous session to expire.
  */
 import { sometimes } from '@jackdaw/base';
 import type { NodeId, Timers } from '@jackdaw/base';
@@ -42,21 +41,21 @@ export interface ControllerServiceOptions {
   readonly incarnationId: string;
   readonly clusterId: () => string;
   readonly driver: ControllerDriver;
-  /** Who leads the quorum as far as this node knows, −1 for nobody. */
+  /** Returns the quorum leader as known to this node, or −1. */
   readonly controllerId: () => NodeId;
-  /** The quorum as its leader sees it; only asked while this node leads. */
+  /** Describes the quorum. Called only while this node is the leader. */
   readonly describeQuorum: (request: DescribeQuorumRequest) => DescribeQuorumResponseDraft;
-  /** Changes of voters; only asked while this node leads. */
+  /** Handles voter changes. Used only while this node is the leader. */
   readonly voterRequests: VoterRequests;
-  /** What others may know of this node and of what it knows of the quorum. */
+  /** Returns this node's identity and its view of the quorum, for ping responses. */
   readonly introduction: () => Pick<PingResponseMessage, 'isController' | 'directoryId' | 'logDirectoryIds'> & {
     quorum: QuorumView | null;
   };
   /** The brokers that hold a lease: registered and not fenced. */
   readonly liveBrokers: () => readonly NodeId[];
-  /** A registered broker's process, and where it takes gRPC, `host:port`. */
+  /** Returns each voter's gRPC address, as `host:port`. */
   readonly voterAddresses: () => ReadonlyMap<NodeId, string>;
-  /** Ids of the nodes that follow the quorum, voters or not. */
+  /** Returns the ids of all voters and observers. */
   readonly followerIds: () => readonly NodeId[];
   readonly registeredProcess: (brokerId: NodeId) => RegisteredProcess | undefined;
   readonly onError: (error: unknown, apiKey: number) => void;
@@ -66,7 +65,7 @@ export interface RegisteredProcess {
   readonly address: string;
   readonly incarnationId: string;
   readonly brokerEpoch: number;
-  /** Ids of its log directories. */
+  /** The ids of the broker's log directories. */
   readonly logDirs: readonly string[];
 }
 
@@ -80,16 +79,19 @@ const quorumApiKeys: ReadonlySet<number> = new Set([
 type LinkStream = RpcStream<ControllerResponseMessage>;
 
 const pingTimeoutMs = 500;
-/** How often a new controller asks a silent broker, and the pauses between: in all, what keepalive takes to end a stream. */
+/**
+ * How many times a new controller pings an unresponsive broker, and the delay between pings. Together they match the keepalive
+ * timeout.
+ */
 const silentQuestions = 4;
 const silentPauseMs = 500;
-/** Answers that may wait for a slow broker before its stream is given up. */
+/** The maximum number of responses queued for a slow broker before its stream is cancelled. */
 const maxQueuedResponses = 10_000;
 
 export class ControllerService {
   readonly #options: ControllerServiceOptions;
   readonly #streams = new Set<LinkStream>();
-  /** The newest stream of each broker's registered process: only its end says something about the broker. */
+  /** The newest stream of each broker's registered process. Only the end of that stream indicates a failure. */
   readonly #newest = new Map<NodeId, LinkStream>();
   #isClosed = false;
 
@@ -102,7 +104,7 @@ export class ControllerService {
     let brokerId: NodeId = -1;
     return {
       onMessage: (request) => {
-        // Another process with the id has no say in whether the broker is there.
+        // A stream from another process with the same id says nothing about the registered broker's liveness.
         if (this.#isRegistered(request)) {
           brokerId = request.brokerId;
           this.#newest.set(brokerId, stream);
@@ -126,18 +128,21 @@ export class ControllerService {
     ...this.#options.introduction(),
   });
 
-  /** This node has become the active controller: brokers that died before cannot break a stream to it. */
+  /**
+   * Pings the live brokers when this node becomes the active controller. Those that died earlier have no stream here that could
+   * break.
+   */
   async onActive(): Promise<void> {
     const strangers = this.#options.liveBrokers().filter((id) => id !== this.#options.nodeId && !this.#newest.has(id));
     await Promise.all(strangers.map((id) => this.#lookFor(id)));
   }
 
-  /** Carries out an encoded request on this node. Rejects with {@link ControllerError}. */
+  /** Executes an encoded request on this node. Rejects with {@link ControllerError}. */
   async handleLocal(apiKey: number, apiVersion: number, payload: Uint8Array): Promise<Uint8Array> {
     return await this.handleCall({ apiKey, apiVersion, payload, principal: '' });
   }
 
-  /** The same on behalf of a client. */
+  /** Executes an encoded request on behalf of the given principal. Rejects with {@link ControllerError}. */
   async handleCall({ apiKey, apiVersion, payload, principal }: ControllerCall): Promise<Uint8Array> {
     const schemas = controllerSchemas.get(apiKey);
     if (schemas === undefined)
@@ -155,7 +160,7 @@ export class ControllerService {
     return encodeBody(schemas.response, apiVersion, response);
   }
 
-  /** What the leader of the quorum answers beside the controller; null when the request is the controller's. */
+  /** Handles the APIs that belong to the quorum leader. Returns null for those that the controller handles. */
   async #answerOfQuorum(apiKey: number, body: object): Promise<object | null> {
     if (!quorumApiKeys.has(apiKey)) return null;
     const { controllerId, nodeId, describeQuorum, voterRequests } = this.#options;
@@ -166,7 +171,7 @@ export class ControllerService {
     return describeQuorum(body as DescribeQuorumRequest);
   }
 
-  /** Controllers that are no brokers have not registered what they can run: they are asked. */
+  /** Queries the controller-only nodes, which do not register their supported features. Returns an error response, or null. */
   async #controllerAgainst(request: UpdateFeaturesRequest): Promise<object | null> {
     const { nodeId, registeredProcess, voterAddresses } = this.#options;
     const controllers = [...voterAddresses()].filter(([id]) => id !== nodeId && registeredProcess(id) === undefined);
@@ -176,13 +181,13 @@ export class ControllerService {
     return refusalOfControllers(request, known);
   }
 
-  /** Null when the node does not answer. */
+  /** Returns the node's supported features, or null if it does not respond. */
   async #featuresAt(address: string): Promise<readonly BrokerFeature[] | null> {
     const answer = await this.#askAt(address);
     return answer === 'refused' || answer === 'failed' ? null : (answer.features ?? []);
   }
 
-  /** Ends every stream: this node leads no longer, and brokers must look for the one that does. */
+  /** Ends all streams when this node loses leadership, so that brokers look for the new controller. */
   dropStreams(): void {
     for (const stream of this.#streams) stream.end();
   }
@@ -221,7 +226,7 @@ export class ControllerService {
     if (!this.#options.driver.isActive) return;
     const isGone = (await this.#ask(brokerId)) === 'gone';
     if (this.#newest.has(brokerId)) sometimes('broker: another stream came while a broker was looked for');
-    // It may have come back while it was asked.
+    // The broker may have reconnected during the ping.
     if (!this.#isClosed && !this.#newest.has(brokerId)) this.#options.driver.onBrokerStreamBroken(brokerId, isGone);
   }
 
@@ -230,9 +235,9 @@ export class ControllerService {
   }
 
   /**
-   * Another process wants the broker's place: it may have it at once when the one that has it is gone (E13). A restart on the
-   * same disks need not wait for a machine that is silent: nobody else can have them. With other disks it may be a copy of the
-   * configuration, and the address that of whoever has asked: the broker is there for as long as its stream is open.
+   * Lets a new process register immediately if the registered one is gone (E13). If it has the same disks, no other process can
+   * have them, so an unresponsive old address counts as gone. With different disks it may be a copied configuration, and the
+   * address may even be its own, so the registered broker counts as alive while its stream is open.
    */
   async #beforeRegistration({ brokerId, incarnationId, logDirs }: BrokerRegistrationRequest): Promise<void> {
     const registered = this.#options.registeredProcess(brokerId);
@@ -245,9 +250,9 @@ export class ControllerService {
   }
 
   /**
-   * A broker without a stream to this new controller: gone, it is fenced at once. Silent, as a process that was paused with
-   * the controller's role, it is asked for as long as keepalive would wait, and then treated like one whose stream broke:
-   * without this its partitions would wait for a whole session more.
+   * Checks a broker that has no stream to this new controller. If it is gone, it is fenced immediately. If it is unresponsive,
+   * such as a paused former controller, it is pinged for as long as keepalive would wait and then treated as having a broken
+   * stream. Otherwise its partitions would wait for another whole session.
    */
   async #lookFor(brokerId: NodeId): Promise<void> {
     const { driver, timers } = this.#options;
@@ -265,7 +270,7 @@ export class ControllerService {
     return askNode(rpc, address, { clusterId: clusterId(), timeoutMs: pingTimeoutMs });
   }
 
-  /** Gone: nothing listens any more where the broker took gRPC, or what listens there is another process. */
+  /** Pings a registered broker. It is 'gone' if its gRPC address refuses connections or a different process responds. */
   async #ask(brokerId: NodeId): Promise<'there' | 'gone' | 'silent'> {
     const registered = this.#options.registeredProcess(brokerId);
     if (registered === undefined) return 'there';

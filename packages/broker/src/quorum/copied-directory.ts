@@ -1,9 +1,10 @@
 /**
- * Two processes under one id that run on one data directory: one of them on a copy, such as that of a whole machine.
+ * Handles two processes with the same node id and directory id, which happens when a data directory or a whole machine is
+ * cloned.
  *
- * Raft knows a voter by its directory, so it would take both for the same one, and each would forget what the other has promised.
- * Which of them is the node is found out by asking: the one that answers where the cluster has the node, else the one that was
- * connected first. One that is silent may only stand still, and keeps its place for as long as it is connected.
+ * Raft identifies a voter by its directory, so it would treat both as one node, and neither would know the other's votes and
+ * acknowledgements. The real node is determined by pinging: it is the one that responds at the node's known address, or else
+ * the one that connected first. An unresponsive process may only be paused, so it keeps the id while it stays connected.
  */
 import type { NodeId } from '@jackdaw/base';
 import type { Introduction } from './ask-node.ts';
@@ -12,19 +13,19 @@ import type { NodeStream } from './node-streams.ts';
 export interface Claim {
   readonly nodeId: NodeId;
   readonly newcomer: NodeStream;
-  /** Connected before, from the same directory. */
+  /** Earlier streams with the same directory id. */
   readonly older: readonly NodeStream[];
-  /** Where the cluster has the node, as a voter or a broker; null for one that is neither. */
+  /** The node's known address as a voter or a broker, or null if it is neither. */
   readonly expectedAt: string | null;
 }
 
-/** `silent`: somebody may be there. Null: this node is not. */
+/** A ping result: the node's identity, `silent` if there was no response, or null if no node of this cluster is there. */
 export type Presence = Introduction | 'silent' | null;
 
 export interface Verdict {
-  /** Those whose process is not the node. */
+  /** The streams of the duplicate processes. */
   readonly wrong: readonly NodeStream[];
-  /** Where the one that is the node is reached. */
+  /** The address of the real node. */
   readonly holder: string;
 }
 
@@ -48,7 +49,7 @@ function isOn(answer: Presence, nodeId: NodeId, { directoryId }: NodeStream): an
   return typeof answer === 'object' && answer?.nodeId === nodeId && answer.directoryId === directoryId;
 }
 
-/** As far as it can be told: a process of 0.2.0 does not say which one it is. */
+/** Whether two streams belong to the same process. Release 0.2.0 sends no incarnation id, so it is compared by address. */
 export function isSame(one: NodeStream, other: NodeStream): boolean {
   if (one.incarnationId !== '' && other.incarnationId !== '') return one.incarnationId === other.incarnationId;
   return one.address === other.address;

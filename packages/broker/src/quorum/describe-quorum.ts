@@ -1,9 +1,8 @@
 /**
- * DescribeQuorum as the leader of the quorum answers it: its term, the commit index, and how far every voter and observer
- * is.
+ * Builds the quorum leader's DescribeQuorum response: its term, the commit index, and the progress of each voter and observer.
  *
- * In Kafka's words a Raft index is an offset and the term the leader's epoch; ends are exclusive. The leader counts the
- * time since it heard from a node in ticks. When a node was caught up is known only while it is: -1 ("unknown") else.
+ * Kafka calls a Raft index an offset and a term a leader epoch, and its end offsets are exclusive. The leader measures the time
+ * since it heard from a node in ticks. The last caught-up time is known only while a node is caught up, and is -1 otherwise.
  */
 import type { NodeId } from '@jackdaw/base';
 import { internalTopics } from '@jackdaw/metadata';
@@ -13,12 +12,12 @@ import type { PeerStatus, RaftStatus } from '@jackdaw/raft';
 import type { VoterEndpoint } from '../rpc/voter-codec.ts';
 
 export interface QuorumFacts {
-  /** Of the node that leads the quorum. */
+  /** The quorum leader's status. */
   readonly status: RaftStatus;
-  /** Milliseconds of one tick. */
+  /** The length of one tick. */
   readonly tickMs: number;
   readonly wallMs: number;
-  /** Where a voter or an observer is reached, as far as that is known. */
+  /** Returns the known endpoints of a voter or an observer. */
   readonly endpointsOf: (id: NodeId) => readonly VoterEndpoint[];
 }
 

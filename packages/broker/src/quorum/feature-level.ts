@@ -1,7 +1,7 @@
 /**
- * What a client is told that asks for more than the cluster's feature level allows.
+ * Errors for requests that need a higher feature level than the cluster has.
  *
- * While brokers of two releases form one cluster, a new one must not use what an old one does not know.
+ * While a cluster runs two releases, the newer brokers must not use anything that the older ones do not support.
  */
 import { jackdawLevel, jackdawVersionFeature, kraftVersionFeature, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -11,7 +11,7 @@ export interface Refusal {
   readonly errorMessage: string;
 }
 
-/** Null when the level is reached. `what` begins the sentence: "moving partitions". */
+/** Returns an error if the cluster is below `level`, or null. `what` starts the message, as in "reassigning partitions". */
 export function refusalBelow(level: number, image: MetadataImage, what: string): Refusal | null {
   const current = jackdawLevel(image);
   if (current >= level) return null;
@@ -21,7 +21,7 @@ export function refusalBelow(level: number, image: MetadataImage, what: string):
   return { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage };
 }
 
-/** Kafka's sentence for a quorum whose voters are fixed; null when they can change. */
+/** Returns Kafka's error if the quorum has a static voter set, or null if voters can be changed. */
 export function refusalOfVoterChange(image: MetadataImage): Refusal | null {
   const level = image.features.get(kraftVersionFeature) ?? 0;
   if (level > 0) return null;

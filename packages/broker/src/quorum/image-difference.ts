@@ -1,5 +1,6 @@
 /**
- * The delta between two images, for publishers: when a snapshot replaces the image, and when a publisher starts.
+ * Computes the delta between two metadata images. It is published when a snapshot replaces the image, and to each new
+ * subscriber.
  */
 import { MetadataDelta, noteAccessDifference, type MetadataImage } from '@jackdaw/metadata';
 

@@ -1,8 +1,8 @@
 /**
- * The voters with which a cluster begins, as `jackdaw server format` leaves them beside the quorum's log (Kafka's `--standalone`
- * and `--initial-controllers`): for nodes whose configuration names no voters.
+ * The initial voters that `jackdaw server format` writes next to the quorum's log (Kafka's `--standalone` and
+ * `--initial-controllers`), for nodes whose configuration lists no voters.
  *
- * They stand for `controller.quorum.voters` until the log says who votes, and for nothing afterwards.
+ * They replace `controller.quorum.voters` until the log records a voter set, and are ignored after that.
  */
 import { join } from 'node:path';
 import { utf8Decode } from '@jackdaw/base';
@@ -15,7 +15,7 @@ export function initialVotersText(voters: readonly VoterConfig[]): string {
   return `${JSON.stringify({ version: 1, voters: voters.map(({ id, host, port }) => ({ id, host, port })) })}\n`;
 }
 
-/** Null when the directory was not formatted with any. Throws StorageError `corrupt` when the file cannot be understood. */
+/** Returns null if the directory has no initial voters file. Throws a `corrupt` StorageError if the file is invalid. */
 export function readInitialVoters(fs: Fs, directory: string): readonly VoterConfig[] | null {
   const path = join(directory, initialVotersFile);
   const bytes = readSmallFile(fs, path);

@@ -1,9 +1,9 @@
 /**
- * Who this node is and which cluster it belongs to, settled before anything else of it runs.
+ * Determines this node's id and cluster before anything else starts.
  *
- * A node that is told only where the quorum is (`controller.quorum.bootstrap.servers`) learns the rest from there: the cluster's
- * id, who votes, and, when it has no `node.id`, a free one from the active controller. Its directories remember both from then
- * on. Until the quorum answers, the node waits: by itself it must not begin a cluster.
+ * A node with only `controller.quorum.bootstrap.servers` learns the rest from the quorum: the cluster id, the voters and, if it
+ * has no `node.id`, a free id from the active controller. Both ids are then stored in its directories. The node waits until the
+ * quorum responds, and never forms a cluster by itself.
  */
 import { sometimes, type Clock, type NodeId, type Timers } from '@jackdaw/base';
 import { readMetaProperties, type Fs, type MetaProperties } from '@jackdaw/log';
@@ -20,19 +20,19 @@ import { readInitialVoters } from './initial-voters.ts';
 
 export interface JoinOptions {
   readonly fs: Fs;
-  /** Only for a node that has to ask somebody. */
+  /** Creates the network lazily. Only a node that has to contact the quorum needs it. */
   readonly network: () => RpcNetwork;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Ends the wait for a quorum. */
+  /** Aborts the wait for a quorum. */
   readonly signal: AbortSignal | null;
-  /** Called again and again while nobody answers; each address with the reason. */
+  /** Called repeatedly while no quorum responds, with the reason for each address. */
   readonly onWaiting: (reasons: Readonly<Record<string, string>>) => void;
 }
 
 export interface SettledNode {
   readonly config: BrokerConfig;
-  /** What the quorum has said of itself; null when this node did not have to ask. */
+  /** The view that the quorum reported, or null if this node did not need to contact it. */
   readonly view: QuorumView | null;
 }
 
@@ -41,7 +41,10 @@ const firstPauseMs = 100;
 const maxPauseMs = 1_000;
 const idTimeoutMs = 3_000;
 
-/** Rejects when the signal is aborted, when the quorum is another cluster's, or when it has no id for this node. */
+/**
+ * Resolves the node's identity. Rejects if aborted, if the quorum belongs to another cluster, or if no node id can be
+ * allocated.
+ */
 export async function settleNode(config: BrokerConfig, options: JoinOptions): Promise<SettledNode> {
   const meta = firstMeta(config, options.fs);
   const settled = withInitialVoters(withKnownId(config, meta), options.fs);
@@ -65,9 +68,7 @@ function firstMeta({ logDirs, metadataLogDir }: BrokerConfig, fs: Fs): MetaPrope
   return null;
 }
 
-/**
- * A node that was given its id has it from its directories. Where the configuration names voters, it also says which one this is.
- */
+/** Uses the node id stored in the directories, unless the configuration sets an id or lists the voters. */
 function withKnownId(config: BrokerConfig, meta: MetaProperties | null): BrokerConfig {
   const { view } = config;
   if (meta === null || view.isSet('node.id') || view.list('controller.quorum.voters').length > 0) return config;
@@ -76,7 +77,7 @@ function withKnownId(config: BrokerConfig, meta: MetaProperties | null): BrokerC
 
 function withId(config: BrokerConfig, nodeId: NodeId): BrokerConfig {
   const view = new ConfigView(new Map([...config.view.layers.staticBroker, ['node.id', String(nodeId)]]), config.view.references);
-  // One that is alone votes under the id that it had by default.
+  // A single-node quorum lists itself under the default id, so update that entry.
   const voters = config.voters.map((voter) => (voter.id === config.nodeId ? { ...voter, id: nodeId } : voter));
   return { ...config, nodeId, voters, view };
 }
@@ -94,8 +95,8 @@ function alone(config: BrokerConfig): BrokerConfig {
 }
 
 /**
- * Kafka's way to say "a cluster of this node alone" is to name its own address, under whatever name it has there: in a container,
- * nothing but trying tells that it is this one.
+ * Whether the only bootstrap server is this node, which is Kafka's way to configure a single-node cluster. In a container the
+ * address may use any name, so the only reliable test is to listen and connect to it.
  */
 async function isOwnAddress(config: BrokerConfig, { network }: JoinOptions): Promise<boolean> {
   const [address, ...others] = config.bootstrapServers;
@@ -145,7 +146,7 @@ async function findQuorum({ bootstrapServers }: BrokerConfig, options: JoinOptio
   }
 }
 
-/** The quorum, or why there is none to be had. */
+/** Pings one bootstrap server. Returns the quorum, or the reason why none was found. */
 async function askForQuorum(address: string, { network }: JoinOptions): Promise<FoundQuorum | NoQuorum> {
   const none = (reason: string): NoQuorum => ({ address, view: null, reason });
   const answer = await askNode(network(), address, { clusterId: '', timeoutMs: answerTimeoutMs });
@@ -158,7 +159,7 @@ async function askForQuorum(address: string, { network }: JoinOptions): Promise<
   return { address, clusterId: answer.clusterId, view: answer.quorum };
 }
 
-/** Asks whoever leads. An id whose number never arrived here is nobody's. */
+/** Requests a node id from the leader until one arrives. An id whose response was lost simply stays unused. */
 async function takeNodeId(config: BrokerConfig, found: FoundQuorum, options: JoinOptions): Promise<NodeId> {
   for (let quorum = found; ; quorum = await findQuorum(config, options)) {
     const answer = await askForNodeId(quorum, options);
@@ -171,7 +172,7 @@ async function takeNodeId(config: BrokerConfig, found: FoundQuorum, options: Joi
   }
 }
 
-/** Null when no controller has answered. */
+/** Returns null if no controller responded. */
 async function askForNodeId({ clusterId, view }: FoundQuorum, options: JoinOptions): Promise<AllocateNodeIdResponse | null> {
   const { network, timers, clock } = options;
   if (view.leaderId < 0) return null;

@@ -1,17 +1,16 @@
 /**
- * As whom this broker was last registered, kept on disk beside its logs.
+ * Persists this broker's last registration next to its logs.
  *
- * Kafka learns from a marker of clean shutdown whether a broker may have lost acknowledged records (KIP-966), because a
- * crash may take what was only in the page cache. In fsync mode a crash takes nothing that was acknowledged, so a
- * crashed broker may name its last registration too and stays eligible to lead. It does not when a log was found damaged.
+ * Kafka uses a clean shutdown marker to tell whether a broker may have lost acknowledged records (KIP-966), because a crash can
+ * lose the page cache. In fsync mode a crash loses nothing that was acknowledged, so a crashed broker may also report its last
+ * registration and stay eligible to lead. It does not if a log was found corrupt.
  *
- * What it names is not the broker epoch, which it may have been killed too early to hear of, but the incarnation: that is written
- * down before the controller is told of it.
+ * The file stores incarnation ids, not the broker epoch, because the broker may be killed before it learns its epoch. An
+ * incarnation id is written before it is sent to the controller.
  *
- * The file is in every log directory, and names all of them. A start that misses one of them (its disk is dead, replaced, or no
- * longer configured) names no former registration: of the replicas in it the controller may believe that they are in another
- * directory, where there is nothing of them. A directory that comes back after a while has an older file, and what both files
- * name still holds.
+ * Every log directory has a copy that lists all directories. If one is missing at startup (its disk failed, was replaced or is
+ * no longer configured), no previous registration is reported, because the controller may believe that its replicas are in
+ * another directory. A directory that returns later has an older file, and only the incarnations in both files count.
  */
 import { join } from 'node:path';
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
@@ -21,41 +20,41 @@ import { isUuid } from '@jackdaw/protocol';
 export type Durability = 'fsync' | 'page-cache';
 
 interface LastRegistration {
-  /** Those since which nothing that was acknowledged is lost here; the last one wrote the file. */
+  /** The incarnations since which no acknowledged record has been lost. The last one wrote the file. */
   readonly incarnationIds: readonly string[];
-  /** How the last one wrote. */
+  /** The durability mode of the last incarnation. */
   readonly durability: Durability;
-  /** The log directories that it had. 0.1.0 did not write this, and the file in the first directory only. */
+  /** The last incarnation's log directories. Release 0.1.0 omitted this, and wrote the file only to the first directory. */
   readonly directoryIds?: readonly string[];
 }
 
-/** What a start may tell the controller of the ones before it (A18). */
+/** What a starting broker may report to the controller about its previous runs (A18). */
 export interface FormerRun {
-  /** Of a clean shutdown; −1 after any other. */
+  /** The broker epoch at a clean shutdown, or −1 after an unclean one. */
   readonly brokerEpoch: number;
-  /** Incarnations of this broker since which it has lost nothing that was acknowledged. */
+  /** This broker's incarnations since which it has lost no acknowledged record. */
   readonly incarnationIds: readonly string[];
 }
 
 const fileName = 'last-registration.json';
-/** Starts in a row that have not registered. Those before them are forgotten, which is the careful answer. */
+/** The limit on stored incarnations, which accumulate while starts fail to register. Dropping older ones is conservative. */
 const maxIncarnations = 100;
 const nothingKnown: FormerRun = { brokerEpoch: -1, incarnationIds: [] };
 
-/** Whether a broker of ours has used one of these directories before, rather than nobody or a Kafka broker. */
+/** Whether a Jackdaw broker has used any of these directories, as opposed to a Kafka broker or none. */
 export function wasRegisteredHere(fs: Fs, directories: readonly string[]): boolean {
   return directories.some((directory) => {
     try {
       return fs.stat(join(directory, fileName)) !== null;
     } catch (error) {
-      // Its disk does not work.
+      // The directory's disk has failed.
       if (!(error instanceof StorageError)) throw error;
       return false;
     }
   });
 }
 
-/** Into each of the directories; durable when it returns. Throws StorageError when one of them does not take it. */
+/** Durably writes the file to every directory. Throws StorageError if any write fails. */
 export function saveLastRegistration(fs: Fs, directories: readonly string[], registration: LastRegistration): void {
   let failure: StorageError | null = null;
   for (const directory of directories) {
@@ -86,9 +85,8 @@ function writeRegistration(fs: Fs, directory: string, registration: LastRegistra
 }
 
 /**
- * No former registration may be named any more, not even by a start after this one: what a damaged log had was cut away, and the
- * next start finds it in order. Durable when it returns. Throws StorageError when none of the directories takes it: one is
- * enough.
+ * Durably invalidates the last registration after a corrupt log was truncated. The next startup would find the log intact and
+ * could not tell that records were lost. One directory is enough, so it throws StorageError only if all writes fail.
  */
 export function forgetLastRegistration(fs: Fs, directories: readonly string[]): void {
   let failure: StorageError | null = null;
@@ -96,7 +94,7 @@ export function forgetLastRegistration(fs: Fs, directories: readonly string[]): 
   for (const directory of directories) {
     try {
       const last = readLastRegistration(fs, directory);
-      // The file stays, since it also says whose directory this is.
+      // Keep the file, because it also marks the directory as Jackdaw's.
       if (last?.incarnationIds.length !== 0) {
         writeRegistration(fs, directory, { ...last, incarnationIds: [], durability: 'page-cache' });
       }
@@ -110,12 +108,12 @@ export function forgetLastRegistration(fs: Fs, directories: readonly string[]): 
 }
 
 /**
- * What to name at the next registration: a clean shutdown, or a crash that cannot have lost anything that was acknowledged. When
- * it is nothing, this broker must catch up before it may lead (A18).
+ * Returns what to report at the next registration: a clean shutdown, or a crash that cannot have lost acknowledged records. If
+ * neither applies, the broker must catch up before it may lead (A18).
  */
 export function formerRun(fs: Fs, logManager: LogManager): FormerRun {
   const { directories, unreadable, damagedLogs, failed } = logManager;
-  // A disk can be damaged while its broker is stopped in order, too.
+  // A disk can be corrupted even after a clean shutdown.
   if (unreadable.length > 0 || damagedLogs > 0 || failed.length > 0) return nothingKnown;
   const found = directories.map(({ path }) => readLastRegistration(fs, path));
   if (isOneMissing(directories, found)) return nothingKnown;
@@ -127,11 +125,11 @@ export function formerRun(fs: Fs, logManager: LogManager): FormerRun {
   return { brokerEpoch: cleanEpoch ?? -1, incarnationIds };
 }
 
-/** Whether the broker had a log directory that is not here now, or is here without what it held. */
+/** Whether one of the broker's previous log directories is missing or has been emptied. */
 function isOneMissing(directories: LogManager['directories'], found: readonly (LastRegistration | null)[]): boolean {
   const former = new Set(found.flatMap((registration) => registration?.directoryIds ?? []));
   if (former.size === 0) {
-    // 0.1.0 or Kafka was here and did not say: one that is new may have taken the place of another.
+    // Release 0.1.0 and Kafka do not record the directories, so assume that a new one may have replaced another.
     const added = directories.filter(({ isNew }) => isNew).length;
     return added > 0 && added < directories.length;
   }
@@ -148,7 +146,7 @@ function readLastRegistration(fs: Fs, directory: string): LastRegistration | nul
     const value: unknown = JSON.parse(utf8Decode(bytes));
     return isRegistration(value) ? value : null;
   } catch {
-    // A damaged one counts as absent, which is the careful answer.
+    // Treat a corrupt file as missing, which is the conservative choice.
     return null;
   }
 }

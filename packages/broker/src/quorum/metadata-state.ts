@@ -1,8 +1,8 @@
 /**
- * The committed metadata of this node: the image that every part of the broker reads, and the word about its changes.
+ * This node's committed metadata: the image that all broker components read, and notifications of its changes.
  *
- * Entries are applied one by one, atomically, in the order of the quorum's log (B17). Publishers are called after each
- * stretch of entries with what has changed, in one fixed order; they must not throw.
+ * Entries are applied one at a time, atomically, in log order (B17). Publishers are then called with the changes, in a fixed
+ * order, and must not throw.
  */
 import type { RaftIndex, Term } from '@jackdaw/base';
 import { decodeRecordBatch, encodeSnapshotInSteps, MetadataDelta, MetadataImage } from '@jackdaw/metadata';
@@ -20,7 +20,7 @@ export class MetadataState implements QuorumApplication {
     return this.#image;
   }
 
-  /** Adds a publisher; it is told everything that the image holds already, as a change from nothing. */
+  /** Adds a publisher, and immediately passes it the whole current image as a delta from an empty one. */
   subscribe(publisher: Publisher): void {
     this.#publishers.push(publisher);
     publisher(imageDifference(new MetadataImage(), this.#image), this.#image);

@@ -1,8 +1,8 @@
 /**
- * The streams that other nodes have opened to this one, and which of them leads to the process that is meant.
+ * Tracks the streams that other nodes have opened to this one, and picks the one that leads to the intended process.
  *
- * Mostly a node has one. Two processes under one id have one each: they are told apart by their data directories, which most
- * messages of a node name (raft/src/duplicates.ts).
+ * A node normally has one stream. Two processes with the same id have one each, and are distinguished by the directory id that
+ * most Raft messages carry (raft/src/duplicates.ts).
  */
 import type { NodeId } from '@jackdaw/base';
 import type { RpcStream } from '../rpc/rpc-network.ts';
@@ -10,23 +10,23 @@ import type { RaftFrame } from '../rpc/raft-codec.ts';
 
 export interface NodeStream {
   readonly stream: RpcStream<RaftFrame>;
-  /** Where the node is reached, by its own word; '' for nowhere. */
+  /** The address that the node reported for itself, or '' if it has none. */
   readonly address: string;
-  /** Null until it has named it. */
+  /** Null until a message has carried the directory id. */
   directoryId: string | null;
-  /** Of the process; '' as long as it does not say. */
+  /** The process's incarnation id, or '' until it is reported. */
   incarnationId: string;
-  /** A leader's message came on it last: those do not name a directory, and want an answer all the same. */
+  /** True if the last message on the stream was from a leader. Those carry no directory id but still need a reply. */
   isLeading: boolean;
-  /** Nothing goes either way while it is found out whether this process may speak for the node: how often that is under way. */
+  /** The number of duplicate checks in progress for this stream. No messages pass in either direction while it is above 0. */
   holds: number;
 }
 
-/** Of one node: those of connections that have broken unnoticed are among them. The oldest is forgotten for a further one. */
+/** The limit on streams per node, including any that broke unnoticed. Beyond it, the oldest is dropped. */
 const maxStreams = 8;
 
 export class NodeStreams {
-  /** By node, the newest last. */
+  /** Each node's streams, oldest first. */
   readonly #streams = new Map<NodeId, NodeStream[]>();
 
   add(nodeId: NodeId, stream: RpcStream<RaftFrame>, address: string): NodeStream {
@@ -35,7 +35,7 @@ export class NodeStreams {
     return added;
   }
 
-  /** Whether it was the node's last one. */
+  /** Removes a stream. Returns true if it was the node's last one. */
   remove(nodeId: NodeId, ended: NodeStream): boolean {
     const before = this.of(nodeId);
     const left = before.filter((one) => one !== ended);
@@ -48,7 +48,7 @@ export class NodeStreams {
     return this.#streams.get(nodeId) ?? [];
   }
 
-  /** The newest way to the process with this directory, or to one that may have it; without one, to the one that leads. */
+  /** Returns the newest stream with this or an unknown directory id. Without a directory id, it prefers the leader's stream. */
   wayTo(nodeId: NodeId, directoryId: string | undefined): NodeStream | undefined {
     const open = this.of(nodeId).filter(({ holds }) => holds === 0);
     if (directoryId === undefined) return open.findLast(({ isLeading }) => isLeading) ?? open.at(-1);

@@ -1,12 +1,11 @@
 /**
- * Whether this process is the node that it says to be, or another living one is: a configuration was copied, a replacement began
- * before the node ended, or this is the node itself, which stood still while it was replaced.
+ * Detects another running process with this node's id. That happens when a configuration is copied, a replacement starts too
+ * early, or this process resumes after it was paused and replaced.
  *
- * It is asked at the addresses at which the cluster has this node, before this process takes part in anything: one that runs on a
- * copy of the other's directory could break what that has promised. Where the address is not known yet, controller and voters
- * refuse the second process (broker-registration.ts, raft-transport.ts), and this finds out who has the id, so that the log and
- * /health/ready can name the cause. A process that never was the node gives up after a while; one that was stays, and comes back
- * when the other one ends.
+ * The node's known addresses are pinged before this process joins the quorum, because a process on a cloned directory could
+ * violate the original's Raft guarantees. If no address is known yet, the controller and the voters reject the second process
+ * (broker-registration.ts, raft-transport.ts), and this module finds the id's holder so that the log and /health/ready can name
+ * it. A process that never held the id gives up after a timeout. One that did keeps running, and rejoins when the other exits.
  */
 import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
 import type { RpcNetwork } from '../rpc/rpc-network.ts';
@@ -19,27 +18,27 @@ export interface OwnIdOptions {
   readonly nodeId: NodeId;
   readonly incarnationId: string;
   readonly clusterId: string;
-  /** Where the others reach this process. */
+  /** Returns the address at which other nodes reach this process. */
   readonly ownAddress: () => string;
-  /** Where the cluster has this node, as far as is known here. */
+  /** Returns the addresses that the cluster has for this node id, as far as they are known here. */
   readonly addresses: () => readonly string[];
-  /** This process is the node, as far as the controller says: nobody has to be asked. */
+  /** Whether the cluster has accepted this process as the node, so that no check is needed. */
   readonly isSettled: () => boolean;
-  /** How long a process that never was the node waits for the other one to end. */
+  /** How long a process that never held the id waits for the other one to exit. */
   readonly patienceMs: number;
-  /** Told at each look that finds the other one. */
+  /** Called each time that a check finds the other process. */
   readonly onTaken: (message: string) => void;
-  /** The other one has ended. */
+  /** Called when the other process has exited. */
   readonly onFree: () => void;
   readonly onRefused: (error: NodeIdTakenError) => void;
 }
 
-/** Another process of the cluster has this node's id, and lives. */
+/** Another running process in the cluster has this node's id. */
 export class NodeIdTakenError extends Error {
   override readonly name = 'NodeIdTakenError';
   readonly remedy = 'stop one of the two, or give this one another node.id and an empty data directory';
 
-  /** `address`: null while it is not known where the other one is. */
+  /** `address` is null if the other process's address is unknown. */
   constructor(nodeId: NodeId, address: string | null) {
     const place = address === null ? 'by the word of the controller' : `and runs at ${address}`;
     super(`node.id=${nodeId} is taken: another process of this cluster has it, ${place}`);
@@ -48,12 +47,12 @@ export class NodeIdTakenError extends Error {
 
 const intervalMs = 1_000;
 const answerTimeoutMs = 500;
-/** A start does not wait for long for a machine that is silent. */
+/** The first ping has a short timeout, so that an unresponsive machine does not delay startup. */
 const firstAnswerTimeoutMs = 200;
 
 export class OwnId {
   readonly #options: OwnIdOptions;
-  /** Where voters say that the other one is. */
+  /** The addresses at which voters have reported the other process. */
   readonly #told = new Set<string>();
   #timer: Timer | null = null;
   #holder: string | null = null;
@@ -67,20 +66,20 @@ export class OwnId {
     this.#options = options;
   }
 
-  /** `onFree`: called once, when nobody is known to have the id. */
+  /** Starts checking. `onFree` is called once, when no other process is known to have the id. */
   start(onFree: () => void): void {
     this.#onFirstFree = onFree;
     this.#startedMs = this.#options.clock.monotonicMs();
     this.#lookAfter(0);
   }
 
-  /** Somebody has refused this process for the sake of the one at the address. */
+  /** Called when a voter has rejected this process in favor of the one at `address`. */
   onTold(address: string): void {
     this.#told.add(address);
     if (this.#holder === null) this.lookSoon();
   }
 
-  /** The controller's refusal, with the address of the other one if that is known. */
+  /** Adds the other process's address, if it is known, to the controller's duplicate-id error. */
   explain(error: Error): Error {
     const isKnown = error instanceof NodeIdTakenError && this.#holder !== null;
     return isKnown ? new NodeIdTakenError(this.#options.nodeId, this.#holder) : error;
@@ -135,7 +134,7 @@ export class OwnId {
   async #findHolder(): Promise<string | null> {
     const { ownAddress, addresses } = this.#options;
     const known = new Set(addresses());
-    // When that was copied, too, somebody else answers there. Once is enough to know.
+    // With a copied configuration, another process responds at this node's own address. Checking that once is enough.
     if (this.#hasLooked) known.delete(ownAddress());
     else known.add(ownAddress());
     for (const address of [...this.#told, this.#holder]) if (address !== null) known.add(address);

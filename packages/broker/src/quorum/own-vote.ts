@@ -1,9 +1,9 @@
 /**
- * What a node with the controller's role does about its own vote.
+ * Keeps a controller node's entry in the voter set up to date.
  *
- * A voter that is reached at another address than the quorum's log says tells the leader (UpdateRaftVoter, KIP-853): it still
- * reaches the others, and is heard on the streams that it opens itself. With `controller.quorum.auto.join.enable` a node that is
- * no voter asks to become one as soon as it follows the quorum.
+ * A voter whose address differs from the one in the quorum's log reports it to the leader (UpdateRaftVoter, KIP-853). That
+ * works because it can still reach the others over the streams that it opens itself. With `controller.quorum.auto.join.enable`,
+ * a non-voter asks to become a voter as soon as it follows the quorum.
  */
 import { sometimes, type NodeId, type Timer, type Timers } from '@jackdaw/base';
 import { kraftVersionFeature, supportedFeatures } from '@jackdaw/metadata';
@@ -19,7 +19,7 @@ export interface OwnVoteOptions {
   readonly timers: Timers;
   readonly controller: ControllerClient;
   readonly quorum: QuorumDriver;
-  /** Where the other nodes reach this one; null when they cannot. */
+  /** Returns the address at which other nodes reach this one, or null if there is none. */
   readonly endpoint: () => VoterEndpoint | null;
   /** `controller.quorum.auto.join.enable` */
   readonly mayJoin: boolean;

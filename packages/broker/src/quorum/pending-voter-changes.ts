@@ -1,10 +1,10 @@
 /**
- * Changes of voters that somebody waits for: Raft tells of each by a number, here that number finds its promise.
+ * Tracks voter changes in progress. Raft reports on each change by id, and this class settles the matching promise.
  */
 import type { Timer, Timers } from '@jackdaw/base';
 import type { RaftNode, VoterChange, VoterChangeState, VoterChangeResult } from '@jackdaw/raft';
 
-/** What became of a change: refused at once, ended, or not over in time. */
+/** The outcome of a voter change: rejected immediately, finished or timed out. */
 export type VoterChangeOutcome =
   | Exclude<VoterChangeResult, { readonly kind: 'accepted' }>
   | VoterChangeState
@@ -12,7 +12,7 @@ export type VoterChangeOutcome =
 
 export interface VoterChangeOptions {
   readonly timeoutMs: number;
-  /** Whether it is enough that the leader has the change in its log. */
+  /** Whether to resolve once the leader has appended the change, without waiting for it to commit. */
   readonly isEnoughProposed: boolean;
 }
 
@@ -54,7 +54,7 @@ export class PendingVoterChanges {
     if (state.kind !== 'proposed' || waiter.isEnoughProposed) this.#settle(state.changeId, state);
   }
 
-  /** This node stops: nobody will tell any more. */
+  /** Resolves all pending changes as lost when the node stops. */
   close(): void {
     for (const [changeId, { wasProposed }] of this.#waiters) this.#settle(changeId, { changeId, kind: 'lost', wasProposed });
   }

@@ -1,9 +1,9 @@
 /**
- * Drives the Raft state machine of this node: ticks, messages, the disk, and what is committed.
+ * Drives this node's Raft state machine: ticks, messages, persistence and the application of committed entries.
  *
- * One Ready is under way at a time and is handled in the order that makes promises true: persist, then send what
- * depends on it, then apply (E2). While the disk is busy, heartbeats still leave. A disk that fails ends the node: its
- * promises could not be kept any more.
+ * One Ready is processed at a time, in the order that Raft's safety requires: persist, send the messages that depend on it,
+ * then apply (E2). Heartbeats are still sent while the disk is busy. A disk failure stops the node, because it could no longer
+ * honor its votes and acknowledgements.
  */
 import {
   during,
@@ -36,7 +36,7 @@ import type { ConnectedDirectories, RaftTransport } from './raft-transport.ts';
 export interface QuorumOptions {
   readonly nodeId: NodeId;
   readonly directoryId: string;
-  /** Of the configuration: they count until the log says who votes. */
+  /** The configured voters. They apply until the log records a voter set. */
   readonly voters: readonly NodeId[];
   readonly store: RaftStore;
   readonly clock: Clock;
@@ -46,32 +46,32 @@ export interface QuorumOptions {
   readonly electionTimeoutMs: number;
   /** `metadata.log.max.record.bytes.between.snapshots` */
   readonly snapshotBytes: number;
-  /** `metadata.log.max.snapshot.interval.ms`: the longest time that anything new goes without a snapshot; 0 is no limit. */
+  /** `metadata.log.max.snapshot.interval.ms`: the longest time that a new entry goes without a snapshot. 0 means no limit. */
   readonly snapshotIntervalMs: number;
   readonly application: QuorumApplication;
   readonly onSoftState: (state: SoftState) => void;
-  /** The log has another set of voters, committed or not. */
+  /** Called when the voter set in the log changes, even before the change commits. */
   readonly onVoters: (voters: Voters) => void;
-  /** Entries have been applied. */
+  /** Called after entries have been applied. */
   readonly onApplied: () => void;
-  /** An own proposal was committed and applied here, so many milliseconds after it was made. */
+  /** Called with the latency when one of this node's proposals has been committed and applied. */
   readonly onCommitted: (durationMs: number) => void;
-  /** The disk failed: this node must stop. */
+  /** Called when the disk fails. The node must stop. */
   readonly onFatal: (error: Error) => void;
 }
 
-/** What the committed entries are applied to. */
+/** The state machine to which committed entries are applied. */
 export interface QuorumApplication {
-  /** Returns how many records the entry has. */
+  /** Applies an entry, and returns its number of records. */
   apply(index: RaftIndex, term: Term, data: Uint8Array): number;
   /** Entries without data (no-ops) still move the applied index. */
   skip(index: RaftIndex, term: Term): void;
   restore(index: RaftIndex, term: Term, data: Uint8Array): void;
-  /** Each step does a part. Nothing is applied before it is done. */
+  /** Builds a snapshot incrementally. No entries are applied until it completes. */
   snapshot(): Generator<undefined, Uint8Array>;
 }
 
-/** A proposal that this node accepted as leader and then lost: it may or may not be committed later. */
+/** This node accepted a proposal and then lost leadership. The proposal may or may not commit later. */
 export class LeadershipLostError extends Error {
   override readonly name = 'LeadershipLostError';
 }
@@ -79,7 +79,7 @@ export class LeadershipLostError extends Error {
 const ticksInElectionTimeout = 20;
 const ticksInHeartbeat = 3;
 const kiB = 1024;
-/** Those of Kafka's metrics by default. */
+/** The default sample windows of Kafka's metrics. */
 const rateWindows = { count: 2, lengthMs: 30_000 };
 
 interface Waiter {
@@ -97,14 +97,14 @@ export class QuorumDriver {
   readonly #waiters = new Map<RaftIndex, Waiter>();
   readonly #reads = new Map<number, { resolve(): void; reject(error: Error): void }>();
   readonly #voterChanges: PendingVoterChanges;
-  /** Of the log, as last told. */
+  /** The voter set that was last passed to `onVoters`. */
   #voters: Voters | null = null;
   #transport: RaftTransport | null = null;
   #nextReadId = 1;
   #isRunning = false;
   #isClosed = false;
   #softState: SoftState = { role: 'follower', term: 0, leaderId: null };
-  /** Voters that can be sent to since the start; null as soon as a leader is known, or an election was begun. */
+  /** The voters reached since startup. Null once a leader is known or an election has started. */
   #reachedAtStart: Set<NodeId> | null = new Set();
   readonly #termAtStart: Term;
   readonly #lastIndexAtStart: RaftIndex;
@@ -112,7 +112,7 @@ export class QuorumDriver {
   readonly #fetched = new RateMeter(rateWindows);
   #bytesSinceSnapshot = 0;
   #lastSnapshotMs: number;
-  /** Set while a hand-over is waited for: another leads, or this node will never know. */
+  /** Completes a pending leadership transfer. Set only while one is being awaited. */
   #endHandOver: ((isDone: boolean) => void) | null = null;
   #finished: Promise<void> = Promise.resolve();
 
@@ -148,7 +148,7 @@ export class QuorumDriver {
     return this.#softState;
   }
 
-  /** The Raft log as it is on disk, to be looked at. */
+  /** The persisted Raft log, for inspection only. */
   get storage(): QuorumOptions['store']['storage'] {
     return this.#options.store.storage;
   }
@@ -157,18 +157,18 @@ export class QuorumDriver {
     return this.#node.status();
   }
 
-  /** The voters that the log holds; null while those of the configuration count. */
+  /** The voter set in the log, or null while the configured voters apply. */
   get voters(): Voters | null {
     return this.#node.voters;
   }
 
-  /** Metadata records a second that this node wrote as the leader, and that it got from another one. */
+  /** The metadata records per second that this node appended as the leader, and that it fetched from a leader. */
   get recordRates(): { readonly appendedPerSecond: number; readonly fetchedPerSecond: number } {
     const nowMs = this.#options.clock.monotonicMs();
     return { appendedPerSecond: this.#appended.perSecond(nowMs), fetchedPerSecond: this.#fetched.perSecond(nowMs) };
   }
 
-  /** Milliseconds of one tick, the unit of the times in {@link status}. */
+  /** The length of one tick, which is the unit of the times in {@link status}. */
   get tickMs(): number {
     return this.#tickMs;
   }
@@ -176,7 +176,7 @@ export class QuorumDriver {
   start(transport: RaftTransport): void {
     this.#transport = transport;
     this.#ticker.start();
-    // The only voter need not wait for anybody.
+    // A sole voter can elect itself immediately.
     const { voters } = this.#node.status();
     if (voters.length === 1 && voters[0]?.id === this.#options.nodeId) this.#node.campaign();
     this.#run();
@@ -190,9 +190,9 @@ export class QuorumDriver {
   }
 
   /**
-   * Messages to this voter arrive. At the start of a cluster nobody leads it, and to wait for an election timeout would be
-   * most of the start: so the lowest voter of those that reach each other asks for votes as soon as they are a majority, and
-   * again with each one more. Where there is a leader, nobody answers it (pre-vote, E5), and the leader is soon heard.
+   * Called when a voter becomes reachable. A starting cluster has no leader, and waiting for an election timeout would dominate
+   * its startup time. So once a majority is connected, the voter with the lowest id campaigns, and again as each further voter
+   * connects. If a leader already exists, the pre-vote fails harmlessly (E5).
    */
   onPeerReached(peer: NodeId): void {
     if (this.#isClosed || this.#reachedAtStart === null) return;
@@ -202,25 +202,25 @@ export class QuorumDriver {
     this.#reachedAtStart.add(peer);
     if (2 * (this.#reachedAtStart.size + 1) <= ids.length) return;
     for (const other of this.#reachedAtStart) if (other < this.#options.nodeId) return;
-    // An election that somebody has begun already is not disturbed.
+    // Do not disrupt an election that has already started.
     if (leaderId !== null || term !== this.#termAtStart) return;
     sometimes('broker: election at the start without a timeout');
     this.#node.campaign();
     this.#run();
   }
 
-  /** The stream to a peer broke: what is in flight to it is lost. */
+  /** Called when the stream to a peer breaks. Messages in flight to it are lost. */
   onPeerBroken(peer: NodeId): void {
     if (this.#isClosed) return;
     this.#node.reportUnreachable(peer);
-    // Whether a snapshot that was on its way has arrived nobody will say: ask the peer what it has, and do not wait for long.
+    // The outcome of an in-flight snapshot will never be reported, so treat it as failed and probe the peer again.
     this.#node.reportSnapshot(peer, false);
     this.#run();
   }
 
   /**
-   * Nothing listens at a peer's address: if it led, nobody leads, and the election timeout need not be waited for. Those that
-   * are connected under its id, by their directories, run nevertheless.
+   * Called when a peer's address refuses connections. If it was the leader, an election can start without waiting for the
+   * timeout. `connected` lists the directories of processes that are still connected under its id, and so are alive.
    */
   onPeerGone(peer: NodeId, connected: ConnectedDirectories): void {
     if (this.#isClosed) return;
@@ -229,7 +229,7 @@ export class QuorumDriver {
     this.#run();
   }
 
-  /** Proposes an entry; `committed` resolves when it has been applied here, rejects when leadership is lost first. */
+  /** Proposes an entry. `committed` resolves when it has been applied locally, and rejects if leadership is lost first. */
   propose(data: Uint8Array): { result: ProposeResult; committed: Promise<void> } {
     const result = this.#node.propose(data);
     if (result.kind !== 'accepted') return { result, committed: Promise.resolve() };
@@ -241,7 +241,7 @@ export class QuorumDriver {
     return { result, committed };
   }
 
-  /** Resolves when the state applied here is at least as new as the moment of the call (E6); only on the leader. */
+  /** Resolves when the local state includes everything committed before the call (E6). Works only on the leader. */
   async confirmRead(): Promise<void> {
     const readId = this.#nextReadId++;
     this.#ticker.catchUp();
@@ -252,7 +252,7 @@ export class QuorumDriver {
     await answered;
   }
 
-  /** Changes who votes; only on the leader. Resolves when it is over, however it went, or the time is up. */
+  /** Changes the voter set on the leader. Resolves with the outcome, including failure or timeout. */
   async changeVoters(change: VoterChange, options: VoterChangeOptions): Promise<VoterChangeOutcome> {
     this.#ticker.catchUp();
     const outcome = this.#voterChanges.begin(this.#node, change, options);
@@ -260,22 +260,22 @@ export class QuorumDriver {
     return await outcome;
   }
 
-  /** From now on the log says who votes: every node understands that. `data` says where the configured voters are reached. */
+  /** Moves the voter set into the log, once all nodes support that. `data` holds the configured voters' endpoints. */
   keepVotersInLog(data: ReadonlyMap<NodeId, Uint8Array>): void {
     if (this.#isClosed) return;
     this.#node.keepVotersInLog(data);
     this.#run();
   }
 
-  /** Nodes that may know who leads, beside the voters that this one knows. */
+  /** Adds nodes to query for the leader, in addition to the known voters. */
   lookAt(ids: readonly NodeId[]): void {
     this.#node.lookAt(ids);
   }
 
   /**
-   * Gives the leadership to the voter that can take it soonest, so that a node that stops leaves no gap. Resolves once
-   * another leads, at the latest after `limitMs`; at once when this node does not lead, or nobody else can, or its disk
-   * failed; soon when those that could are gone too ({@link onQuorumGone}).
+   * Transfers leadership to the most up-to-date voter, so that stopping this node causes no leaderless gap. Resolves when
+   * another node leads, or after `limitMs`. It resolves immediately if this node is not the leader, has no successor or has a
+   * failed disk, and early if a majority of the voters is gone ({@link onQuorumGone}).
    */
   async handOver(limitMs: number): Promise<boolean> {
     if (this.#isClosed || !this.#orderHandOver()) return false;
@@ -290,7 +290,7 @@ export class QuorumDriver {
     return isDone;
   }
 
-  /** Nothing listens at a majority of the voters: nobody will take the leadership over. */
+  /** Abandons a leadership transfer, because a majority of the voters refuse connections. */
   onQuorumGone(): void {
     this.#endHandOver?.(false);
   }
@@ -315,7 +315,7 @@ export class QuorumDriver {
   #run(): void {
     this.#ticker.plan();
     if (this.#isRunning) {
-      // A Ready is being written; what may leave before it is durable leaves now.
+      // A Ready is being persisted. Send the messages that do not depend on it now.
       for (const message of this.#node.takeMessages()) this.#transport?.send(message);
       return;
     }
@@ -367,7 +367,7 @@ export class QuorumDriver {
     if (voters !== null) this.#options.onVoters(voters);
   }
 
-  /** In slices: others have their turn between two entries, and find the metadata as one of them has left it. */
+  /** Applies the committed entries in time slices. Other work runs only between entries, so it always sees a consistent image. */
   async #apply(ready: Ready): Promise<void> {
     const slices = new Slices('metadata replay', this.#options, { isUrgent: true });
     for (const entry of ready.committedEntries) {
@@ -394,7 +394,7 @@ export class QuorumDriver {
     }
   }
 
-  /** What was in the log at the start is neither written nor fetched. */
+  /** Updates the record rates. Entries that were already in the log at startup are not counted. */
   #countRecords(index: RaftIndex, records: number): void {
     if (index <= this.#lastIndexAtStart) return;
     const rate = this.#waiters.has(index) ? this.#appended : this.#fetched;
@@ -419,7 +419,7 @@ export class QuorumDriver {
     for (const waiter of waiters) waiter.reject(new LeadershipLostError(reason));
   }
 
-  /** Enough is new, or something has been new for long enough. */
+  /** Whether enough bytes or enough time have accumulated since the last snapshot. */
   #isSnapshotDue(): boolean {
     const { snapshotBytes, snapshotIntervalMs, clock } = this.#options;
     if (this.#bytesSinceSnapshot === 0) return false;
@@ -427,7 +427,7 @@ export class QuorumDriver {
     return snapshotIntervalMs > 0 && clock.monotonicMs() - this.#lastSnapshotMs >= snapshotIntervalMs;
   }
 
-  /** Snapshots the application and cuts the log, but leaves slow followers some of it. */
+  /** Takes a snapshot and compacts the log, keeping some entries for slow followers. */
   async #makeSnapshot(): Promise<void> {
     this.#bytesSinceSnapshot = 0;
     this.#lastSnapshotMs = this.#options.clock.monotonicMs();
@@ -439,7 +439,7 @@ export class QuorumDriver {
     sometimes('broker: metadata snapshot written');
     const kept = buggify('broker: no entries kept behind a snapshot') ? 0 : keptEntries;
     await this.#options.store.saveSnapshot(snapshot, appliedIndex - kept);
-    // Another voter may lead at any time.
+    // Fault injection: leadership may move to another voter at any time.
     if (buggify('broker: quorum handed over')) this.#orderHandOver();
   }
 
@@ -455,5 +455,5 @@ export class QuorumDriver {
   }
 }
 
-/** Entries kept behind a snapshot, so that a follower that is a little behind is not sent the whole state. */
+/** The entries retained before a snapshot, so that a slightly lagging follower does not need the whole snapshot. */
 const keptEntries = 1_000;

@@ -1,8 +1,8 @@
 /**
- * Whom this node knows of the quorum, and where each is reached: as the configuration says, until the log says who votes.
+ * Tracks the quorum's known members and their addresses, from the configuration until the log records a voter set.
  *
- * Voters come and go, and a node that was away for long may know none of those that are left. So one that has had no leader for
- * some time asks whomever it knows who votes now. Where only the configuration says who votes, nobody could say anything else.
+ * Voters can change, so a node that was offline for long may know none of the current ones. After some time without a leader,
+ * it therefore asks every node that it knows for the current voters. With a purely static voter set that is unnecessary.
  */
 import { sometimes, type NodeId, type Timer, type Timers } from '@jackdaw/base';
 import { votingIds, type Voters } from '@jackdaw/raft';
@@ -20,13 +20,13 @@ export interface QuorumMembersOptions {
   readonly timers: Timers;
   readonly clusterId: () => string;
   readonly configured: readonly VoterConfig[];
-  /** Name of the listener at which the configured voters are reached. */
+  /** The name of the listener on which the configured voters are reached. */
   readonly listenerName: string;
-  /** Where to ask beside the known voters, `host:port`. */
+  /** Additional `host:port` addresses to query, besides the known voters. */
   readonly bootstrapServers: readonly string[];
-  /** How long to wait for an election before anybody is asked. */
+  /** How long to wait for an election before querying other nodes. */
   readonly patienceMs: number;
-  /** This node has nothing more to do with that one. */
+  /** Called when a node is no longer tracked. */
   readonly onForgotten: (id: NodeId) => void;
 }
 
@@ -36,20 +36,20 @@ const answerTimeoutMs = 500;
 export class QuorumMembers {
   readonly #options: QuorumMembersOptions;
   readonly #addresses = new Map<NodeId, string>();
-  /** Where each may be, the likeliest first. */
+  /** Each node's candidate addresses, the most likely first. */
   #places: ReadonlyMap<NodeId, readonly string[]> = new Map();
-  /** Where each was reached last. */
+  /** The address at which each node was last reached. */
   readonly #reached = new Map<NodeId, string>();
-  /** Those that another node has named. */
+  /** The voters that another node has reported. */
   #found: ReadonlyMap<NodeId, string> = new Map();
-  /** Those that have answered themselves, at an address that named nobody. */
+  /** The nodes that have identified themselves in a ping response, with the address that was pinged. */
   readonly #met = new Map<NodeId, string>();
   #voters: Voters | null = null;
   #transport: RaftTransport | null = null;
   #quorum: QuorumDriver | null = null;
   #timer: Timer | null = null;
   #isSearching = false;
-  /** Since there was a leader. */
+  /** Whether a search has run since the last leader was known. */
   #hasSearched = false;
   #isClosed = false;
 
@@ -58,7 +58,7 @@ export class QuorumMembers {
     this.#arrange();
   }
 
-  /** Of the voters, and of others that may know them; the same map for good. */
+  /** The addresses of the voters, and of other nodes that may know them. The map is updated in place. */
   get addresses(): ReadonlyMap<NodeId, string> {
     return this.#addresses;
   }
@@ -67,12 +67,12 @@ export class QuorumMembers {
     return this.#voters === null ? this.#options.configured.map(({ id }) => id) : votingIds(this.#voters);
   }
 
-  /** Whether the log says who votes. */
+  /** Whether the log records the voter set. */
   get areInLog(): boolean {
     return this.#voters !== null;
   }
 
-  /** `view`: what the node was told when it joined. */
+  /** Starts connecting. `view` is the quorum as reported to this node when it joined. */
   start(parts: { quorum: QuorumDriver; transport: RaftTransport; view: QuorumView | null }): void {
     this.#quorum = parts.quorum;
     this.#transport = parts.transport;
@@ -86,25 +86,25 @@ export class QuorumMembers {
     this.#arrange();
   }
 
-  /** A voter has taken a stream there: whoever looks for it finds it. */
+  /** Records the address at which a voter accepted a stream, so that later lookups use it. */
   onReached(id: NodeId, address: string): void {
     this.#reached.set(id, address);
     if (this.#addresses.has(id)) this.#addresses.set(id, address);
   }
 
-  /** Where a node is, or was, or should be. */
+  /** Returns a node's candidate addresses, the most likely first. */
   placesOf(id: NodeId): readonly string[] {
     return this.#places.get(id) ?? [];
   }
 
-  /** Nothing listens where a majority of the voters should be: they may have moved together. */
+  /** Starts a search right away when a majority of the voters refuse connections, because they may all have moved. */
   onQuorumGone(): void {
     if (this.#timer === null || this.#isSearching || this.#hasSearched) return;
     this.#timer.cancel();
     this.#searchAfter(0);
   }
 
-  /** The quorum has a leader, as far as this node knows, or has none. */
+  /** Called when this node learns or loses the quorum leader. */
   onLeader(hasLeader: boolean): void {
     this.#timer?.cancel();
     this.#timer = null;
@@ -112,7 +112,7 @@ export class QuorumMembers {
     if (!hasLeader && !this.#isClosed) this.#searchAfter(this.#options.patienceMs);
   }
 
-  /** What the log is to say of the configured voters. */
+  /** Returns the configured voters' endpoints, encoded for the log. */
   endpointsOfConfigured(): ReadonlyMap<NodeId, Uint8Array> {
     const { configured, listenerName: name } = this.#options;
     return new Map(configured.map(({ id, host, port }) => [id, encodeEndpoints([{ name, host, port }])]));
@@ -137,8 +137,8 @@ export class QuorumMembers {
   }
 
   /**
-   * The log knows best where a voter is, and may be outdated when all have moved while nobody could write it down. So what the
-   * configuration says comes after it.
+   * Orders each node's candidate addresses. The log's comes first, but it may be stale if all voters moved while no leader
+   * could record that, so the configured address follows as a fallback.
    */
   #arrangePlaces(): Map<NodeId, readonly string[]> {
     const configured = new Map(this.#options.configured.map((voter) => [voter.id, addressText(voter)]));
@@ -183,7 +183,7 @@ export class QuorumMembers {
     this.#arrange();
   }
 
-  /** What the node there knows of the quorum. It also tells which voter is there, which an address without an id does not. */
+  /** Pings an address for its view of the quorum, and records which node responded there. */
   async #ask(address: string): Promise<QuorumView | null> {
     const { rpc, clusterId } = this.#options;
     const answer = await askNode(rpc, address, { clusterId: clusterId(), timeoutMs: answerTimeoutMs });

@@ -1,9 +1,9 @@
 /**
- * Gives a Raft node its ticks, and sleeps through those that only count: an idle follower wakes for the leader's heartbeats and
- * for nothing else.
+ * Delivers ticks to a Raft node, but sleeps through ticks that would only increment counters. An idle follower then wakes only
+ * for the leader's heartbeats.
  *
- * The node sees what it would see with a timer for each tick, as long as {@link QuorumTicker.catchUp} comes before each event and
- * {@link QuorumTicker.plan} after it.
+ * The node behaves as it would with a timer per tick, provided that {@link QuorumTicker.catchUp} is called before each event
+ * and {@link QuorumTicker.plan} after it.
  */
 import { during, sometimes, type Clock, type Timer, type Timers } from '@jackdaw/base';
 
@@ -12,20 +12,20 @@ export interface TickerOptions {
   readonly tickMs: number;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** The timer has given ticks. */
+  /** Called after the timer has delivered ticks. */
   readonly onTicks: () => void;
 }
 
-/** The longest sleep, a little more than the time between two heartbeats. */
+/** The longest sleep, slightly more than the heartbeat interval. */
 const maxSleptTicks = 5;
-/** A stalled process must not live through an election timeout in one go: ticks that are later than this are dropped. */
+/** Ticks that are later than this are dropped, so that a paused process does not see a whole election timeout pass at once. */
 const maxLateTicks = 2;
 
 export class QuorumTicker {
   readonly #options: TickerOptions;
   #timer: Timer | null = null;
   #lastTickMs = 0;
-  /** When the timer fires; infinite while none is set. */
+  /** When the timer fires, or infinity if none is set. */
   #wakeMs = Number.POSITIVE_INFINITY;
   #plannedTicks = 1;
   #isRunning = false;
@@ -45,7 +45,7 @@ export class QuorumTicker {
     this.#timer?.cancel();
   }
 
-  /** Gives the ticks that only count and are due. The one that acts is the timer's: messages that have arrived come first. */
+  /** Delivers the due ticks that have no effect. The tick that acts is left to the timer, so that received messages go first. */
   catchUp(): void {
     if (this.#isRunning) this.#give(Math.min(this.#dueTicks(), this.#plannedTicks - 1));
   }

@@ -1,9 +1,9 @@
 /**
- * The Raft log, hard state and snapshot in LevelDB: one atomic, synced batch for each Ready (architecture part 4, E2).
+ * Stores the Raft log, hard state and snapshot in LevelDB, with one atomic, synced batch per Ready (architecture part 4, E2).
  *
- * The whole log lives in a MemoryStorage as well, which is what the state machine reads; it is bounded by the snapshot
- * policy of the driver. Keys: `directory-id`, `hard`, `snapshot`, `snapshot-data`, `cut`, and `e` + 16 hex digits for each entry;
- * the values lie under checksums (sealed-database.ts).
+ * The whole log is also kept in a MemoryStorage, which the state machine reads. The driver's snapshot policy bounds its size.
+ * The keys are `directory-id`, `hard`, `snapshot`, `snapshot-data`, `cut`, and `e` plus 16 hex digits for each entry. All
+ * values are checksummed (sealed-database.ts).
  */
 import { Buffer } from 'node:buffer';
 import type { RaftIndex, Randomness } from '@jackdaw/base';
@@ -24,7 +24,7 @@ const entryPrefix = 'e';
 
 export class RaftStore {
   readonly storage = new MemoryStorage();
-  /** Identity of this database, made when it was: a wiped disk comes back with another one (E9). */
+  /** This database's identity, generated when it was created. A wiped disk gets a new one (E9). */
   readonly directoryId: string;
   readonly #db: Database;
 
@@ -33,7 +33,7 @@ export class RaftStore {
     this.directoryId = directoryId;
   }
 
-  /** Loads what the database holds; an empty one gets an identity. Rejects with StorageError when it is damaged. */
+  /** Loads the database, and generates a directory id if it is empty. Rejects with StorageError if it is corrupt. */
   static async open(database: Database, random: Randomness): Promise<RaftStore> {
     const db = sealedDatabase(database);
     const stored = await db.get(directoryIdKey);
@@ -49,7 +49,7 @@ export class RaftStore {
     return store;
   }
 
-  /** Makes a Ready durable, then visible to the state machine. Rejects when the disk fails; the caller must stop then. */
+  /** Persists a Ready, then makes it visible to the state machine. Rejects if the disk fails, and the caller must then stop. */
   async persist(ready: Ready): Promise<void> {
     const operations: DatabaseOperation[] = [];
     const oldLast = this.storage.lastIndex();
@@ -72,7 +72,7 @@ export class RaftStore {
     this.storage.append(ready.entries);
   }
 
-  /** Keeps a snapshot made by this node and drops the entries up to `compactTo`. */
+  /** Stores a snapshot taken by this node, and deletes the entries up to `compactTo`. */
   async saveSnapshot(snapshot: Snapshot, compactTo: RaftIndex): Promise<void> {
     const operations: DatabaseOperation[] = [];
     this.#putSnapshot(operations, snapshot);
@@ -93,7 +93,7 @@ export class RaftStore {
 
   #putSnapshot(operations: DatabaseOperation[], snapshot: Snapshot): void {
     const { index, term, identities, voters } = snapshot.metadata;
-    // Without identities 0.1.0 refuses the database: it would take the voters for those of its configuration.
+    // Omit the identities so that 0.1.0 rejects the database. It would otherwise assume its configured voters.
     const who = voters === null ? { identities: wireIdentitiesOf(identities) } : { voters: storedVoters(voters) };
     putJson(operations, snapshotKey, { index, term, ...who });
     operations.push({ type: 'put', key: snapshotDataKey, value: Buffer.from(snapshot.data) });

@@ -1,13 +1,13 @@
 /**
- * Carries Raft messages between nodes over gRPC: an outgoing stream to every voter, incoming streams from everybody.
+ * Carries Raft messages over gRPC, with an outgoing stream to every voter and incoming streams from any node.
  *
- * A message goes out on the stream to its addressee, or on the one that the addressee opened: that of an observer, whose address
- * nobody knows, or of a voter that has moved. A stream that is down drops messages: Raft repeats what matters. A broken stream is
- * reported at once, so that followers of a killed leader need not wait for the whole election timeout.
+ * A message is sent on the outgoing stream to its recipient, or on a stream that the recipient opened if it is an observer
+ * without a known address or a voter that has moved. Messages on a broken stream are dropped, which Raft tolerates. A break is
+ * reported immediately, so that the followers of a killed leader need not wait for an election timeout.
  *
- * Two processes may say to be one node. With two data directories they are two to Raft as well, and each gets its own messages
- * (node-streams.ts). When one runs on a copy of the other's directory, Raft cannot tell them apart, and each would forget what
- * the other one has promised: the one that was there first stays, the other one is refused.
+ * Two processes may claim the same node id. If their directory ids differ, Raft treats them separately and each gets its own
+ * messages (node-streams.ts). If one runs on a clone of the other's directory, Raft cannot tell them apart and its guarantees
+ * would break, so the first one is kept and the other is rejected.
  */
 import { sometimes, type NodeId, type Timers } from '@jackdaw/base';
 import type { RaftMessage } from '@jackdaw/raft';
@@ -24,29 +24,29 @@ export interface RaftTransportOptions {
   readonly rpc: RpcNetwork;
   readonly timers: Timers;
   readonly nodeId: NodeId;
-  /** Where this node takes such streams, for whoever does not have it among the voters; '' while it does not know. */
+  /** Returns this node's address, for peers that do not have it as a voter, or '' until it is known. */
   readonly ownAddress: () => string;
-  /** Of this process; null while there may be nodes that do not know what to do with it. */
+  /** Returns this process's incarnation id, or null while the cluster may have nodes that do not support it. */
   readonly incarnationId: () => string | null;
-  /** '' while this node does not know it yet. */
+  /** Returns the cluster id, or '' until it is known. */
   readonly clusterId: () => string;
-  /** Where a broker has registered, `host:port`; null when it has not. */
+  /** Returns a broker's registered `host:port`, or null if it is not registered. */
   readonly registeredAt: (nodeId: NodeId) => string | null;
   readonly onMessage: (message: RaftMessage) => void;
-  /** The stream to a voter is open: what is sent to it arrives. */
+  /** Called when the stream to a voter has opened. */
   readonly onReached: (peer: NodeId, address: string) => void;
-  /** The stream to or from a peer has broken. */
+  /** Called when a stream to or from a peer breaks. */
   readonly onBroken: (peer: NodeId, reason: string) => void;
-  /** Nothing listens at a voter's addresses: it is gone, or not there yet. `connected`: who is heard under its id. */
+  /** Called when all of a voter's addresses refuse connections. `connected` lists the processes still connected under its id. */
   readonly onUnreachable: (peer: NodeId, connected: ConnectedDirectories) => void;
   readonly onRefused: (peer: NodeId, reason: string) => void;
-  /** A try to reach a voter has failed, for whatever reason. */
+  /** Called when an attempt to connect to a voter fails for any reason. */
   readonly onNotReached: (voter: Omit<UnreachedVoter, 'list'>) => void;
-  /** A voter has refused this node: another process has its id, at that address. */
+  /** Called when a voter rejects this node because the process at `address` has its id. */
   readonly onIdTaken: (address: string) => void;
 }
 
-/** Data directories of the processes that have a stream to this node under one id; null for one that has not named its own. */
+/** The directory ids of the processes that are connected under one node id. An entry is null if it has not been reported yet. */
 export type ConnectedDirectories = readonly (string | null)[];
 
 const answerTimeoutMs = 500;
@@ -55,7 +55,7 @@ export class RaftTransport {
   readonly #options: RaftTransportOptions;
   readonly #links = new Map<NodeId, VoterLink>();
   readonly #streams = new NodeStreams();
-  /** Since the start. */
+  /** The number of messages since startup. */
   messagesOut = 0;
   messagesIn = 0;
   #isStarted = false;
@@ -76,7 +76,7 @@ export class RaftTransport {
       return noStreamEvents;
     }
     const added = this.#streams.add(peer, stream, address);
-    // It runs, and so it listens: a node that started before it need not wait until it tries again.
+    // The peer is evidently running, so reconnect to it now instead of after the backoff.
     this.#links.get(peer)?.connectSoon();
     return {
       onMessage: (frame) => this.#onStreamFrame(peer, added, frame),
@@ -91,7 +91,7 @@ export class RaftTransport {
     for (const link of this.#links.values()) link.start();
   }
 
-  /** Keeps a stream to each of these, at one of its addresses, and to nobody else. */
+  /** Maintains a stream to each of these nodes, at one of its addresses, and closes all others. */
   connectTo(addresses: ReadonlyMap<NodeId, readonly string[]>): void {
     if (this.#isClosed) return;
     for (const [id, link] of this.#links) {
@@ -109,12 +109,12 @@ export class RaftTransport {
     }
   }
 
-  /** Where a node that is no voter is reached, by its own word; undefined when it has no stream to this one. */
+  /** Returns the address that a non-voter reported for itself, or undefined if it has no stream to this node. */
   toldAddressOf(id: NodeId): string | undefined {
     return this.#streams.of(id).at(-1)?.address || undefined;
   }
 
-  /** Whether nothing listened at a node's addresses when it was last dialled. */
+  /** Whether all of a node's addresses refused the last connection attempt. */
   isGone(id: NodeId): boolean {
     return this.#links.get(id)?.isGone ?? false;
   }
@@ -126,7 +126,7 @@ export class RaftTransport {
     const { to, toDirectoryId } = message;
     const link = this.#links.get(to);
     const isReached = link !== undefined && link.reachedAt !== null;
-    // With several streams there may be two processes under the id, of which the link leads to one.
+    // Several streams may mean two processes with this id, and the outgoing link reaches only one of them.
     if (isReached && this.#streams.of(to).length < 2) return link.send(frame);
     const way = this.#streams.wayTo(to, toDirectoryId);
     const isMeant = way !== undefined && (!isReached || way.isLeading || toDirectoryId !== undefined);
@@ -180,7 +180,7 @@ export class RaftTransport {
     if (from.holds === 0) this.#onFrame(frame);
   }
 
-  /** Others that are connected from the same directory, if they may be other processes. */
+  /** Returns the other streams with the same directory id that may belong to a different process. */
   #otherProcesses(peer: NodeId, newcomer: NodeStream): NodeStream[] {
     const { directoryId } = newcomer;
     return this.#streams.of(peer).filter((one) => one.directoryId === directoryId && !isSame(one, newcomer));
@@ -194,7 +194,7 @@ export class RaftTransport {
     if (this.#isClosed) return;
     const reason = idTakenBy(holder);
     for (const one of wrong) {
-      // An older stream from where the node runs is most likely that of its last run, whose machine could not say goodbye.
+      // An older stream from the real node's address is probably left over from its previous run, so do not report it.
       if (one === newcomer || one.address !== holder) {
         sometimes('broker: a node that runs on a copied directory is refused');
         this.#options.onRefused(peer, `at ${one.address}: ${reason.message}`);
@@ -221,7 +221,7 @@ const nodeIdHeader = 'jackdaw-node-id';
 const clusterIdHeader = 'jackdaw-cluster-id';
 const addressHeader = 'jackdaw-address';
 
-/** Why a stream with these headers does not belong here, or null. A node that knows no cluster id yet matches any. */
+/** Returns an error if the stream is from another cluster, or null. An unknown cluster id on either side matches anything. */
 function clusterMismatch(headers: RpcHeaders, own: string): string | null {
   const theirs = headers[clusterIdHeader] ?? '';
   return own !== '' && theirs !== '' && own !== theirs ? `cluster id ${theirs} is not ${own}` : null;

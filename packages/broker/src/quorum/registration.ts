@@ -1,5 +1,5 @@
 /**
- * What a broker tells the controller about itself when it registers.
+ * Builds the BrokerRegistration request.
  */
 import { supportedFeatures } from '@jackdaw/metadata';
 import type { BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
@@ -10,13 +10,13 @@ import type { FormerRun } from './last-registration.ts';
 export interface RegistrationFacts {
   readonly clusterId: string;
   readonly incarnationId: string;
-  /** Kafka listeners, and the gRPC listener under its own name: followers look it up there. */
+  /** The Kafka listeners plus the gRPC listener, which followers look up by name. */
   readonly listeners: readonly BoundListener[];
   readonly logDirs: readonly string[];
   readonly former: FormerRun;
 }
 
-/** Kafka's numbers (`SecurityProtocol`). */
+/** The ids of Kafka's `SecurityProtocol` enum. */
 const protocolIds = { PLAINTEXT: 0, SSL: 1, SASL_PLAINTEXT: 2, SASL_SSL: 3 } as const;
 
 export function registrationOf(config: BrokerConfig, facts: RegistrationFacts): BrokerRegistrationRequestDraft {

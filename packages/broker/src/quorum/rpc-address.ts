@@ -1,8 +1,8 @@
-/** Where the other brokers reach one, as it has registered. */
+/** Looks up a broker's inter-broker address in its registration. */
 import type { NodeId } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
 
-/** Address of a broker's gRPC listener, as registered; undefined when it is not. */
+/** Returns the `host:port` of a broker's gRPC listener, or undefined if it is not registered. */
 export function rpcAddressOf(image: MetadataImage, brokerId: NodeId, listenerName: string): string | undefined {
   const endpoint = image.brokers.get(brokerId)?.endPoints.find(({ name }) => name === listenerName);
   if (endpoint === undefined) return undefined;

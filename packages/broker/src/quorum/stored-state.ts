@@ -1,10 +1,9 @@
 /**
- * What the quorum's database may hold: the values of raft-store.ts, read with suspicion at a start.
+ * Parses and validates the values of raft-store.ts at startup.
  *
- * Each value has its checksum, but a table that is lost or taken from a backup passes them, and so does a key that has become
- * another one: a value is missing then, and an entry that is missing in the middle would shift all that follow. A node that
- * began with such a log could vote and commit against its own promises, so it does not begin. Everything is refused with
- * StorageError `corrupt`, which names the key.
+ * Each value has a checksum, but that does not catch a lost table, a table restored from a backup, or a corrupted key. A value
+ * is then missing, and a missing entry would shift all later ones. A node with such a log could contradict its earlier votes
+ * and acknowledgements, so it must not start. Every problem is a `corrupt` StorageError that names the key.
  */
 import type { Buffer } from 'node:buffer';
 import type { RaftIndex, Term } from '@jackdaw/base';
@@ -13,31 +12,31 @@ import { identitiesOfVoters, type Entry, type HardState, type Snapshot, type Sna
 import { decodeStoredEntry, storedIdentitiesOf } from '../rpc/raft-codec.ts';
 import { votersOfStored } from '../rpc/voter-codec.ts';
 
-/** As `MemoryStorage.load` takes it. */
+/** The state in the form that `MemoryStorage.load` accepts. */
 export interface StoredState {
   readonly hardState: HardState;
   readonly snapshot: Snapshot | null;
   readonly cut: { readonly index: RaftIndex; readonly term: Term };
-  /** From `cut.index + 1` on, without a gap. */
+  /** Consecutive entries, starting at `cut.index + 1`. */
   readonly entries: Entry[];
 }
 
-/** The raw values, as far as they are there. */
+/** The raw values from the database. Missing ones are undefined. */
 export interface StoredValues {
   readonly hard: Buffer | undefined;
   readonly cut: Buffer | undefined;
   readonly snapshot: Buffer | undefined;
   readonly snapshotData: Buffer | undefined;
-  /** By index, ascending. */
+  /** The entries in ascending index order. */
   readonly entries: readonly (readonly [index: RaftIndex, value: Buffer])[];
 }
 
-/** Nothing was ever written, but perhaps the directory's id. */
+/** Whether nothing has been written, except possibly the directory id. */
 export function isEmpty({ entries, ...values }: StoredValues): boolean {
   return entries.length === 0 && Object.values(values).every((value) => value === undefined);
 }
 
-/** Throws StorageError. */
+/** Parses and validates the stored state. Throws StorageError if it is corrupt. */
 export function readStoredState(values: StoredValues): StoredState {
   const state: StoredState = {
     hardState: reading('hard', () => hardStateOf(values.hard)),
@@ -45,13 +44,13 @@ export function readStoredState(values: StoredValues): StoredState {
     snapshot: reading('snapshot', () => snapshotOf(values.snapshot, values.snapshotData)),
     entries: values.entries.map(([index, value]) => reading(`entry ${index}`, () => decodeStoredEntry(index, value))),
   };
-  // Whoever has a log or a snapshot has been in a term.
+  // A node with a log or a snapshot must have persisted a term.
   if (values.hard === undefined && !isEmpty(values)) throw damaged('hard is missing');
   expectLog(state);
   return state;
 }
 
-/** The entries follow the cut and each other, and the log holds what is committed. */
+/** Checks that the entries are consecutive from the compaction point, and that they include everything committed. */
 function expectLog({ hardState, snapshot, cut, entries }: StoredState): void {
   let { index, term } = cut;
   for (const entry of entries) {

@@ -1,6 +1,6 @@
 /**
- * What a node tells another one that it refuses because its id is taken: the reason with which a stream ends, which names the
- * process that has the id. Whoever reads it asks there before it believes it.
+ * Formats and parses the reason with which a stream is ended when its node id is already in use. The reason contains the
+ * address of the id's holder, which the rejected node verifies with a ping.
  */
 const text = 'its node.id is taken by the node at ';
 
@@ -8,7 +8,7 @@ export function idTakenBy(address: string): Error {
   return new Error(`${text}${address}`);
 }
 
-/** Null when the stream has ended for another reason. */
+/** Returns the holder's address, or null if the stream ended for another reason. */
 export function holderNamedIn(reason: string): string | null {
   const at = reason.indexOf(text);
   const [address = ''] = at < 0 ? [] : reason.slice(at + text.length).split(/\s/, 1);

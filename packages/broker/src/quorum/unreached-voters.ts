@@ -1,26 +1,26 @@
 /**
- * Names voters that are not reached for some time: a wrong host in `controller.quorum.voters` looks like a node that is not
- * there yet, and a cluster that never forms would say nothing of it.
+ * Reports voters that stay unreachable. A wrong host in `controller.quorum.voters` looks the same as a node that has not
+ * started yet, so the cluster would otherwise fail to form without any explanation.
  */
 import type { Clock, NodeId } from '@jackdaw/base';
 
-/** Nodes of a cluster that is started come up within this time; who is missing longer is named. */
+/** The grace period for a cluster's nodes to start. A voter that is missing for longer is reported. */
 const patienceMs = 5_000;
 const repeatMs = 60_000;
 
 export interface UnreachedVoter {
   readonly peer: NodeId;
-  /** As the configuration or the quorum has it. */
+  /** The voter's address in the configuration or in the quorum's log. */
   readonly address: string;
   readonly reason: string;
-  /** What says that it votes: `controller.quorum.voters`, or the quorum itself. */
+  /** Where the voter is listed: `controller.quorum.voters` or the quorum itself. */
   readonly list: string;
 }
 
 export class UnreachedVoters {
   readonly #clock: Clock;
   readonly #tell: (voter: UnreachedVoter) => void;
-  /** When the next line about a voter is due. */
+  /** When each unreachable voter is next due to be logged. */
   readonly #dueMs = new Map<NodeId, number>();
   readonly #named = new Map<NodeId, UnreachedVoter>();
 
@@ -29,7 +29,7 @@ export class UnreachedVoters {
     this.#tell = tell;
   }
 
-  /** Those that are missing for longer than a start takes. */
+  /** The voters that have been unreachable for longer than the grace period. */
   get named(): readonly UnreachedVoter[] {
     return [...this.#named.values()];
   }
@@ -39,7 +39,7 @@ export class UnreachedVoters {
     this.#named.delete(peer);
   }
 
-  /** One more try has failed. */
+  /** Called after each failed connection attempt. */
   onNotReached(voter: UnreachedVoter): void {
     const nowMs = this.#clock.monotonicMs();
     const dueMs = this.#dueMs.get(voter.peer);

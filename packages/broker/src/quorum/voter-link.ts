@@ -1,9 +1,9 @@
 /**
- * The outgoing stream to one voter; dials again for as long as it lives.
+ * The outgoing stream to one voter. It reconnects until it is closed.
  *
- * The quorum's log may say where a voter was, and the configuration where it is: voters that have all moved would look for each
- * other at their old addresses for ever. So a voter may have several addresses, which are dialled in turn. Another node may
- * listen at an old one: then the voter is asked for its id before the stream counts.
+ * The quorum's log may have a voter's old address and the configuration its new one, so voters that have all moved would never
+ * find each other through the log alone. A voter can therefore have several addresses, which are tried in turn. Another node
+ * may have taken over an old address, so in that case the peer's id is verified before the stream is used.
  */
 import { sometimes, type NodeId, type Timer, type Timers } from '@jackdaw/base';
 import type { RpcChannel, RpcEnd, RpcHeaders, RpcNetwork, RpcStream } from '../rpc/rpc-network.ts';
@@ -18,30 +18,30 @@ export interface VoterLinkOptions {
   readonly clusterId: () => string;
   readonly headers: () => RpcHeaders;
   readonly onFrame: (frame: RaftFrame) => void;
-  /** What is sent arrives. */
+  /** Called when the stream has opened. */
   readonly onReached: (address: string) => void;
-  /** The stream has broken. */
+  /** Called when an open stream breaks. */
   readonly onBroken: (reason: string) => void;
-  /** A try has failed, for whatever reason. */
+  /** Called when a connection attempt fails for any reason. */
   readonly onNotReached: (address: string, reason: string) => void;
-  /** Nothing listens at any of its addresses: the process is gone, or not there yet. */
+  /** Called when all addresses refuse connections, so the voter has exited or not started yet. */
   readonly onUnreachable: () => void;
 }
 
-/** Frames that may wait in one stream before further ones are dropped. */
+/** The maximum number of frames queued on one stream. Further frames are dropped. */
 export const maxQueuedFrames = 4_096;
 const reconnectMs = 100;
-/** Another process has the id of this one, and will not end soon. */
+/** The longer backoff after a duplicate-id rejection, because the other process is unlikely to exit soon. */
 const idTakenMs = 1_000;
 const answerTimeoutMs = 500;
 
 export class VoterLink {
   readonly #options: VoterLinkOptions;
-  /** One at least, the likeliest first. */
+  /** At least one address, the most likely first. */
   #addresses: readonly string[];
-  /** The one that is dialled, or reached. */
+  /** The address that is being tried or is connected. */
   #address: string;
-  /** Where nothing has listened at the last try. */
+  /** The addresses that refused the last connection attempt. */
   readonly #refused = new Set<string>();
   #channel: RpcChannel | null = null;
   #stream: RpcStream<RaftFrame> | null = null;
@@ -56,12 +56,12 @@ export class VoterLink {
     this.#address = addresses[0] ?? '';
   }
 
-  /** Whether nothing listened when the voter was last dialled. */
+  /** Whether all addresses refused the last connection attempt. */
   get isGone(): boolean {
     return this.#addresses.every((address) => this.#refused.has(address));
   }
 
-  /** Where the voter has taken the stream, null while it is not open. */
+  /** The address of the open stream, or null if there is none. */
   get reachedAt(): string | null {
     return this.#isReached ? this.#address : null;
   }
@@ -71,12 +71,12 @@ export class VoterLink {
     this.#connect();
   }
 
-  /** Where the voter should be. */
+  /** The voter's most likely address. */
   get expectedAt(): string {
     return this.#addresses[0] ?? '';
   }
 
-  /** A stream to one of them stays, unless the voter is known to have moved. */
+  /** Updates the addresses. An existing stream to one of them is kept, unless the voter is known to have moved. */
   use(addresses: readonly string[]): void {
     const hasMoved = addresses[0] !== this.expectedAt && addresses[0] !== this.#address;
     this.#addresses = addresses;
@@ -88,8 +88,8 @@ export class VoterLink {
   }
 
   /**
-   * The voter runs. Ends a pause after a dial that failed. A new channel has no pause of its own behind it, which grows to a
-   * second.
+   * Reconnects now, because the voter is known to be running. It uses a new channel to reset gRPC's own backoff, which grows to
+   * a second.
    */
   connectSoon(): void {
     this.#refused.clear();
@@ -151,7 +151,7 @@ export class VoterLink {
     this.#options.onReached(this.#address);
   }
 
-  /** Null when it is the voter, or does not say: then its silence will tell. */
+  /** Returns the id of the node at this address if it is not the voter. Returns null if it is, or if it does not respond. */
   async #strangerThere(): Promise<NodeId | null> {
     const { clusterId, id } = this.#options;
     const answer = await this.#channel?.call(rpcMethods.controllerPing, { clusterId: clusterId() }, answerTimeoutMs);

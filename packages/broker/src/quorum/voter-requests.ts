@@ -1,8 +1,8 @@
 /**
- * AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter as the leader of the quorum answers them (KIP-853).
+ * Handles AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter on the quorum leader (KIP-853).
  *
- * Errors are those of Kafka's AddVoterHandler, RemoveVoterHandler and UpdateVoterHandler. Two things are kinder: a new voter is
- * waited for until it has caught up, and a change that would leave the quorum without a majority is refused before it does.
+ * The errors match Kafka's AddVoterHandler, RemoveVoterHandler and UpdateVoterHandler, with two improvements: the leader waits
+ * for a new voter to catch up, and it rejects a change that would leave the quorum without a running majority.
  */
 import { Buffer } from 'node:buffer';
 import type { NodeId } from '@jackdaw/base';
@@ -29,9 +29,9 @@ export interface VoterRequestsOptions {
   readonly quorum: () => QuorumDriver;
   readonly image: () => MetadataImage;
   readonly clusterId: () => string;
-  /** Of the listener on which brokers speak to each other. */
+  /** The name of the controller listener. */
   readonly listenerName: string;
-  /** Asks the node at `host:port` who it is. */
+  /** Pings the node at `host:port` to identify it. */
   readonly ask: (address: string) => Promise<PingResponseMessage | RpcFailure>;
 }
 
@@ -41,7 +41,7 @@ interface Verdict {
 }
 
 const done: Verdict = { errorCode: ErrorCode.NONE, errorMessage: null };
-/** RemoveRaftVoter and UpdateRaftVoter do not say how long their senders wait. */
+/** The timeout for RemoveRaftVoter and UpdateRaftVoter, which have no timeout field. */
 const defaultTimeoutMs = 15_000;
 const minTimeoutMs = 100;
 const maxTimeoutMs = 120_000;
@@ -139,8 +139,8 @@ export class VoterRequests {
   }
 
   /**
-   * The directory that the new voter's vote will live in. Kafka's tools know a controller by the id in meta.properties, which
-   * names a log directory here: the node itself says which belong together. A string, or what speaks against the node.
+   * Returns the id of the directory that will store the new voter's vote, or an error. Kafka's tools identify a controller by
+   * the id in meta.properties, which in Jackdaw is a log directory's, so the node itself is asked for the mapping.
    */
   async #directoryOf(id: NodeId, asked: string, listeners: readonly VoterEndpoint[]): Promise<string | Verdict> {
     const endpoint = listeners.find(({ name }) => name === this.#options.listenerName);
@@ -213,7 +213,7 @@ function verdictOf(outcome: VoterChangeOutcome, change: VoterChange, before: rea
   }
 }
 
-/** Value, limit, remedy: the quorum would stand still, and could not take the change back. */
+/** Builds the error for a change after which the quorum would have no running majority, and so could not even undo it. */
 function withoutMajority({ id, kind }: VoterChange, before: readonly NodeId[], missing: readonly NodeId[]): string {
   const size = kind === 'remove' ? before.length - 1 : before.length + (before.includes(id) ? 0 : 1);
   const running = size - missing.length;

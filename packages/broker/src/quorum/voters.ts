@@ -1,4 +1,4 @@
-/** Addresses and cluster id that follow from `controller.quorum.voters`. */
+/** Derives the voter addresses and the cluster id from `controller.quorum.voters`. */
 import { createHash } from 'node:crypto';
 import type { NodeId } from '@jackdaw/base';
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
@@ -10,8 +10,8 @@ export function voterAddresses(voters: readonly VoterConfig[]): ReadonlyMap<Node
 }
 
 /**
- * The cluster id of a node whose directories do not name one: configured, or what follows from the voters, which all nodes
- * are told, so that a cluster forms without a separate format step. null: this node is alone, and may make one up.
+ * Returns the cluster id for a node whose directories have none. It is the configured id, or is derived from the voter list
+ * that all nodes share, so that a cluster forms without a format step. Null means that the node is alone and may generate one.
  */
 export function clusterIdOfConfig({ clusterId, view, voters }: BrokerConfig): string | null {
   return clusterId ?? (view.list('controller.quorum.voters').length > 0 ? clusterIdOf(voters) : null);
