@@ -1,14 +1,14 @@
 /**
- * Replicas that move to this broker begin a few at a time.
+ * Limits how many replicas that are being reassigned to this broker start at the same time.
  *
- * An operator may order a thousand moves at once. Each creates a log, with files and syncs of its own, and would be in line
- * for the disk before the records that producers wait for. The next one begins when an earlier one is in sync, or has not got
- * further for a while: its leader may be down.
+ * An operator may start a thousand reassignments at once. Each creates a log, with its own files and fsyncs, which would queue
+ * ahead of the records that producers are waiting for. The next replica starts when an earlier one is in sync, or has made no
+ * progress for a while, perhaps because its leader is down.
  */
 import type { Clock, NodeId, Offset } from '@jackdaw/base';
 import type { Partition } from './partition.ts';
 
-/** Enough to keep the network busy, and few enough for a disk to create their files within some milliseconds. */
+/** Enough to keep the network busy, but few enough for a disk to create their files within milliseconds. */
 export const mostArrivals = 4;
 export const arrivalPatienceMs = 2_000;
 
@@ -31,7 +31,7 @@ export class Arrivals {
     this.#options = options;
   }
 
-  /** Settles when the replica may begin; null when it may at once. */
+  /** Returns a promise that resolves when the replica may start, or null if it may start immediately. */
   turnOf(replica: Arriving): Promise<void> | null {
     if (!this.#isArriving(replica)) return null;
     if (this.#underWay.size < mostArrivals) {
@@ -41,7 +41,7 @@ export class Arrivals {
     return new Promise((resolve) => this.#waiting.set(replica, resolve));
   }
 
-  /** The metadata has a newer word on the replica. */
+  /** Called when the replica's state changes. Frees its slot if it is no longer being added. */
   onUpdate(replica: Arriving): void {
     if (this.#isArriving(replica)) return;
     const wasUnderWay = this.#underWay.delete(replica);
@@ -51,7 +51,7 @@ export class Arrivals {
     if (wasUnderWay) this.#admit();
   }
 
-  /** To be called from time to time: those that are stuck make room for others. */
+  /** Frees the slots of replicas that have stopped making progress. Call it periodically. */
   look(): void {
     if (this.#waiting.size === 0) return;
     const nowMs = this.#options.clock.monotonicMs();
@@ -63,7 +63,7 @@ export class Arrivals {
     this.#admit();
   }
 
-  /** Lets all go on. */
+  /** Releases all waiting replicas. */
   close(): void {
     for (const go of this.#waiting.values()) go();
     this.#waiting.clear();
@@ -83,7 +83,7 @@ export class Arrivals {
     this.#underWay.set(replica, { endOffset: replica.log?.logEndOffset ?? 0, sinceMs });
   }
 
-  /** One that was elected, or is in sync, is needed. */
+  /** Whether the replica is still being added. A leader or an in-sync replica is needed and never waits. */
   #isArriving({ desired, isRemoved, storageFailure }: Arriving): boolean {
     const { adding = [], isr, leader } = desired.state;
     const { nodeId } = this.#options;

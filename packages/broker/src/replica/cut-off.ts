@@ -1,9 +1,9 @@
 /**
- * A leader that hears neither a controller nor its followers: somebody else may lead its partitions by now (A26).
+ * Handles a leader that is isolated from both the controller and its followers, and so may already have been replaced (A26).
  *
- * Kafka's brokers let producers wait for their whole timeout then, and consumers for ever. Here a broker that no controller
- * has answered for a session sends away the producers that it cannot serve anyway, and the consumers that have read all it
- * has, so that they look for another leader. A controller alone that is away stops nobody: who can be served is served.
+ * In Kafka, its producers wait for their whole timeout and its consumers wait forever. Here, once the controller has been
+ * silent for a session, the broker redirects the producers that it cannot acknowledge and the consumers that have read
+ * everything, so that they look up the leader again. Losing only the controller stops no client that can still be served.
  */
 import { Slices, type EventLoop } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -16,17 +16,20 @@ interface Services extends Pick<EventLoop, 'clock'> {
   readonly replicas: ReplicaManager;
 }
 
-/** Whether nothing that is appended here can be acknowledged before a controller is back. */
+/** Whether no append to this partition can be acknowledged until the controller is reachable again. */
 export function cannotAcknowledge({ clock, lifecycle }: Services, leader: PartitionLeader): boolean {
   return lifecycle.isOutOfTouch && leader.isHeldUp(clock.monotonicMs(), lifecycle.sessionTimeoutMs);
 }
 
-/** Whether there may be records that this leader does not know of. */
+/** Whether a newer leader may have records that this one does not. */
 export function mayMissRecords({ lifecycle }: Services, leader: PartitionLeader): boolean {
   return lifecycle.isOutOfTouch && leader.replicas.length > 1;
 }
 
-/** Sends away the producers that wait for what cannot come. In slices: there may be ten thousand partitions. */
+/**
+ * Fails the waiting producers that cannot be acknowledged. It runs in time slices, because there may be ten thousand
+ * partitions.
+ */
 export async function releaseCutOff(services: Services & EventLoop): Promise<void> {
   if (!services.lifecycle.isOutOfTouch) return;
   const slices = new Slices('producers of a broker that is cut off', services);

@@ -1,10 +1,10 @@
 /**
- * Where a partition ends for its consumers when its records are delivered later (`jackdaw.delivery.delay.ms`): behind the last
- * one that is old enough.
+ * Tracks the consumer-visible end of a partition with a delivery delay (`jackdaw.delivery.delay.ms`): the offset after the last
+ * record whose delay has elapsed.
  *
- * Only the leader's clock counts. It moves the due offset, which every replica writes to its disk. The visible end follows when
- * all in-sync replicas have done so. Whoever leads next therefore has a due offset at or above every end that was ever visible,
- * and tells no end before it has reached that offset again, as KIP-207 has it for the high watermark (A28).
+ * Only the leader's clock is used. The leader advances the due offset, which every replica persists. The visible end follows
+ * once all in-sync replicas have done so. The next leader's due offset is therefore at or above any end that was ever visible,
+ * and it reports no end until it has reached that offset again, as KIP-207 does for the high watermark (A28).
  */
 import { sometimes, type Clock, type Offset, type Timer, type Timers } from '@jackdaw/base';
 import type { PartitionLog } from '@jackdaw/log';
@@ -17,7 +17,7 @@ export interface DelayedPartition extends PartitionId {
   readonly log: PartitionLog | null;
   readonly leader: PartitionLeader | null;
   readonly highWatermark: Offset;
-  /** Wakes those who wait for records, and the streams to followers. */
+  /** Wakes waiting fetches and the replication streams. */
   notifyHighWatermark(): void;
 }
 
@@ -25,19 +25,19 @@ export interface DelayedEndOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly dueOffsets: DueOffsets;
-  /** A follower has more to tell its leader. */
+  /** Called on a follower when it has persisted a due offset to report to its leader. */
   readonly onStored: () => void;
 }
 
-/** How far records are old enough, and when the next one is; null: all below the high watermark are. */
+/** The end of the due records, and when the next one is due. `nextAtMs` is null if all committed records are due. */
 interface DueRecords {
   readonly offset: Offset;
   readonly nextAtMs: number | null;
 }
 
-/** After a search that failed: the log may be offline, or about to close. */
+/** The backoff after a failed search. The log may be offline or about to close. */
 const retryMs = 1_000;
-/** Timers do not notice that the wall clock is set. */
+/** Timers do not react to wall-clock changes, so long waits are split up. */
 const maxTimerMs = 1_000;
 const maxReadBytes = 64 << 10;
 
@@ -45,16 +45,16 @@ export class DelayedEnd implements DelayedDelivery {
   readonly #partition: DelayedPartition;
   readonly #options: DelayedEndOptions;
   #delayMs = 0;
-  /** Never above the log's end. */
+  /** The due offset. It never exceeds the log end offset. */
   #due: Offset;
-  /** The part of that which is on the disk. */
+  /** The highest due offset that has been written to disk. */
   #stored: Offset;
   #visible: Offset = 0;
-  /** A leader's: no former one has shown more. */
+  /** On a leader, an upper bound on the visible end that any earlier leader exposed. */
   #inherited: Offset = 0;
-  /** False where the disk has records and says nothing of them, until a leader has looked. */
+  /** False if the log has records but no stored due offset, until a leader has searched it. */
   #isDueKnown: boolean;
-  /** A follower's: it has heard of the visible end since its start. */
+  /** On a follower, whether it has received the visible end since startup. */
   #isTold = false;
   #timer: Timer | null = null;
   #isLooking = false;
@@ -69,7 +69,7 @@ export class DelayedEnd implements DelayedDelivery {
     this.onTruncated();
   }
 
-  /** Null while it is not known. */
+  /** The visible end offset, or null while it is unknown. */
   get offset(): Offset | null {
     const { leader, highWatermark, log } = this.#partition;
     const isKnown =
@@ -103,7 +103,7 @@ export class DelayedEnd implements DelayedDelivery {
     this.#lookAgain();
   }
 
-  /** What a leader has decided: another one, or this one before there was a delay. */
+  /** Adopts offsets that a leader has decided: another broker, or this one before the delay was set. */
   learn({ dueOffset, visibleOffset }: DeliveryEnds): void {
     this.#isDueKnown = true;
     this.#isTold = true;
@@ -117,7 +117,7 @@ export class DelayedEnd implements DelayedDelivery {
     this.#partition.notifyHighWatermark();
   }
 
-  /** The role is a new one, and has shown `inherited` at most. */
+  /** Called on a role change. `inherited` is an upper bound on the end that consumers have already seen. */
   onRole(inherited: Offset = this.#due): void {
     const { leader } = this.#partition;
     this.#inherited = inherited;
@@ -126,7 +126,10 @@ export class DelayedEnd implements DelayedDelivery {
     this.#lookAgain();
   }
 
-  /** Others may be written in the place of the records that are gone, and have to wait in turn. */
+  /**
+   * Lowers the offsets after a truncation, because records written in place of the truncated ones must wait for their own
+   * delay.
+   */
   onTruncated(): void {
     const end = this.#logEndOffset;
     if (this.#due <= end) return;
@@ -136,7 +139,7 @@ export class DelayedEnd implements DelayedDelivery {
     this.#store();
   }
 
-  /** More is committed: where nothing waits for its time, something may now. */
+  /** Starts a search when the high watermark advances, unless a search or a timer is already pending. */
   onHighWatermark(): void {
     const { leader, log } = this.#partition;
     if (leader === null || log === null || this.#isClosed || this.#isLooking || this.#timer !== null) return;
@@ -159,7 +162,7 @@ export class DelayedEnd implements DelayedDelivery {
 
   async #look(leader: PartitionLeader, log: PartitionLog): Promise<void> {
     const delayMs = this.#delayMs;
-    // Whoever reads from the log learns what is wrong with it.
+    // Ignore read errors here. Regular reads of the log will report them.
     const found = await this.#find(log, leader.highWatermark).catch(() => null);
     if (this.#isClosed) return;
     const isCurrent = this.#partition.leader === leader && this.#delayMs === delayMs;
@@ -176,7 +179,7 @@ export class DelayedEnd implements DelayedDelivery {
     const young = await log.offsetForTimestamp(youngMs, highWatermark);
     if (young === null) return { offset: highWatermark, nextAtMs: null };
     if (young.offset >= this.#due) return { offset: young.offset, nextAtMs: young.timestamp + delayMs };
-    // A faster clock has found it due. The index knows nothing of lower times behind it.
+    // A faster clock made this record due. The time index cannot find lower timestamps after it, so scan the batches.
     sometimes('broker: record that is due is too young for this clock');
     const fetchOffset = Math.max(this.#due, log.logStartOffset);
     if (fetchOffset >= highWatermark) return { offset: highWatermark, nextAtMs: null };

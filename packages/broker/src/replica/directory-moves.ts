@@ -1,10 +1,10 @@
 /**
- * Moves replicas between the log directories of this broker (KIP-113): AlterReplicaLogDirs asks for it, `log/moves/` does
- * it.
+ * Schedules replica moves between this broker's log directories (KIP-113). AlterReplicaLogDirs requests them, and `log/moves/`
+ * does the copying.
  *
- * A tick looks which replicas have a copy that nobody fills: those that were asked for, those that a restart has found, and those
- * whose disk was full or whose log was damaged the last time. As many go on at a time as there are directories, if not set
- * otherwise, and together they copy no more than `replica.alter.log.dirs.io.max.bytes.per.second`.
+ * Each tick starts copying for the future replicas that are idle: newly requested ones, those found at startup, and those that
+ * last failed on a full disk or a corrupt log. By default there is one concurrent move per directory. Together they copy at
+ * most `replica.alter.log.dirs.io.max.bytes.per.second`.
  */
 import { setRepeating, sometimes, type Clock, type Timer, type Timers } from '@jackdaw/base';
 import { StorageError, type LogDirectory, type LogManager, type MoveOutcome, type PartitionLog } from '@jackdaw/log';
@@ -15,7 +15,7 @@ import type { Partition } from './partition.ts';
 export interface DirectoryMoveEvents {
   onMoveBegun(partition: Partition, directory: string): void;
   onMoved(partition: Partition, directory: string): void;
-  /** It is tried again after a while. */
+  /** Called when a move fails. It is retried after a backoff. */
   onMoveFailed(partition: Partition, error: unknown): void;
 }
 
@@ -25,27 +25,27 @@ export interface DirectoryMovesOptions {
   readonly view: ConfigView;
   readonly logManager: LogManager;
   readonly hosting: (log: PartitionLog) => Partition | undefined;
-  /** The replica is in another directory than the controller believes. */
+  /** Called when a move completes, so that the controller can be told the new directory. */
   readonly onMoved: (partition: Partition) => void;
-  /** A batch that was to be copied is damaged. */
+  /** Called when a batch to be copied is corrupt. */
   readonly onCorrupt: (partition: Partition, offset: number) => void;
   readonly events: DirectoryMoveEvents;
 }
 
 const tickMs = 1_000;
-/** Before a move that has failed is tried again. */
+/** The backoff before retrying a failed move. */
 const retryMs = 10_000;
-/** Longer pauses are cut into pieces: a move may be called off, and the rate be changed meanwhile. */
+/** Long sleeps are split up, so that a cancellation or a rate change takes effect promptly. */
 const maxPauseMs = 500;
 const rateKey = 'replica.alter.log.dirs.io.max.bytes.per.second';
 
 export class DirectoryMoves {
   readonly #options: DirectoryMovesOptions;
   readonly #running = new Set<PartitionLog>();
-  /** Those that have failed, and when they are tried again. */
+  /** The moves that have failed, with the time of their next attempt. */
   readonly #waiting = new Map<PartitionLog, number>();
   readonly #timer: Timer;
-  /** Until then the bytes that have been copied fill the rate. */
+  /** The time at which the bytes copied so far are within the rate limit. */
   #paidUntilMs = 0;
   #isClosed = false;
 
@@ -54,7 +54,7 @@ export class DirectoryMoves {
     this.#timer = setRepeating(options.timers, tickMs, () => this.#tick());
   }
 
-  /** Resolves when the copy is there, and is being filled. Rejects with StorageError. */
+  /** Creates the future replica and starts copying to it. Rejects with StorageError. */
   async begin(partition: Partition, log: PartitionLog, to: LogDirectory): Promise<void> {
     const { logManager, events } = this.#options;
     if (logManager.directoryOf(log) === to) return this.#callOff(log);
@@ -116,7 +116,7 @@ export class DirectoryMoves {
     this.#options.onMoved(partition);
   }
 
-  /** Waits until what was copied so far fits the rate. */
+  /** Sleeps until the bytes copied so far are within the rate limit. */
   async #pace(bytes: number, isWanted: () => boolean): Promise<void> {
     const { clock, timers, view } = this.#options;
     const rate = view.value(rateKey);

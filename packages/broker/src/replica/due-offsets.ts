@@ -1,8 +1,8 @@
 /**
- * The due offsets of this broker's replicas of delayed topics, on its disks (`delayed-end.ts` says what they are for).
+ * Persists the due offsets of this broker's replicas of delayed topics (see `delayed-end.ts`).
  *
- * One write serves all partitions that have moved since the last. Each log directory has all of them, under the ids of their
- * topics: so a log may move to another disk, and a topic that is created again begins anew. Only a delay makes the file.
+ * One write covers all partitions that changed since the last. Every log directory stores all offsets, keyed by topic id, so
+ * that a log can move between disks and a recreated topic starts fresh. The file exists only if some topic has a delay.
  */
 import type { Offset, Timer, Timers } from '@jackdaw/base';
 import type { LogManager } from '@jackdaw/log';
@@ -17,15 +17,15 @@ export interface DueOffsetsOptions {
   readonly timers: Timers;
 }
 
-/** Between two writes: records may fall due in every millisecond, and the disks have others to sync. */
+/** The minimum interval between writes. Records may become due every millisecond, and the disks have other data to sync. */
 const pauseMs = 20;
-/** After a write that no disk has taken. */
+/** The backoff after a write that failed on all disks. */
 const retryMs = 1_000;
 
 export class DueOffsets {
   readonly #options: DueOffsetsOptions;
   readonly #offsets: Map<string, Offset>;
-  /** Who waits for the next write. */
+  /** The callbacks that are waiting for the next write. */
   #waiting = new Map<string, (offset: Offset) => void>();
   #isBusy = false;
   #timer: Timer | null = null;
@@ -36,24 +36,24 @@ export class DueOffsets {
     this.#offsets = options.logManager.dueOffsetsCheckpoint();
   }
 
-  /** What the disks said at the start, or what was set since. */
+  /** Returns the latest due offset, as set or as loaded at startup. */
   get(id: PartitionId): Offset | null {
     return this.#offsets.get(keyOf(id)) ?? null;
   }
 
-  /** `onStored` is called when the offset is durable, unless another has been set before its write began. */
+  /** Sets a due offset. `onStored` is called once it is durable, unless it is superseded before its write starts. */
   set(id: PartitionId, offset: Offset, onStored: (offset: Offset) => void): void {
     this.#offsets.set(keyOf(id), offset);
     this.#waiting.set(keyOf(id), onStored);
     this.#maybeWrite();
   }
 
-  /** It leaves the disks with the next write. */
+  /** Removes a partition's offset. The next write removes it from disk. */
   delete(id: PartitionId): void {
     if (this.#offsets.delete(keyOf(id))) this.#waiting.delete(keyOf(id));
   }
 
-  /** Forgets the partitions that went while the broker was away. */
+  /** Drops the offsets of partitions that were removed while the broker was down. */
   keepOnly(ids: Iterable<PartitionId>): void {
     if (this.#offsets.size === 0) return;
     const kept = new Set(Array.from(ids, keyOf));

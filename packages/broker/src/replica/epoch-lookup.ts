@@ -1,8 +1,8 @@
 /**
- * A led partition as a client sees it that says under which leader epoch it believes to speak.
+ * Looks up a leader partition and validates the leader epoch that the client sent.
  *
- * Kafka compares epochs before it asks who leads: a client that is ahead of this broker, or behind the cluster, learns
- * that first (KIP-320), so that it refreshes its metadata for the right reason.
+ * Like Kafka, it compares epochs before it checks leadership. A client that is ahead of this broker, or behind the cluster,
+ * gets the epoch error first (KIP-320), so that it refreshes its metadata for the right reason.
  */
 import type { TopicImage } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -11,11 +11,11 @@ import { findLedPartition, type LedPartition } from './topic-lookup.ts';
 
 export interface EpochPartition {
   readonly partition: number;
-  /** −1: not given. */
+  /** −1 if the client sent no epoch. */
   readonly currentLeaderEpoch: number;
 }
 
-/** The partition as led by this broker in the client's leader epoch, or the error code. */
+/** Returns the partition if this broker leads it in the client's leader epoch, and otherwise an error code. */
 export function findLedPartitionInEpoch(
   broker: { readonly replicas: ReplicaManager },
   topic: TopicImage,

@@ -1,14 +1,14 @@
 /**
- * The leader's end of one replication stream: pushes what is appended to the partitions that a follower broker fetches.
+ * The leader's side of one replication stream. It pushes new batches for the partitions that one follower broker fetches.
  *
- * A fetch is opened with the follower's position and answered at once when the logs do not match. Then every append
- * marks it dirty, and one turn of the event loop later the new batches of all dirty fetches go out in as few messages
- * as the limits allow. Unacknowledged bytes are bounded for each stream, so a slow follower costs memory only up to
- * its window. Reads older than the tail cache come from disk asynchronously; after each, the role is looked at again.
+ * A fetch opens with the follower's position, and gets an immediate response if the logs diverge. After that, each append marks
+ * the fetch dirty, and in the next event-loop turn all dirty fetches' new batches are sent in as few messages as the limits
+ * allow. Unacknowledged bytes are bounded per stream, so a slow follower uses memory only up to its window. Data older than the
+ * tail cache is read from disk asynchronously, and the role is rechecked after each such read.
  *
- * Producers wait for some followers and not for others: those that catch up, after a crash or because a partition moves. These
- * would take the whole window, the leader's disk and the follower's syncs. So they come last, have a small window among
- * themselves, and wait where an operator has set a limit, or producers notice them (`paced-throttle.ts`).
+ * Producers do not wait for followers that are catching up after a crash or for a reassignment, yet those could use up the
+ * whole window, the leader's disk and the follower's fsyncs. They are therefore served last, share a smaller window, and are
+ * throttled by an operator's limit or when they affect producers (`paced-throttle.ts`).
  */
 import { buggify, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -20,17 +20,17 @@ import type { Partition, PartitionListener } from './partition.ts';
 import type { DeliveryEnds, PartitionPush } from '../rpc/push-codec.ts';
 import type { PacedThrottle } from './paced-throttle.ts';
 
-/** Bytes on their way to one follower that it has not acknowledged yet. */
+/** The maximum unacknowledged bytes in flight to one follower. */
 export const streamWindowBytes = 16 * 1024 * 1024;
-/** Of these, bytes that are read or on their way for partitions that catch up: several reads at a time, and no more. */
+/** The part of the window that catching-up partitions may use, including reads in progress. It fits a few reads. */
 export const catchUpWindowBytes = 4 * 1024 * 1024;
-/** How long a high watermark without data may wait for company. */
+/** How long a high watermark update may wait to be piggybacked on data. */
 const highWatermarkDelayMs = 5;
-/** Partitions that wait for a limit are looked at so often: it may have been raised, or taken away. */
+/** How often throttled partitions are rechecked, in case the limit was raised or removed. */
 const maxThrottledMs = 500;
 
 export interface StreamWriter {
-  /** False when the transport wants a pause; `onDrain` is called when it is over. */
+  /** Returns false to signal backpressure. `onDrain` is called when writing may resume. */
   write(push: PartitionPush[]): boolean;
   close(error: Error | null): void;
 }
@@ -39,13 +39,13 @@ export interface FollowerStreamOptions {
   readonly clusterId: string;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  /** Bytes of one read (`replica.fetch.max.bytes`); a larger first batch is sent whole. */
+  /** The size of one read (`replica.fetch.max.bytes`). A larger first batch is sent whole. */
   readonly readBytes: number;
-  /** Bytes at which a push is sent (`replica.fetch.response.max.bytes`). */
+  /** The size at which a push is sent (`replica.fetch.response.max.bytes`). */
   readonly pushBytes: number;
   readonly writer: StreamWriter;
   readonly find: (topicId: string, partition: number) => Partition | undefined;
-  /** A follower outside the ISR has moved: the ISR may have to grow. */
+  /** Called when an out-of-sync follower reports progress, so the ISR may need to expand. */
   readonly onPosition: (partition: Partition, leader: PartitionLeader) => void;
   readonly onBytesSent: (partition: Partition, bytes: number, to: NodeId) => void;
   readonly onCorrupt: (partition: Partition, baseOffset: Offset) => void;
@@ -58,7 +58,7 @@ interface Fetch {
   readonly leader: PartitionLeader;
   readonly listener: PartitionListener;
   nextOffset: Offset;
-  /** Sent and not acknowledged, in order: the end of each push and its bytes. */
+  /** The unacknowledged pushes in order, each with its end offset and size. */
   inFlight: { endOffset: Offset; bytes: number; isCatchUp: boolean }[];
   sentHighWatermark: Offset;
   sentLogStartOffset: number;
@@ -70,20 +70,20 @@ interface Fetch {
 export class FollowerStream {
   readonly #options: FollowerStreamOptions;
   readonly #fetches = new Map<number, Fetch>();
-  /** By handle: what the follower has asked for and was not looked at yet. */
+  /** The follower's open requests that have not been processed yet, by handle. */
   readonly #opens = new Map<number, OpenFetchMessage>();
   #isOpening = false;
   #dirty = new Set<Fetch>();
-  /** Those among the dirty for which no producer waits; the one that was read longest ago first. */
+  /** The dirty fetches that no producer is waiting for, least recently read first. */
   readonly #behind = new Set<Fetch>();
-  /** Those for which a limit is reached. */
+  /** The fetches that are waiting for the throttle. */
   #throttled = new Set<Fetch>();
   #throttleTimer: Timer | undefined;
   #highWatermarkDirty = new Set<Fetch>();
   #ready: PartitionPush[] = [];
   #readyBytes = 0;
   #unacknowledgedBytes = 0;
-  /** What is read, or sent and not acknowledged, for those behind. */
+  /** The bytes being read, or sent and unacknowledged, for catching-up fetches. */
   #catchUpBytes = 0;
   #isFlushScheduled = false;
   #highWatermarkTimer: Timer | undefined;
@@ -120,13 +120,13 @@ export class FollowerStream {
     this.#scheduleFlush();
   }
 
-  /** In slices: a follower that has started asks for thousands of partitions. */
+  /** Processes the open requests in time slices, because a newly started follower sends thousands. */
   async #openAll(): Promise<void> {
     this.#isOpening = true;
     const slices = new Slices('fetches of a follower', this.#options, { isUrgent: true });
     for (const handle of this.#opens.keys()) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      // Closed meanwhile, or told again with a newer position.
+      // While yielding, the request may have been closed or updated with a newer position.
       if (this.#isClosed) return;
       const newest = this.#opens.get(handle);
       this.#opens.delete(handle);
@@ -158,7 +158,7 @@ export class FollowerStream {
     this.#options.writer.close(error);
   }
 
-  /** In slices, as they were opened; nothing that a listener is told matters any more. */
+  /** Removes the partition listeners in time slices. Any events that they still receive are ignored. */
   async #unlistenAll(): Promise<void> {
     const slices = new Slices('end of a follower', this.#options, { isUrgent: true });
     for (const fetch of this.#fetches.values()) {
@@ -198,7 +198,7 @@ export class FollowerStream {
     this.#accept(open, partition, leader);
   }
 
-  /** The follower may have to start again at this log's start: it is told what nobody can read from the log any more (C1). */
+  /** Sends OFFSET_OUT_OF_RANGE with the producer state at the log start, which the follower cannot rebuild from the log (C1). */
   async #sendAway(handle: number, partition: Partition): Promise<void> {
     const { leader, log } = partition;
     if (leader === null || log === null) return this.#refuse(handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -206,7 +206,7 @@ export class FollowerStream {
       const { offset, snapshot } = await log.producersAtStart();
       if (partition.leader !== leader) this.#refuse(handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
       else {
-        // The log may start later by now: then the follower is sent away from this start in turn.
+        // If the log start has advanced meanwhile, the follower's next fetch is simply out of range again.
         const push = pushOf(handle, partition, { error: ErrorCode.OFFSET_OUT_OF_RANGE });
         this.#queue({ ...push, logStartOffset: offset, producers: snapshot }, snapshot?.length ?? 0);
       }
@@ -294,11 +294,11 @@ export class FollowerStream {
     this.#highWatermarkDirty.delete(fetch);
     for (const sent of fetch.inFlight) this.#settle(sent);
     fetch.inFlight = [];
-    // Room in the window that others may have waited for.
+    // This freed window space that other fetches may be waiting for.
     if (this.#dirty.size > 0 || this.#behind.size > 0) this.#scheduleFlush();
   }
 
-  /** Bytes that are not under way any more. */
+  /** Releases a push's bytes from the window. */
   #settle(sent: Fetch['inFlight'][number] | undefined): void {
     if (sent === undefined) return;
     this.#unacknowledgedBytes -= sent.bytes;
@@ -325,7 +325,7 @@ export class FollowerStream {
     });
   }
 
-  /** Tells bounds that no data has taken along; while the transport wants a pause, they wait for its end. */
+  /** Sends the offset updates that were not piggybacked on data. Under backpressure, they wait for the drain. */
   #sendBounds(): void {
     if (!this.#isWritable) return;
     for (const waiting of this.#highWatermarkDirty) if (haveBoundsMoved(waiting)) this.#queueData(waiting, [], 0);
@@ -346,7 +346,7 @@ export class FollowerStream {
     const dirty = this.#dirty;
     this.#dirty = new Set();
     for (const fetch of dirty) {
-      // No room: whatever acknowledges or drains next flushes again.
+      // If the window is full, the next acknowledgement or drain triggers another flush.
       if (this.#hasRoom()) this.#read(fetch, { maxBytes: this.#options.readBytes, isCatchUp: false });
       else this.#dirty.add(fetch);
     }
@@ -361,7 +361,7 @@ export class FollowerStream {
     return hasRoom;
   }
 
-  /** One after the other, as far as their window allows, and the limits that are set. */
+  /** Serves the catching-up fetches in turn, within their window and the throttle. */
   #catchUp(): void {
     const { throttle, readBytes } = this.#options;
     for (const fetch of this.#behind) {
@@ -385,7 +385,7 @@ export class FollowerStream {
     });
   }
 
-  /** Queues the next batches of one fetch; a read from disk goes on by itself when it is done. */
+  /** Queues the next batches of one fetch. A disk read continues asynchronously when it completes. */
   #read(fetch: Fetch, { maxBytes, isCatchUp }: { maxBytes: number; isCatchUp: boolean }): void {
     const log = fetch.partition.log;
     if (fetch.isReading || fetch.isClosed || log === null || fetch.nextOffset >= log.logEndOffset) return;
@@ -405,7 +405,7 @@ export class FollowerStream {
     const onDone = (): void => {
       fetch.isReading = false;
       this.#catchUpBytes -= reservedBytes;
-      // Room in the window that others may have waited for.
+      // This freed window space that other fetches may be waiting for.
       if (this.#behind.size > 0) this.#scheduleFlush();
     };
     result.then(
@@ -433,7 +433,7 @@ export class FollowerStream {
       return;
     }
     if (result.kind === 'corrupt') {
-      // The offset in a damaged header may be wrong; the one that was asked for lies in the batch.
+      // The offset in a corrupt header may be wrong, but the fetch offset is known to be in the batch.
       sometimes('broker: damaged batch found for a follower');
       this.#options.onCorrupt(fetch.partition, Math.min(result.baseOffset, fetch.nextOffset));
       return this.#fail(fetch, ErrorCode.KAFKA_STORAGE_ERROR);
@@ -484,7 +484,7 @@ export class FollowerStream {
 
 type PushContent = Partial<Pick<PartitionPush, 'error' | 'diverging' | 'batches'>>;
 
-/** What is told of a partition at any time, and what this push is for. */
+/** Builds a push from the partition's current offsets and the given content. */
 function pushOf(handle: number, partition: Partition | undefined, content: PushContent): PartitionPush {
   return {
     handle,
@@ -499,7 +499,7 @@ function pushOf(handle: number, partition: Partition | undefined, content: PushC
   };
 }
 
-/** Whether the follower has not been told yet how far the partition reaches, at either end. */
+/** Whether the log start offset, high watermark or delivery offsets have changed since the last push. */
 function haveBoundsMoved({ partition, sentHighWatermark, sentLogStartOffset, sentDelivery }: Fetch): boolean {
   const delivery = partition.deliveryEnds;
   if (delivery?.dueOffset !== sentDelivery?.dueOffset || delivery?.visibleOffset !== sentDelivery?.visibleOffset) return true;

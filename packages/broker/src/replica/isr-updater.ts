@@ -1,10 +1,9 @@
 /**
- * Asks the controller for ISR changes on behalf of all led partitions of this broker.
+ * Sends ISR changes to the controller for all partitions that this broker leads.
  *
- * Partitions whose ISR may have to change are gathered; one AlterPartition request is in flight at a time and carries
- * as many of them as are asked for and answered in a moment: a broker that comes or goes concerns thousands. A request whose
- * answer never comes (controller gone, timeout) is sent again with the same epochs, which the controller's compare-and-set
- * makes harmless (A15).
+ * Candidate partitions are batched, because one broker starting or stopping affects thousands. One AlterPartition request is in
+ * flight at a time, and is kept small enough to process quickly. A request that gets no response is resent with the same
+ * epochs, which is safe because the controller does a compare-and-set (A15).
  */
 import { buggify, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode, type AlterPartitionRequest, type AlterPartitionResponse } from '@jackdaw/protocol';
@@ -17,7 +16,7 @@ export interface IsrUpdaterOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly brokerEpoch: () => number;
-  /** Sends to the active controller; rejects when there is none or the answer does not come in time. */
+  /** Sends the request to the active controller. Rejects if there is none or the request times out. */
   readonly alterPartition: (request: AlterPartitionRequest) => Promise<AlterPartitionResponse>;
   readonly onIsrChanged: (partition: Partition, before: readonly NodeId[], after: readonly NodeId[]) => void;
   readonly onFailure: (error: unknown) => void;
@@ -29,15 +28,15 @@ interface Proposed {
   readonly proposal: IsrProposal;
 }
 
-/** Pause before a request without an answer is sent again. */
+/** The backoff before resending a request that got no response. */
 const retryMs = 100;
-/** Partitions in one request. */
+/** The maximum number of partitions in one request. */
 export const maxChangesAtOnce = 100;
 
 export class IsrUpdater {
   readonly #options: IsrUpdaterOptions;
   readonly #candidates = new Set<Partition>();
-  /** Led partitions whose ISR may change by time alone: at most all that this broker leads. */
+  /** The leader partitions whose ISR may need to change just because time passes. */
   readonly #watched = new Set<Partition>();
   #isInFlight = false;
   #isScheduled = false;
@@ -48,19 +47,19 @@ export class IsrUpdater {
     this.#options = options;
   }
 
-  /** A partition's ISR may have to change: looked at within this turn of the event loop. */
+  /** Schedules a check of whether the partition's ISR needs to change. */
   check(hosted: Partition): void {
     this.#candidates.add(hosted);
     if (this.#isScheduled || this.#isInFlight || this.#retryTimer !== null || this.#isClosed) return;
     this.#sendSoon((send) => this.#options.scheduler.defer(send));
   }
 
-  /** A leader has something again that only the clock can see, after all was in order (`PartitionLeader.maybeSettle`). */
+  /** Resumes the periodic checks of a partition whose leader had settled (`PartitionLeader.maybeSettle`). */
   watch(hosted: Partition): void {
     this.#watched.add(hosted);
   }
 
-  /** The clock's look at those led partitions where not all is in order: followers that fell behind are found here (A16). */
+  /** Checks all watched partitions. This is where lagging followers are detected (A16). */
   tick(): void {
     for (const hosted of this.#watched) this.check(hosted);
   }
@@ -117,7 +116,7 @@ export class IsrUpdater {
     }
   }
 
-  /** Of as many candidates as a slice allows; the others stay. */
+  /** Collects proposals from as many candidates as fit in the time slice. The rest remain queued. */
   #collect(slices: Slices): Proposed[] {
     const nowMs = this.#options.clock.monotonicMs();
     const proposed: Proposed[] = [];
@@ -127,7 +126,7 @@ export class IsrUpdater {
       const { isRecovering } = hosted.desired;
       const proposal = leader?.pendingProposal() ?? leader?.maybeProposeIsr(nowMs, { isRecovering }) ?? null;
       if (leader !== null && proposal !== null) proposed.push({ hosted, leader, proposal });
-      // What a leader elected uncleanly has to say once more goes by the clock too.
+      // An uncleanly elected leader stays watched, because it still has to report its recovery.
       if (leader === null || (!isRecovering && leader.maybeSettle())) this.#watched.delete(hosted);
       else this.#watched.add(hosted);
       if (proposed.length >= maxChangesAtOnce || slices.isOver) break;
@@ -156,7 +155,7 @@ export class IsrUpdater {
     const nowMs = this.#options.clock.monotonicMs();
     const answers = new Map(response.topics.map((topic) => [topic.topicId, topic.partitions]));
     for (const { hosted, leader } of proposed) {
-      // The role may be another one by now; an answer to the old leader object must not reach the new one.
+      // The role may have changed, and a response for the old leader object must not reach the new one.
       if (hosted.leader !== leader) sometimes('broker: answer to an ISR change came after the end of the role');
       if (hosted.leader !== leader) continue;
       const before = [...leader.committedIsr];

@@ -1,10 +1,10 @@
 /**
- * The follower's end of one replication stream: fetches all partitions that this broker follows from one leader.
+ * The follower's side of one replication stream. It fetches all partitions that this broker follows from one leader.
  *
- * Each fetch is opened under a fresh handle with the log's end and last epoch. The leader's answer either brings
- * batches, which are appended in order, or says where the logs diverge: then the log is truncated and the fetch opened
- * again (A2, A3). Positions go back when records have become durable, gathered over one turn of the event loop; they
- * are what the leader counts for the high watermark (B1). The stream reconnects by itself while anything is followed.
+ * Each fetch is opened under a new handle, with the log end offset and the last epoch. The leader either pushes batches, which
+ * are appended in order, or reports where the logs diverge, in which case the log is truncated and the fetch reopened (A2, A3).
+ * Positions are sent back as records become durable, batched per event-loop turn, and the leader computes the high watermark
+ * from them (B1). The stream reconnects automatically while any partition is followed.
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -14,22 +14,22 @@ import type { FollowerMessage, OpenFetchMessage, PositionMessage } from '../rpc/
 import type { Partition } from './partition.ts';
 import type { PartitionPush } from '../rpc/push-codec.ts';
 
-/** First pause before a refused fetch is opened again, or a broken stream dialled again; each failure doubles it. */
+/** The initial backoff before reopening a rejected fetch or a broken stream. It doubles with each failure. */
 export const firstRetryMs = 20;
-/** Logs that wait for a sync, from which on positions wait for each other: more of them come all the time. */
+/** Once this many logs are queued for fsync, position updates are batched, because more will follow shortly. */
 const manyWaitingSyncs = 8;
-/** How long they wait. A sync in such a queue takes some times as long, and each message costs about as much as a sync. */
+/** How long to batch positions. A queued fsync takes several times as long, and each message costs about as much as an fsync. */
 const gatherMs = 3;
-/** A fetch that waits for a limit asks so often whether it is still there. */
+/** How often a throttled fetch rechecks its throttle. */
 const maxThrottledMs = 500;
-/** Partitions that a leader is asked for in one message: for each it looks into its log. */
+/** The maximum number of fetches opened in one message. The leader consults its log for each. */
 export const maxOpensInMessage = 100;
-/** The same of positions, of which a leader makes less. */
+/** The maximum number of positions in one message. They are cheaper for the leader to process than opens. */
 const maxPositionsInMessage = 1_000;
-/** Rounds of truncation without a pause; every fail-over that both logs missed can cost one (A3). */
+/** The number of consecutive truncations allowed before backing off. Each failover that both logs missed can cause one (A3). */
 const maxTruncationsInARow = 8;
 
-/** The transport of one stream; made again for each attempt. */
+/** The transport of one stream. Each connection attempt creates a new one. */
 export interface FollowerTransport {
   write(message: FollowerMessage): void;
   cancel(): void;
@@ -43,18 +43,18 @@ export interface TransportEvents {
 export interface LeaderLinkOptions {
   readonly scheduler: Scheduler;
   readonly leaderId: NodeId;
-  /** Longest pause between two tries: `replica.fetch.backoff.ms`, at least the first one. */
+  /** The maximum retry backoff: `replica.fetch.backoff.ms`, but at least the initial backoff. */
   readonly maxRetryMs: number;
   readonly hello: () => { clusterId: string; brokerId: number; brokerEpoch: number };
   readonly connect: (events: TransportEvents) => FollowerTransport;
-  /** Appends to the log; throws StorageError or a corruption error. */
+  /** Appends to the log. Throws StorageError or a corruption error. */
   readonly append: (partition: Partition, batches: Uint8Array) => void;
   readonly onTruncated: (partition: Partition, plan: Truncation) => void;
-  /** May this truncation be carried out? False ends the fetch: the replica keeps its log and follows no more (A6). */
+  /** Whether the truncation is allowed. If not, the replica keeps its log and stops following (A6). */
   readonly mayTruncate: (partition: Partition, plan: Truncation) => boolean;
   readonly onFailure: (partition: Partition, error: unknown) => void;
   readonly onStreamEnd: (leaderId: NodeId, reason: string) => void;
-  /** How long to wait before more is taken of a partition, after so many bytes of it; 0: not at all. */
+  /** Returns the throttle time after receiving these bytes for a partition, or 0. */
   readonly pauseAfter: (received: Received) => number;
 }
 
@@ -67,14 +67,14 @@ export interface Received {
 interface Fetch {
   readonly partition: Partition;
   readonly follower: PartitionFollower;
-  /** Of the last fetch that was opened; it is open while `#byHandle` has it. */
+  /** The handle of the most recent open. The fetch is open while `#byHandle` contains it. */
   handle: number;
-  /** Truncations since the last append: logs that match in the end need few. */
+  /** The number of truncations so far. Logs that eventually match need only a few. */
   truncations: number;
   retryMs: number;
-  /** Opens it again after an error, or when a limit allows. */
+  /** Reopens the fetch after an error or a throttle. */
   retryTimer: Timer | undefined;
-  /** The leader has been told to send no more, and what is under way is still taken in. */
+  /** True if the leader has been told to stop sending. Data already in flight is still appended. */
   isPaused: boolean;
 }
 
@@ -84,9 +84,9 @@ export class LeaderLink {
   readonly #byHandle = new Map<number, Fetch>();
   #transport: FollowerTransport | null = null;
   #nextHandle = 1;
-  /** Those that are to be opened, and have no handle yet. */
+  /** The fetches that are waiting to be opened and have no handle yet. */
   readonly #opens = new Set<Fetch>();
-  /** Those with a timer. */
+  /** The fetches that have a retry timer. */
   readonly #retrying = new Set<Fetch>();
   #closes: number[] = [];
   readonly #moved = new Set<Fetch>();
@@ -136,7 +136,7 @@ export class LeaderLink {
     this.#scheduleFlush();
   }
 
-  /** The log of a followed partition has become durable further: the leader should know. */
+  /** Called when a followed partition's durable offset advances, to report it to the leader. */
   onDurable(partition: Partition): void {
     const fetch = this.#byPartition.get(partition);
     if (fetch === undefined || !this.#isOpen(fetch)) return;
@@ -145,11 +145,11 @@ export class LeaderLink {
     else this.#scheduleFlush();
   }
 
-  /** The broker has a new registration: every later position must be told under it (KIP-903). */
+  /** Called when the broker has re-registered. Later positions must be reported under the new broker epoch (KIP-903). */
   onBrokerEpoch(): void {
     if (this.#byHandle.size > 0) sometimes('broker: positions told again under a new registration');
     this.#transport?.write({ hello: this.#options.hello() });
-    // What was told under the former epoch does not count toward the ISR: tell it again (A14).
+    // Resend all positions, because those reported under the old epoch do not count toward the ISR (A14).
     for (const fetch of this.#byHandle.values()) this.#moved.add(fetch);
     this.#scheduleFlush();
   }
@@ -203,7 +203,7 @@ export class LeaderLink {
 
   #open(fetch: Fetch): void {
     if (this.#transport === null || this.#byPartition.get(fetch.partition) !== fetch) return;
-    // What is still under way for a fetch that was paused would come again.
+    // Drop the old handle, or data still in flight for a paused fetch would be appended twice.
     this.#byHandle.delete(fetch.handle);
     this.#opens.add(fetch);
     this.#scheduleFlush();
@@ -254,7 +254,7 @@ export class LeaderLink {
 
   #truncateOutOfRange(fetch: Fetch, push: PartitionPush): void {
     const plan = fetch.follower.planOutOfRange(push);
-    // What the leader knows of producers is true at its start only.
+    // The leader's producer snapshot is valid only at its log start offset.
     const isAtStart = plan !== null && plan.isFull && plan.offset === push.logStartOffset;
     this.#truncate(fetch, plan, isAtStart ? push.producers : null);
   }
@@ -280,16 +280,16 @@ export class LeaderLink {
     fetch.partition.onLeaderEnd(push.logEndOffset);
     fetch.partition.onLeaderDelivery(push.delivery);
     const start = Math.min(push.logStartOffset, fetch.follower.highWatermark);
-    // Told to the leader once it is on the disk: whoever deleted records there waits for it.
+    // The new log start offset is reported once it is on disk. DeleteRecords on the leader waits for that.
     if (start > log.durableStartOffset) log.advanceLogStartOffset(start, fetch.follower.highWatermark);
     fetch.retryMs = firstRetryMs;
     if (log.durableOffset !== durableBefore) this.onDurable(fetch.partition);
-    // Consumers may wait here, too (KIP-392).
+    // Consumers may be waiting on this follower too (KIP-392).
     if (fetch.follower.highWatermark !== highWatermarkBefore) fetch.partition.notifyHighWatermark();
     if (push.batches.length > 0) this.#maybePause(fetch, sizeOf(push.batches));
   }
 
-  /** A leader sends as fast as this replica takes: to be slower, it closes the fetch for a while. */
+  /** Applies the follower throttle. The leader pushes as fast as it can, so slowing down means closing the fetch for a while. */
   #maybePause(fetch: Fetch, bytes: number): void {
     const { partition, follower } = fetch;
     const pauseMs = this.#options.pauseAfter({ partition, follower, bytes });
@@ -310,8 +310,8 @@ export class LeaderLink {
   }
 
   /**
-   * While many logs wait for the disk, each sync would send a message of its own with one position: they are sent together.
-   * Whatever is flushed meanwhile takes them along.
+   * Delays the flush to batch positions. When many logs are waiting for the disk, each fsync would otherwise send its own
+   * message. Any earlier flush includes them too.
    */
   #gather(): void {
     this.#gatherTimer ??= this.#options.scheduler.setTimer(gatherMs, () => {
@@ -339,7 +339,7 @@ export class LeaderLink {
         break;
       }
       this.#moved.delete(fetch);
-      // One that is yet to be opened tells its position then.
+      // A fetch that is not open yet reports its position when it opens.
       if (!this.#isOpen(fetch)) continue;
       const { fetchOffset, durableOffset, logStartOffset } = fetch.follower.position();
       positions.push(withDueOffset({ handle: fetch.handle, fetchOffset, durableOffset, logStartOffset }, fetch));
@@ -349,7 +349,7 @@ export class LeaderLink {
     this.#closes = [];
   }
 
-  /** A leader that has begun to lead thousands of partitions is asked for some of them at a time. */
+  /** Takes the next batch of fetches to open. A new leader of thousands of partitions gets them in several messages. */
   #takeOpens(): OpenFetchMessage[] {
     const opens: OpenFetchMessage[] = [];
     for (const fetch of this.#opens) {

@@ -9,7 +9,10 @@ import type { Partition } from './partition.ts';
 
 export type LogPosition = BrokerHeartbeatRequest['logPositions'][number];
 
-/** The controller looks up another replica's last epoch among these. Replicas that were in sync differ by one or two. */
+/**
+ * The number of recent epochs to report. The controller looks up other replicas' last epochs among them, and in-sync replicas
+ * differ by one or two.
+ */
 const maxEpochs = 8;
 
 /** `log` is null if it has failed or could not be opened. */
@@ -21,7 +24,7 @@ export function logPositionOf(
   const { topicId, partition, leaderEpoch } = replica;
   const id = { topicId, partition, leaderEpoch };
   if (log === null) return { ...id, ...saved, startOffset: 0, endOffset: -1, epochs: [] };
-  // Records that are not durable yet must not win an election: another crash could take them.
+  // Only durable records may win an election, because another crash could lose the others.
   const endOffset = log.durableOffset;
   const entries = log.current.epochs.entries.filter(({ startOffset }) => startOffset < endOffset).slice(-maxEpochs);
   const epochs = entries.map(({ epoch }, i) => ({ epoch, endOffset: entries[i + 1]?.startOffset ?? endOffset }));

@@ -1,8 +1,8 @@
 /**
- * Decides what becomes of the intact batches that follow damage in a log.
+ * Decides what happens to the intact batches that follow corruption in a log.
  *
- * If another replica can lead, this one drops them and fetches everything from the damage on. If this is the only copy, it keeps
- * them, and only the damaged batches are lost (B3).
+ * If another replica can lead, this one drops them and refetches everything from the corrupt batch on. If this is the only
+ * copy, it keeps them, and only the corrupt batches are lost (B3).
  */
 import { StorageError, type PartitionLog, type RepairResult } from '@jackdaw/log';
 import type { Partition } from './partition.ts';
@@ -12,13 +12,14 @@ export interface OnlyCopyEvents {
   onFailure(partition: Partition, error: unknown): void;
 }
 
-/** Until the controller has elected a leader, it is not known whether this replica is the only usable copy (A30). */
+/** Whether it is known if this replica is the only usable copy. With several replicas, that takes a leader election (A30). */
 export function canSettleSalvage({ desired: { state } }: Partition): boolean {
   return state.leader >= 0 || state.replicas.length === 1;
 }
 
 /**
- * For damage that recovery found. Call this before the replica has a role, once `canSettleSalvage`. Rejects with StorageError.
+ * Handles corruption found by recovery. Call it once `canSettleSalvage` is true, before the replica gets a role. Rejects with
+ * StorageError.
  */
 export async function settleSalvage(replica: Partition, log: PartitionLog, events: OnlyCopyEvents): Promise<void> {
   const { state, isOnlyCandidate } = replica.desired;
@@ -31,10 +32,10 @@ export async function settleSalvage(replica: Partition, log: PartitionLog, event
   if (firstLost !== undefined && state.replicas.length > 1) replica.noteDamage(firstLost.firstOffset);
 }
 
-/** For damage that a read found. The caller retries for as long as the replica is marked as damaged. */
+/** Handles corruption found by a read. The caller retries for as long as the replica is marked as corrupt. */
 export async function repairOnlyCopy(replica: Partition, events: OnlyCopyEvents): Promise<void> {
   const { log, damagedFrom, desired } = replica;
-  // A replica that is out of sync, or down, may still have the damaged batch.
+  // Another replica, even one that is out of sync or down, may still have an intact copy of the batch.
   if (log === null || damagedFrom === null || replica.leader === null || desired.state.replicas.length > 1) return;
   try {
     const result = await log.upkeep.repair(damagedFrom);

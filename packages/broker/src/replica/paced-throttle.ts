@@ -1,8 +1,9 @@
 /**
- * What replicas that catch up may have of this leader: what an operator's limit allows, and while partitions move, what producers
- * do not notice (`nextPace`).
+ * Throttles what this leader sends to replicas that are catching up. It combines the operator's limit with an adaptive rate
+ * that keeps reassignments from affecting produce latency (`nextPace`).
  *
- * Only replicas that are being added are paced. One that comes back after a crash is missed, and gets all there is.
+ * The adaptive rate applies only to replicas that are being added. A replica that is recovering from a crash is needed, so it
+ * gets full speed.
  */
 import type { Clock } from '@jackdaw/base';
 import { nextPace, ReplicationThrottle, type MeasuredLatency, type MovePace } from '@jackdaw/replication';
@@ -11,9 +12,9 @@ import type { ReplicaThrottle } from './replica-throttle.ts';
 
 export interface PacedThrottleOptions {
   readonly clock: Clock;
-  /** The operator's limit. */
+  /** The operator's replication throttle. */
   readonly limit: Pick<ReplicaThrottle, 'allowedBytes' | 'pauseMs' | 'record'>;
-  /** The 99th percentile of this broker's Produce requests lately; null after too few. */
+  /** The recent p99 latency of this broker's Produce requests, or null with too few samples. */
   readonly produceP99: () => MeasuredLatency | null;
 }
 
@@ -22,9 +23,9 @@ type Moved = Pick<Partition, 'topicName' | 'partition'> & {
 };
 
 const lookIntervalMs = 1_000;
-/** What is copied in one go delays the syncs of producers: little and often. */
+/** Keep bursts small, because each one delays the producers' fsyncs. */
 const burstMs = 100;
-/** After so long without a move, what is calm is learned anew. */
+/** After this long without a reassignment, the baseline latency is measured again. */
 const forgetMs = 15_000;
 
 export class PacedThrottle {
@@ -40,14 +41,14 @@ export class PacedThrottle {
     this.#throttle = new ReplicationThrottle(bytesPerSecond, options.clock.monotonicMs(), burstMs);
   }
 
-  /** Bytes a second for moving replicas, once producers have noticed more; null while nothing holds moves back. */
+  /** The current rate limit for reassignments, or null if producers have not been affected. */
   get heldBytesPerSecond(): number | null {
     const isCurrent = this.#options.clock.monotonicMs() <= this.#lookedMs + forgetMs;
     if (!isCurrent || this.#pace === null || !Number.isFinite(this.#pace.noticedBytesPerSecond)) return null;
     return Math.round(this.#pace.bytesPerSecond);
   }
 
-  /** Bytes of this partition that a replica which lags may have now; 0 or less: it waits for `pauseMs`. */
+  /** Returns the bytes that a lagging replica of this partition may get now. At 0 or less, it waits for the throttle time. */
   allowedBytes(partition: Moved): number {
     const limit = this.#options.limit.allowedBytes(partition);
     if (!isMoving(partition)) return limit;
@@ -56,7 +57,7 @@ export class PacedThrottle {
     return Math.min(limit, this.#throttle.allowedBytes(nowMs));
   }
 
-  /** Until the first of those that wait may go on. */
+  /** Returns the time until the first throttled replica may continue. */
   pauseMs(): number {
     const pauses = [this.#options.limit.pauseMs(), this.#throttle.pauseMs(this.#options.clock.monotonicMs())];
     return Math.min(...pauses.filter((pauseMs) => pauseMs > 0), lookIntervalMs);

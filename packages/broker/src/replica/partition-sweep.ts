@@ -1,9 +1,8 @@
 /**
- * A look at every partition of this broker after something that matters to all of them has changed: a broker's state, or the
- * configuration of all brokers.
+ * Visits every partition on this broker after a change that affects them all, such as a broker's state or the default configs.
  *
- * In slices, for there may be ten thousand. What has changed is read at each partition, so that none hears of an older state
- * than the one before; what changes while a look is under way begins another one.
+ * It runs in time slices, because there may be ten thousand. Each visit reads the current state, so no partition sees an older
+ * state than the one before it. A change during a sweep triggers another sweep.
  */
 import { Slices, sometimes, type EventLoop } from '@jackdaw/base';
 import type { Partition } from './partition.ts';
@@ -27,7 +26,7 @@ export class PartitionSweep {
     this.#slices = new Slices(options.work, options.loop, options);
   }
 
-  /** Begins in a later turn of the event loop. */
+  /** Starts a sweep in a later event-loop turn. */
   begin(): void {
     this.#isWanted = true;
     if (this.#isUnderWay) sometimes('broker: all partitions are looked at once more');

@@ -1,8 +1,8 @@
 /**
- * One partition replica on this broker: its log, its role, and who waits for it.
+ * One partition replica on this broker: its log, its role and its listeners.
  *
- * The replica manager gives it roles as the metadata says. Whoever appends or reads names the role in which it has found the
- * partition: a role object lives for one leader epoch and is never reused, so what comes under an earlier one is refused.
+ * The replica manager assigns roles from the metadata. Callers pass the role object that they looked up when they append or
+ * read. A role object lives for one leader epoch and is never reused, so an operation under a stale role is rejected.
  */
 import { assert, sometimes, type Clock, type LeaderEpoch, type NodeId, type Offset } from '@jackdaw/base';
 import { StorageError, type AppendResult, type LeaderAppendOptions, type PartitionLog } from '@jackdaw/log';
@@ -14,23 +14,23 @@ import type { PartitionFollower, PartitionLeader, PartitionState } from '@jackda
 export type Role =
   | { readonly kind: 'leader'; readonly leader: PartitionLeader }
   | { readonly kind: 'follower'; readonly follower: PartitionFollower }
-  /** No leader is elected, or the log is not open yet or offline. */
+  /** There is no leader, or the log is not open yet or is offline. */
   | { readonly kind: 'none' };
 
-/** What the metadata wants of this replica. */
+/** The state that the metadata prescribes for this replica. */
 export interface DesiredPartition {
   readonly state: PartitionState;
-  /** The leader was elected uncleanly: truncating below the high watermark is then expected (A6). */
+  /** True after an unclean election, when truncation below the high watermark is expected (A6). */
   readonly isRecovering: boolean;
-  /** The controller has noted this replica as lost: its log is damaged and must be fetched again (B3). */
+  /** True if the controller has marked this replica as lost. Its log is corrupt and must be refetched (B3). */
   readonly isLost: boolean;
-  /** Nobody else may be elected without losing committed records, whoever comes back: alone in the ISR, with an empty ELR. */
+  /** True if this replica is alone in the ISR and the ELR is empty, so electing any other would lose committed records. */
   readonly isOnlyCandidate: boolean;
-  /** Where the controller believes this replica's log to be. */
+  /** The log directory that the controller has recorded for this replica. */
   readonly directoryId: string | null;
 }
 
-/** Told when something appended, or one end of what may be read moved, or the role changed. */
+/** Notified of appends, of changes to the high watermark or log start offset, and of role changes. */
 export interface PartitionListener {
   onAppended?(partition: Partition): void;
   onHighWatermark?(partition: Partition): void;
@@ -38,10 +38,10 @@ export interface PartitionListener {
   onRoleChanged?(partition: Partition): void;
 }
 
-/** Who holds the partition, and hears of what its log has lost. */
+/** The partition's owner, which is notified of corruption and storage failures. */
 export interface PartitionHost {
   readonly clock: Clock;
-  /** A batch at or after the offset fails its CRC. */
+  /** Called when a batch at or after the offset fails its CRC check. */
   onCorrupt(partition: Partition, offset: Offset): void;
   onStorageFailure(partition: Partition, error: Error): void;
 }
@@ -63,11 +63,11 @@ export class Partition {
   #damagedFrom: Offset | null = null;
   #isRefetching = false;
   #lastKnownHighWatermark: Offset = 0;
-  /** Null where records are delivered at once. */
+  /** Null if the topic has no delivery delay. */
   #delayedEnd: DelayedEnd | null = null;
-  /** The log's end when its leader last had no delay: consumers may have seen all before it. −1: not since the start. */
+  /** The log end offset when the leader last had no delay, or −1 if unknown. Consumers may have seen everything before it. */
   #undelayedEnd: Offset = -1;
-  /** What the leader has last said of its delay, which it may have before this broker knows. */
+  /** The delivery offsets last received from the leader, which may learn of a new delay before this broker does. */
   #toldEnds: DeliveryEnds | null = null;
 
   constructor(key: { topicName: string; topicId: string; partition: number }, desired: DesiredPartition, host: PartitionHost) {
@@ -82,7 +82,7 @@ export class Partition {
     return `${this.topicName}-${this.partition}`;
   }
 
-  /** Null until it is open. */
+  /** Null until the log is open. */
   get log(): PartitionLog | null {
     return this.#log;
   }
@@ -117,56 +117,59 @@ export class Partition {
     return this.#lastKnownHighWatermark;
   }
 
-  /** Where the records end that consumers may read; null while that is not known. */
+  /** The end of the records that consumers may read, or null while it is unknown. */
   get readableEnd(): Offset | null {
     return this.readableUpTo(this.highWatermark);
   }
 
-  /** The same for a high watermark that the caller has seen. */
+  /** Like `readableEnd`, but for a high watermark that the caller read earlier. */
   readableUpTo(highWatermark: Offset): Offset | null {
     if (this.#delayedEnd === null) return highWatermark;
     const { offset } = this.#delayedEnd;
     return offset === null ? null : Math.min(highWatermark, offset);
   }
 
-  /** What a leader tells its followers; null where records are delivered at once. */
+  /** The delivery offsets that a leader sends to its followers, or null if the topic has no delay. */
   get deliveryEnds(): DeliveryEnds | null {
     return this.#delayedEnd?.ends ?? null;
   }
 
-  /** What a follower answers. */
+  /** The highest due offset that this replica has written to disk. Followers report it to the leader. */
   get storedDueOffset(): Offset {
     return this.#delayedEnd?.storedDueOffset ?? 0;
   }
 
-  /** End of the leader's log as it last said, on a follower; for the lag. −1 until it has answered after a cut. */
+  /**
+   * On a follower, the leader's last reported log end offset. After a truncation for corruption, it is −1 until the next
+   * report.
+   */
   get leaderEndOffset(): Offset {
     return this.#leaderEndOffset;
   }
 
-  /** True from the moment the metadata no longer wants this replica here. */
+  /** True once the metadata no longer assigns this replica to this broker. */
   get isRemoved(): boolean {
     return this.#isRemoved;
   }
 
-  /** Set when the log could not be opened or failed: the Kafka error for every request until the broker restarts. */
+  /** Set if the log failed or could not be opened. Requests then get KAFKA_STORAGE_ERROR. */
   get storageFailure(): Error | null {
     return this.#storageFailure;
   }
 
-  /** The lowest offset from which the log on disk is known to be damaged; null while it is not. */
+  /** The lowest offset at which the log is known to be corrupt, or null. */
   get damagedFrom(): Offset | null {
     return this.#damagedFrom;
   }
 
-  /** The damage was cut off and the controller still calls this replica lost. */
+  /** True after the corrupt part was truncated, while the controller still marks this replica as lost. */
   get isRefetching(): boolean {
     return this.#isRefetching;
   }
 
   // Records -----------------------------------------------------------------------------------------------------
 
-  /** Appends valid batches as the leader; they are committed when `leader.whenReplicated` or `whenCommitted` says so. */
+  /** Appends validated batches as the leader. Use `leader.whenReplicated` or `whenCommitted` to wait for them to commit. */
   append(leader: PartitionLeader, batches: Uint8Array, options: AppendOptions = {}): AppendResult {
     const log = this.#log;
     if (log === null || this.leader !== leader) {
@@ -178,7 +181,7 @@ export class Partition {
     return result;
   }
 
-  /** Appends what another cluster's leader has given its offsets. Throws what the log throws. */
+  /** Appends mirrored batches, keeping the offsets from the source cluster. Propagates the log's errors. */
   appendCopied(leader: PartitionLeader, batches: Uint8Array): void {
     const log = this.#log;
     assert(log !== null && this.leader === leader, 'only who leads the copy appends to it');
@@ -196,7 +199,7 @@ export class Partition {
     for (const listener of this.#listeners) listener.onAppended?.(this);
   }
 
-  /** Deletes the records before `offset`, which must not be above the high watermark; an error code. */
+  /** Deletes the records before `offset`, which must not exceed the high watermark. Returns an error code. */
   deleteBefore(leader: PartitionLeader, offset: Offset): number {
     const log = this.#log;
     if (log === null || this.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -206,8 +209,8 @@ export class Partition {
   }
 
   /**
-   * Reads in the role in which the caller has found the partition, and gives the result of `read` or an error code. A read that
-   * waits for the disk may outlive the role: what it brings is not ours to serve then (A20).
+   * Runs `read` under the given role, and returns its result or an error code. If the role ends during a disk read, the data
+   * must not be served (A20).
    */
   read<T extends object>(
     role: PartitionLeader | PartitionFollower,
@@ -229,39 +232,39 @@ export class Partition {
     }
   }
 
-  /** Whether the role is the one that it has now. */
+  /** Whether `role` is the partition's current role. */
   isIn(role: PartitionLeader | PartitionFollower): boolean {
     return this.leader === role || this.follower === role;
   }
 
   /**
-   * What a failed read means for a request: an error of this partition. Files that are gone because the topic was deleted
-   * meanwhile are a lost role and no fault; everything else takes the partition out of service, as a failed append does (B9).
+   * Maps a read failure to a partition error code. Files that vanished because the topic was deleted only mean that the role
+   * was lost. Any other I/O error takes the partition offline, as a failed append does (B9).
    */
   #readFailure(role: PartitionLeader | PartitionFollower, error: unknown): number {
     if (!(error instanceof StorageError)) throw error;
     if (!this.isIn(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    // Damage is for another replica to repair; where it is, a search does not say, so all is fetched again (B3).
+    // Corruption is repaired from another replica. A search does not report its offset, so the whole log is refetched (B3).
     if (error.kind === 'corrupt') this.#host.onCorrupt(this, this.#log?.logStartOffset ?? 0);
     else this.#host.onStorageFailure(this, error);
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
-  // What its host and its leader say ------------------------------------------------------------------------------
+  // Updates from the replica manager and the leader -----------------------------------------------------------
 
-  /** The log is open; `highWatermark` is that of the checkpoint. */
+  /** Attaches the opened log. `highWatermark` comes from the checkpoint. */
   open(log: PartitionLog, highWatermark: Offset): void {
     this.#log = log;
     this.#lastKnownHighWatermark = highWatermark;
   }
 
-  /** The metadata's newest word. */
+  /** Stores the latest desired state from the metadata. */
   want(desired: DesiredPartition): void {
     this.#desired = desired;
     if (!desired.isLost) this.#isRefetching = false;
   }
 
-  /** From now on consumers get records when they are so old; 0: at once. What could be read stays readable. */
+  /** Sets the delivery delay, where 0 means none. Records that were already readable stay readable. */
   delayDelivery(delayMs: number, options: DelayedEndOptions): void {
     const before = this.#delayedEnd;
     if (before !== null && delayMs > 0) return before.setDelay(delayMs);
@@ -290,14 +293,14 @@ export class Partition {
     if (this.leader !== null && this.#delayedEnd === null) this.#undelayedEnd = this.#log?.logEndOffset ?? -1;
   }
 
-  /** With each push of the leader, after its batches; null: it has no delay. */
+  /** Called for each push from the leader, after its batches are appended. `ends` is null if the leader has no delay. */
   onLeaderDelivery(ends: DeliveryEnds | null): void {
     this.#toldEnds = ends;
     if (ends === null) this.#undelayedEnd = this.#log?.logEndOffset ?? -1;
     this.#delayedEnd?.learn(ends ?? { dueOffset: this.#undelayedEnd, visibleOffset: this.highWatermark });
   }
 
-  /** The log has lost its end. */
+  /** Called after the log has been truncated. */
   onTruncated(): void {
     this.#toldEnds = null;
     this.#undelayedEnd = Math.min(this.#undelayedEnd, this.#log?.logEndOffset ?? -1);
@@ -317,24 +320,24 @@ export class Partition {
     for (const listener of [...this.#listeners]) listener.onRoleChanged?.(this);
   }
 
-  /** Null: it may be tried again. */
+  /** Records a storage failure. Null clears it, so that opening the log can be retried. */
   failStorage(error: Error | null): void {
     this.#storageFailure = error;
   }
 
-  /** Whether that is lower than what was known before. */
+  /** Records corruption at `offset`. Returns true if that is lower than any offset known before. */
   noteDamage(offset: Offset): boolean {
     if (offset >= (this.#damagedFrom ?? Number.POSITIVE_INFINITY)) return false;
     this.#damagedFrom = offset;
     return true;
   }
 
-  /** The damage at that offset is repaired. */
+  /** Clears the corruption mark after the batch at `offset` was repaired. */
   forgetDamage(offset: Offset): void {
     if (this.#damagedFrom === offset) this.#damagedFrom = null;
   }
 
-  /** The damage was cut off: the rest comes from the leader again. */
+  /** Called after the corrupt part was truncated, so that it is refetched from the leader. */
   fetchAgain(): void {
     this.#damagedFrom = null;
     this.#isRefetching = true;

@@ -1,16 +1,16 @@
 /**
- * Tells the controller in which log directory this broker's replicas are, where it believes something else.
+ * Reports a replica's log directory to the controller whenever the controller's record is wrong.
  *
- * A broker whose disk was replaced comes back with another directory id, and replicas that the controller knows to be
- * in the old one could never lead again (KIP-858).
+ * A broker whose disk was replaced returns with a new directory id. Replicas that are still assigned to the old one could never
+ * lead again (KIP-858).
  *
- * And a replica with a batch on disk that fails its CRC is given up and taken back into use (B3).
- * A leader that reads such a batch tells the controller that the replica is on a lost directory. The controller takes it
- * out of ISR and ELR and lets another lead; as a follower the replica then cuts its log before the damage and fetches the
- * rest again, and when the new leader knows how short it is now, the controller is told the real directory. From there
- * the usual rule for joining the ISR holds. Where nobody else can lead, the controller refuses: the replica goes on
- * leading without the damaged batch, and is offered again from time to time. Where only the epochs of batches are damaged it
- * repairs them and leads with all of them.
+ * The same mechanism repairs a replica with a corrupt batch (B3). A leader that reads such a batch reports the replica as being
+ * in the "lost" directory. The controller removes it from the ISR and ELR and elects another leader. As a follower, the replica
+ * truncates its log before the corruption and refetches the rest. Once the new leader knows its shorter log, the real directory
+ * is reported again, and the usual rule for joining the ISR applies.
+ *
+ * If no other replica can lead, the controller rejects the report. The replica then keeps leading without the corrupt batch,
+ * and retries periodically. If only the batches' leader epochs are corrupt, it repairs them and keeps all batches.
  */
 import { Slices, sometimes } from '@jackdaw/base';
 import type { Clock, NodeId, Scheduler, Timer } from '@jackdaw/base';
@@ -24,25 +24,25 @@ export interface ReplicaDirectoriesOptions {
   readonly scheduler: Scheduler;
   readonly nodeId: NodeId;
   readonly brokerEpoch: () => number;
-  /** Id of the directory in which the replica's log is; null while it is in none. */
+  /** Returns the id of the directory that holds the replica's log, or null if there is none. */
   readonly directoryOf: (hosted: Partition) => string | null;
-  /** Sends to the active controller; rejects when there is none or the answer does not come in time. */
+  /** Sends the request to the active controller. Rejects if there is none or the request times out. */
   readonly assign: (request: AssignReplicasToDirsRequest) => Promise<AssignReplicasToDirsResponse>;
-  /** Nobody else can lead the partition; told again from time to time, `isNew` once until that changes. */
+  /** Called on each retry while no other replica can lead the partition. `isNew` is true the first time. */
   readonly onLastCopy: (hosted: Partition, isNew: boolean) => void;
   readonly onFailure: (error: unknown) => void;
 }
 
-/** Pause before the controller is asked again, when it refused or did not answer. */
+/** The backoff after the controller rejected a report or did not respond. */
 const retryMs = 1_000;
-/** How often to look whether the new leader has answered the first fetch of a cut log. */
+/** How often to check whether the new leader has responded to a truncated log's first fetch. */
 const answerPollMs = 50;
-/** Replicas in one request: when a disk was replaced, all of a broker are to be told. */
+/** The maximum number of replicas in one request. After a disk replacement, all of a broker's replicas need reporting. */
 const maxToldAtOnce = 100;
 
 export class ReplicaDirectories {
   readonly #options: ReplicaDirectoriesOptions;
-  /** Those with something left to tell; at most all replicas of this broker. */
+  /** The replicas that may still have something to report. */
   readonly #open = new Set<Partition>();
   readonly #refused = new Set<Partition>();
   #isInFlight = false;
@@ -53,7 +53,7 @@ export class ReplicaDirectories {
     this.#options = options;
   }
 
-  /** A replica was found damaged, has cut its log, or is in another place than the controller believes: looked at soon. */
+  /** Schedules a check of a replica that was found corrupt, was truncated, or may be in a different directory than recorded. */
   check(hosted: Partition): void {
     if (this.#open.has(hosted) || this.#isClosed) return;
     this.#open.add(hosted);
@@ -78,7 +78,7 @@ export class ReplicaDirectories {
     if (this.#open.size > 0) this.#schedule(isAnswered && this.#refused.size === 0 ? answerPollMs : retryMs);
   }
 
-  /** Some at a time. False when the controller has not answered. */
+  /** Sends all pending reports in batches. Returns false if a request failed. */
   async #tellAll(): Promise<boolean> {
     const slices = new Slices('directories of replicas', this.#options, { isUrgent: true });
     let told = new Map<Partition, string>();
@@ -94,7 +94,7 @@ export class ReplicaDirectories {
     return this.#tell(told);
   }
 
-  /** Whether the controller believes that the replica's log is in another directory than it is. */
+  /** Whether the replica's log is in a different directory than the controller has recorded. */
   isElsewhere(hosted: Partition): boolean {
     const directory = this.#options.directoryOf(hosted);
     return directory !== null && !hosted.desired.isLost && directory !== hosted.desired.directoryId;
@@ -111,29 +111,29 @@ export class ReplicaDirectories {
     this.#refused.delete(hosted);
   }
 
-  /** Its disk has failed, which the controller does not know: it may believe the log to be in a directory that works. */
+  /** Whether the replica is offline but still in the ISR. The controller may have it recorded in a healthy directory. */
   #isCountedOn({ log, desired }: Partition): boolean {
     return log?.isOffline === true && desired.state.isr.includes(this.#options.nodeId);
   }
 
-  /** Null when there is nothing to tell now. */
+  /** Returns the directory id to report for the replica, or null if there is nothing to report now. */
   #directoryToTell(hosted: Partition): string | null {
     if (hosted.isRemoved) return null;
-    // The controller knows from the heartbeat that this directory has failed.
+    // The controller knows from the heartbeat that the real directory has failed.
     if (hosted.storageFailure !== null) return this.#isCountedOn(hosted) ? this.#options.directoryOf(hosted) : null;
     if (!hosted.desired.isLost) {
       if (hosted.damagedFrom !== null) return directoryIds.lost;
       if (this.isElsewhere(hosted)) sometimes('broker: replica is in another directory than the controller believes');
       return this.isElsewhere(hosted) ? this.#options.directoryOf(hosted) : null;
     }
-    // Before the leader has answered, what it knows of this replica may be from before the cut: it must not count.
+    // Until the leader responds, it may still have this replica's position from before the truncation, which must not count.
     const isKnownToLeader = hosted.isRefetching && hosted.role.kind === 'follower' && hosted.leaderEndOffset >= 0;
     return isKnownToLeader ? this.#options.directoryOf(hosted) : null;
   }
 
-  /** False when the controller has not answered. */
+  /** Sends one request. Returns false if it failed. */
   async #tell(told: ReadonlyMap<Partition, string>): Promise<boolean> {
-    // Nobody believes a broker that is not registered yet.
+    // The controller rejects requests from a broker that has not registered yet.
     if (told.size === 0 || this.#isClosed || this.#options.brokerEpoch() < 0) return true;
     try {
       const response = await this.#options.assign(this.#request(told));
@@ -167,7 +167,7 @@ export class ReplicaDirectories {
   }
 }
 
-/** Replicas that nobody could take the place of. */
+/** Returns the replicas whose report was rejected because no other replica can lead. */
 function refusedIn({ directories }: AssignReplicasToDirsResponse): ReadonlySet<string> {
   const refused = new Set<string>();
   for (const { topicId, partitions } of directories.flatMap(({ topics }) => topics)) {
@@ -183,9 +183,9 @@ function keyOf(topicId: string, partition: number): string {
 }
 
 /**
- * What keeps a replica offline that has no log here: as far as the controller knows, it lies on a disk that does not work. It is
- * not made again on another one, or the partitions of a dead disk would fill those that are left (KIP-858); once the disk is
- * replaced, or no longer in `log.dirs`, a start does that. Null when nothing keeps it.
+ * Returns the error that keeps a replica without a local log offline, or null. That applies if its recorded directory has
+ * failed. It is not recreated elsewhere, or a dead disk's partitions would fill the remaining disks (KIP-858). That happens at
+ * startup, once the disk has been replaced or removed from `log.dirs`.
  */
 export function failureOfDisk({ name, desired }: Partition, { failed, directoryIds: online }: LogManager): Error | null {
   const { directoryId } = desired;
@@ -196,8 +196,8 @@ export function failureOfDisk({ name, desired }: Partition, { failed, directoryI
 }
 
 /**
- * Cuts a lost replica's log before the damage, below the high watermark too: others have these records. All of it goes
- * when it is not known where the damage is, because it was found before this start. Throws StorageError.
+ * Truncates a lost replica's log before the corruption, even below the high watermark, because other replicas have those
+ * records. If the offset is unknown because it was found before this startup, the whole log is truncated. Throws StorageError.
  */
 export function cutDamagedLog(hosted: Partition, log: PartitionLog): void {
   const from = hosted.damagedFrom ?? log.logStartOffset;

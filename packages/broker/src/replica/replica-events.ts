@@ -11,19 +11,22 @@ export interface ReplicaEvents {
   onBecameFollower(partition: Partition, state: PartitionState): void;
   onTruncated(partition: Partition, plan: Truncation): void;
   onFailure(partition: PartitionName, error: unknown): void;
-  /** A batch on disk fails its CRC; told once for each offset below those told before (B3). */
+  /** A batch on disk failed its CRC check. Reported only if its offset is lower than any reported before (B3). */
   onCorrupt(partition: Partition, offset: Offset): void;
-  /** Recovery cut the log at damage, and the partition has no leader to fetch from yet. */
+  /** Recovery truncated the log at corruption, and the partition has no leader to fetch from yet. */
   onAwaitingElection(partition: Partition): void;
-  /** The log is damaged, and no other replica can lead. */
+  /** The log is corrupt, and no other replica can lead. */
   onLastCopy(partition: Partition): void;
-  /** The epochs of batches were damaged, and nobody else can lead: from here on they have the leader's own. */
+  /**
+   * The batches from `offset` on had corrupt leader epochs and no other replica could lead, so they were given the current
+   * epoch.
+   */
   onEpochsMended(partition: Partition, offset: Offset): void;
-  /** The only copy of a log was damaged, and now consists of its intact batches. */
+  /** The only copy of a log was corrupt, and now consists of its intact batches. */
   onSalvaged(partition: Partition, result: RepairResult): void;
-  /** A damaged log was cut and is fetched again from here on. */
+  /** A corrupt log was truncated, and is being refetched from `offset`. */
   onRefetching(partition: Partition, offset: Offset): void;
   onRemoved(partition: PartitionName): void;
-  /** A directory that belongs to no partition of this broker was put aside. */
+  /** A stray partition directory was moved aside. */
   onQuarantined(name: string, keptAs: string | null, reason: string): void;
 }

@@ -1,9 +1,9 @@
 /**
- * All partition replicas of this broker: gives them roles as the metadata says, and takes appends and reads to them.
+ * Manages all partition replicas on this broker, and assigns their roles from the metadata.
  *
- * Metadata changes are *desired states*: opening a log takes time, so a partition remembers the newest one and is
- * brought there as soon as its log is open. Everything after that is synchronous: when a handler looks, a partition
- * either leads in exactly one epoch, follows exactly one leader, or does neither.
+ * Metadata changes are *desired states*. Opening a log takes time, so a partition remembers the latest one and moves to it as
+ * soon as its log is open. After that, role changes are synchronous: a handler always finds a partition leading in exactly one
+ * epoch, following exactly one leader, or doing neither.
  */
 import { assert, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -32,30 +32,30 @@ export interface ReplicaManagerOptions {
   readonly scheduler: EventLoop['scheduler'];
   readonly timers: Timers;
   readonly logConfig: (topicName: string) => LogConfig;
-  /** 0: consumers get records at once. */
+  /** Returns the topic's delivery delay, or 0 if it has none. */
   readonly deliveryDelayMs: (topicName: string) => number;
   readonly minInsyncReplicas: (topicName: string) => number;
   readonly replicaLagTimeMaxMs: () => number;
   readonly broker: (id: NodeId, partition: Partition) => BrokerFacts | undefined;
-  /** False while this broker is out of the cluster, or has to expect that it is. */
+  /** False while this broker has lost, or may have lost, its cluster membership. */
   readonly mayAppend: () => boolean;
   readonly follow: (partition: Partition, follower: PartitionFollower) => void;
   readonly unfollow: (partition: Partition) => void;
   readonly followerDurable: (partition: Partition) => void;
-  /** The ISR of a led partition may have to change: look soon. */
+  /** Schedules an ISR check for a leader partition. */
   readonly isrMayChange: (partition: Partition) => void;
-  /** The ISR of a led partition, where all was in order, may have to change by time alone from now on. */
+  /** Called when a settled leader's ISR may again need to change just because time passes. */
   readonly isrUnsettled: (partition: Partition) => void;
-  /** A partition has another role, or has lost its role. */
+  /** Called when a partition's role changes or ends. */
   readonly onRole: (partition: Partition) => void;
-  /** The partition exists, and other brokers serve it. */
+  /** Whether the partition exists and has a leader. */
   readonly isServedElsewhere: (topicId: string, partition: number) => boolean;
-  /** A replica was found damaged, or its damage was cut off, or its log was opened: the controller may have to be told. */
+  /** Called when a replica's log was opened, found corrupt or truncated, which may have to be reported to the controller. */
   readonly directoryMayDiffer: (partition: Partition) => void;
   readonly events: ReplicaEvents;
 }
 
-/** Pause before a log is created again on a disk that was full. */
+/** The backoff before retrying to create a log on a full disk. */
 const reopenMs = 1_000;
 
 export class ReplicaManager implements PartitionHost {
@@ -63,27 +63,27 @@ export class ReplicaManager implements PartitionHost {
   readonly #slices: Slices;
   /** By topic id, then partition. */
   readonly #byId = new Map<string, Map<number, Partition>>();
-  /** By topic name, then partition: what clients of older versions ask for. */
+  /** By topic name, then partition, for older requests without topic ids. */
   readonly #byName = new Map<string, Map<number, Partition>>();
   readonly #byLog = new Map<PartitionLog, Partition>();
   /**
-   * Opening and removing of a directory, one after the other: a topic that is deleted and created again under its name
-   * while the first is still being opened must not end up in the directory that is about to go.
+   * Serializes the opening and removal of each directory. If a topic is deleted and recreated while the first one is still
+   * being opened, the new one must not end up in the directory that is about to be removed.
    */
   readonly #directoryWork = new Map<string, Promise<void>>();
-  /** The metadata is at least as new as this broker's registration. Before, it may be older than what is on the disk. */
+  /** True once the metadata includes this broker's registration. Until then, it may be older than the data on disk. */
   #isMetadataCurrent = false;
-  /** Openings that wait for that, one a partition at most. */
+  /** The log opens that are waiting for current metadata, at most one per partition. */
   #waitingForMetadata: (() => void)[] = [];
   /** Corrupt logs that stay closed until their partition has a leader. */
   readonly #awaitingElection = new Map<Partition, { log: PartitionLog; salvageEndOffset: Offset; wake: () => void }>();
-  /** Those whose log found no room on the disk, and when to try again. */
+  /** The replicas whose log could not be created on a full disk, with the time of the next attempt. */
   readonly #unopened = new Map<Partition, number>();
   readonly #haveLed = new WeakSet<Partition>();
   readonly #arrivals: Arrivals;
   readonly #dueOffsets: DueOffsets;
   #isClosed = false;
-  /** Damaged batches that reads have found since the start. */
+  /** The number of corrupt batches that reads have found since startup. */
   corruptBatches = 0;
 
   constructor(options: ReplicaManagerOptions) {
@@ -117,7 +117,7 @@ export class ReplicaManager implements PartitionHost {
     for (const ofTopic of this.#byId.values()) yield* ofTopic.values();
   }
 
-  /** The metadata's newest word on a partition of which this broker is a replica. */
+  /** Applies the latest metadata for a partition that has a replica on this broker. */
   update(key: PartitionKey, desired: DesiredPartition): void {
     let hosted = this.getById(key.topicId, key.partition);
     if (hosted === undefined) {
@@ -136,17 +136,17 @@ export class ReplicaManager implements PartitionHost {
     hosted.want(desired);
     this.#awaitingElection.get(hosted)?.wake();
     this.#arrivals.onUpdate(hosted);
-    // Elected all the same: the controller does not know yet that the disk has failed, or in which directory the replica is. That
-    // may be another process's, which had this broker's id for a while.
+    // The controller may not know yet that the disk has failed, or may have recorded the wrong directory, such as that of
+    // another process that briefly had this broker's id.
     if (hosted.storageFailure !== null || directoryId !== desired.directoryId) this.#options.directoryMayDiffer(hosted);
     this.#reconcile(hosted);
   }
 
   /**
-   * The metadata no longer wants this replica here. Clients of a partition that has moved away look for its new leader.
+   * Removes a replica that the metadata no longer assigns here. Clients of a reassigned partition look up its new leader.
    *
-   * After a start the metadata is older than the disk: the partition may have come back since, and this log may be the one that
-   * counts. So it stays until the metadata is current. (A topic that is deleted never comes back under its id.)
+   * After startup the metadata may be older than the disk. The partition may have been reassigned back since, so its log is
+   * kept until the metadata is current. A deleted topic never returns under the same id.
    */
   remove(topicId: string, partition: number, reason: 'deleted' | 'moved'): void {
     const hosted = this.getById(topicId, partition);
@@ -172,7 +172,7 @@ export class ReplicaManager implements PartitionHost {
     });
   }
 
-  /** Its topic's configuration, or that of all brokers, has changed. */
+  /** Applies a change to the topic's config or to the broker defaults. */
   updateConfig(hosted: Partition): void {
     const { topicName, log, leader } = hosted;
     if (log !== null) this.#delayDelivery(hosted);
@@ -186,7 +186,7 @@ export class ReplicaManager implements PartitionHost {
     hosted.delayDelivery(deliveryDelayMs(hosted.topicName), { clock, timers, dueOffsets: this.#dueOffsets, onStored });
   }
 
-  /** The flusher's notice: records of this log are durable up to `log.durableOffset` now. */
+  /** Called by the log flusher when the log's records are durable up to `log.durableOffset`. */
   onDurable(log: PartitionLog): void {
     const hosted = this.#byLog.get(log);
     if (hosted === undefined) return;
@@ -194,17 +194,17 @@ export class ReplicaManager implements PartitionHost {
     else if (hosted.role.kind === 'follower') this.#options.followerDurable(hosted);
   }
 
-  /** A log has failed: every request for it gets KAFKA_STORAGE_ERROR, and others must lead. */
+  /** Takes a failed log offline. Its requests get KAFKA_STORAGE_ERROR, and another replica must lead. */
   onStorageFailure(hosted: Partition, error: Error): void {
     if (this.#takeOffline(hosted, error)) this.#options.events.onFailure(hosted, error);
   }
 
-  /** The same of all logs of a directory. */
+  /** Takes all logs of a failed directory offline. */
   onDirectoryFailed({ logs }: LogDirectory, error: Error): void {
     for (const hosted of this.#hosting(logs.values())) this.#takeOffline(hosted, error);
   }
 
-  /** Has the controller told of the replicas in a directory, where it believes something else. */
+  /** Reports the directory's replicas to the controller if it has them recorded elsewhere. */
   checkDirectoryOf({ logs }: LogDirectory): void {
     for (const hosted of this.#hosting(logs.values())) this.#options.directoryMayDiffer(hosted);
   }
@@ -213,7 +213,7 @@ export class ReplicaManager implements PartitionHost {
     return [...logs].flatMap((log) => this.#byLog.get(log) ?? []);
   }
 
-  /** False when it was offline already. */
+  /** Returns false if the replica was already offline. */
   #takeOffline(hosted: Partition, error: Error): boolean {
     if (hosted.storageFailure !== null) return false;
     hosted.failStorage(error);
@@ -223,8 +223,8 @@ export class ReplicaManager implements PartitionHost {
   }
 
   /**
-   * A batch at or after `offset` fails its CRC. Sound records are served on until another replica leads, which then has
-   * the damaged ones (B3).
+   * Handles a CRC failure at or after `offset`. Intact records are still served until another replica, which has the corrupt
+   * ones, takes over (B3).
    */
   onCorrupt(hosted: Partition, offset: Offset): void {
     if (hosted.noteDamage(offset)) {
@@ -235,9 +235,9 @@ export class ReplicaManager implements PartitionHost {
   }
 
   /**
-   * The controller has nobody else to lead. When nobody who is away could either, a log in which only epochs of batches have
-   * damaged is repaired, and leads. A partition with a single replica gives up its damaged batches. Any other damage stays
-   * where it is; it is told once, when it is news.
+   * Handles a corrupt replica that the controller cannot replace as leader. If it is the only possible leader and only leader
+   * epochs are corrupt, they are repaired. A partition with a single replica drops its corrupt batches. Any other corruption
+   * stays in place, and is logged once.
    */
   onLastCopy(hosted: Partition, isNew: boolean): void {
     const { log, desired } = hosted;
@@ -254,7 +254,7 @@ export class ReplicaManager implements PartitionHost {
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
       if (log.isOffline) this.onStorageFailure(hosted, error);
-      // A full disk: tried again when the controller is asked again.
+      // The disk is full. The next report to the controller retries the repair.
     }
   }
 
@@ -267,7 +267,7 @@ export class ReplicaManager implements PartitionHost {
     this.#beginToLead(hosted, log, state);
   }
 
-  /** Appends replicated batches; throws what the log throws. */
+  /** Appends replicated batches, and propagates the log's errors. */
   appendAsFollower(hosted: Partition, batches: Uint8Array): void {
     const log = hosted.log;
     if (log === null) return;
@@ -281,7 +281,7 @@ export class ReplicaManager implements PartitionHost {
     if (log.durableOffset !== durableBefore) this.#options.followerDurable(hosted);
   }
 
-  /** Opens what waits for its turn, and what a full disk had no room for (B10); to be called from time to time. */
+  /** Starts queued incoming replicas, and retries logs that did not fit on a full disk (B10). Call it periodically. */
   openAgain(): void {
     const nowMs = this.#options.clock.monotonicMs();
     this.#arrivals.look();
@@ -295,7 +295,7 @@ export class ReplicaManager implements PartitionHost {
     }
   }
 
-  /** Stops every role; logs stay with the log manager, which closes them. */
+  /** Ends all roles. The log manager closes the logs. */
   close(): void {
     this.#isClosed = true;
     this.#dueOffsets.close();
@@ -322,7 +322,7 @@ export class ReplicaManager implements PartitionHost {
       this.#options.events.onFailure(hosted, error);
       return;
     }
-    // The removal of a partition that went while it was opened comes next in the queue of its directory.
+    // If the partition was removed while it was being opened, its removal is next in the directory's queue.
     if (hosted.isRemoved || this.#isClosed) return;
     if (hosted.log !== null) this.#byLog.set(hosted.log, hosted);
     this.#options.directoryMayDiffer(hosted);
@@ -353,9 +353,9 @@ export class ReplicaManager implements PartitionHost {
   }
 
   /**
-   * A directory of an earlier topic of the same name is put aside, never written to (A25). While the metadata is older than
-   * the disk, as it is after a crash until the controller has told the rest, the directory may as well be that of a later
-   * topic: it is left alone until the metadata is current. Null when the partition is not wanted any more by then.
+   * Opens or creates the log, or returns null if the partition was removed meanwhile. The directory of an earlier topic with
+   * the same name is quarantined, never written to (A25). After a crash the metadata may be older than the disk, so the
+   * directory could belong to a later topic instead, and is left alone until the metadata is current.
    */
   async #getOrCreate(hosted: Partition, key: PartitionKey): Promise<PartitionLog | null> {
     const { logManager, logConfig, events } = this.#options;
@@ -392,8 +392,8 @@ export class ReplicaManager implements PartitionHost {
   }
 
   /**
-   * The metadata is up to date now: logs of partitions that it does not place here are put aside. Those that it places elsewhere
-   * have moved away while this broker was down, and go as they would have gone then.
+   * Cleans up once the metadata is current. Logs of partitions that were reassigned while this broker was down are deleted, and
+   * any other logs that the metadata does not assign here are quarantined.
    */
   async onMetadataCurrent(): Promise<void> {
     const { logManager, events, isServedElsewhere } = this.#options;
@@ -405,7 +405,7 @@ export class ReplicaManager implements PartitionHost {
     for (const log of [...logManager.logs()]) {
       const { topicName, partition } = partitionOfName(log.name);
       const hosted = this.get(topicName, partition);
-      // The log of a former topic of that name may lie in a directory that had failed when the topic was deleted.
+      // A log of an earlier topic with this name may remain in a directory that was offline when that topic was deleted.
       if (hosted !== undefined && (hosted.log === null || hosted.log === log)) continue;
       if (hosted === undefined && isServedElsewhere(log.topicId, partition)) {
         this.#enqueue(log.name, () => this.#removeMoved({ topicName, partition }, log));
@@ -416,7 +416,7 @@ export class ReplicaManager implements PartitionHost {
     }
   }
 
-  /** Of a partition that moved away before the metadata was current; it may have come back while this waited for its turn. */
+  /** Deletes the log of a partition that was reassigned away, unless it was assigned back while this was queued. */
   async #removeMoved(name: PartitionName, log: PartitionLog): Promise<void> {
     if (this.#isClosed || this.get(name.topicName, name.partition) !== undefined) return;
     sometimes('broker: replica that moved away while its broker was down is removed');
@@ -434,7 +434,7 @@ export class ReplicaManager implements PartitionHost {
 
   #enqueue(directory: string, work: () => Promise<void>): void {
     const before = this.#directoryWork.get(directory) ?? Promise.resolve();
-    // One request may create or delete a thousand topics: their directories are made and removed in slices.
+    // One request may create or delete a thousand topics, so directory work runs in time slices.
     const free = before.then(() => (this.#slices.isOver ? new Promise<void>(this.#slices.next) : undefined));
     const after = free.then(work).finally(() => {
       if (this.#directoryWork.get(directory) === after) this.#directoryWork.delete(directory);
@@ -442,7 +442,7 @@ export class ReplicaManager implements PartitionHost {
     this.#directoryWork.set(directory, after);
   }
 
-  /** Brings an open partition into the role that the metadata wants. */
+  /** Moves an open partition into the role that the metadata prescribes. */
   #reconcile(hosted: Partition): void {
     if (hosted.log === null || hosted.storageFailure !== null || hosted.isRemoved || this.#isClosed) return;
     const { state } = hosted.desired;
@@ -453,9 +453,9 @@ export class ReplicaManager implements PartitionHost {
   }
 
   /**
-   * An epoch in the log that no leader has been given yet: a batch's header is damaged, for the CRC does not cover its epoch
-   * (B3). It can neither lead nor follow with it, unless nobody else can lead (`onLastCopy`). Known only when the metadata is
-   * up to date: after a start it may be older than the log.
+   * Detects an epoch in the log that was never assigned, which means a corrupt batch header, as the CRC does not cover the
+   * epoch (B3). The replica can then neither lead nor follow, unless no other can lead (`onLastCopy`). The check needs current
+   * metadata, because after startup the metadata may be older than the log.
    */
   #hasRottenEpoch(hosted: Partition, log: PartitionLog, { leaderEpoch }: PartitionState): boolean {
     if (!this.#isRotten(hosted, log)) return false;
@@ -466,7 +466,7 @@ export class ReplicaManager implements PartitionHost {
 
   #isRotten(hosted: Partition, log: PartitionLog): boolean {
     if (!this.#isMetadataCurrent || hosted.desired.isLost) return false;
-    // Only this process can have written in the epoch that it was given after it registered.
+    // Only this process can have written in an epoch that it was given after it registered.
     const isFirstTerm =
       hosted.desired.state.leader === this.#options.nodeId && hosted.leaderEpoch > 0 && !this.#haveLed.has(hosted);
     return (log.latestEpoch() ?? -1) > hosted.leaderEpoch - (isFirstTerm ? 1 : 0);
@@ -480,7 +480,7 @@ export class ReplicaManager implements PartitionHost {
     }
     if ((log.latestEpoch() ?? -1) >= state.leaderEpoch) {
       sometimes('broker: told to lead in an epoch that its log has reached');
-      // This log has records of the epoch, or of a later one, already: leading in it again could write others (A9).
+      // The log already has records from this epoch or a later one, so leading in it again could write different ones (A9).
       this.#leaveRole(hosted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
       const text = `told to lead in epoch ${state.leaderEpoch}, but its log has reached epoch ${log.latestEpoch()}`;
       this.#options.events.onFailure(hosted, new Error(text));
@@ -572,7 +572,7 @@ function displace(index: Map<string, Map<number, Partition>>, topic: string, hos
   if (ofTopic.size === 0) index.delete(topic);
 }
 
-/** `<topic>-<partition>`; a topic name may have dashes itself. */
+/** Parses `<topic>-<partition>`. The topic name may contain dashes too. */
 function partitionOfName(name: string): { topicName: string; partition: number } {
   const dash = name.lastIndexOf('-');
   return { topicName: name.slice(0, dash), partition: Number(name.slice(dash + 1)) };

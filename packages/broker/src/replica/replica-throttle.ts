@@ -1,9 +1,8 @@
 /**
- * The limit on what replicas of this broker give, or take, while others catch up: which partitions it is for, and how much of it
- * is left (KIP-73).
+ * The replication throttle (KIP-73): tracks which partitions it applies to, and how much of the rate is left.
  *
- * Topics name the replicas (`leader.` and `follower.replication.throttled.replicas`), brokers have the rate
- * (`….replication.throttled.rate`). There is one throttle for each direction, shared by all streams.
+ * Topic configs list the replicas (`leader.` and `follower.replication.throttled.replicas`), and broker configs set the rate
+ * (`….replication.throttled.rate`). There is one throttle per direction, shared by all streams.
  */
 import type { Clock, NodeId } from '@jackdaw/base';
 import { ReplicationThrottle } from '@jackdaw/replication';
@@ -13,9 +12,11 @@ import type { Received } from './leader-link.ts';
 export interface ReplicaThrottleOptions {
   readonly clock: Clock;
   readonly nodeId: NodeId;
-  /** What the topic's configuration names: `partition:broker`, or `*` for all. The same list as long as nothing changes. */
+  /**
+   * Returns the topic's throttled replicas, as `partition:broker` or `*`. The same array is returned until the config changes.
+   */
   readonly replicasOf: (topicName: string) => readonly string[];
-  /** Null: there is no limit. */
+  /** Returns the rate, or null for no limit. */
   readonly bytesPerSecond: () => number | null;
 }
 
@@ -24,7 +25,7 @@ type Named = Pick<Partition, 'topicName' | 'partition'>;
 export class ReplicaThrottle {
   readonly #options: ReplicaThrottleOptions;
   readonly #throttle: ReplicationThrottle;
-  /** Partitions that are named for this broker, by the list that names them: a list is parsed once. */
+  /** Caches this broker's throttled partitions for each config list, so that a list is parsed only once. */
   readonly #named = new WeakMap<readonly string[], ReadonlySet<number>>();
 
   constructor(options: ReplicaThrottleOptions) {
@@ -33,7 +34,7 @@ export class ReplicaThrottle {
     this.#throttle = new ReplicationThrottle(() => bytesPerSecond() ?? Number.POSITIVE_INFINITY, clock.monotonicMs());
   }
 
-  /** Bytes of this partition that a replica which lags may have now; 0 or less: it waits for `pauseMs`. */
+  /** Returns the bytes that a lagging replica of this partition may get now. At 0 or less, it waits for the throttle time. */
   allowedBytes(partition: Named): number {
     if (!this.#isThrottled(partition)) return Number.POSITIVE_INFINITY;
     return this.#throttle.allowedBytes(this.#options.clock.monotonicMs());
@@ -48,8 +49,8 @@ export class ReplicaThrottle {
   }
 
   /**
-   * How long a follower has to wait after it has taken so many bytes; 0 when it may go on. One that its leader counts on never
-   * waits.
+   * Records the bytes that a follower received, and returns its throttle time. A follower that the leader waits for is never
+   * throttled.
    */
   pauseAfter({ partition, follower, bytes }: Received, lagTimeMaxMs: number): number {
     if (!this.#isThrottled(partition)) return 0;
@@ -61,7 +62,7 @@ export class ReplicaThrottle {
     return isInSync ? 0 : this.#throttle.pauseMs(nowMs);
   }
 
-  /** Bytes a second of the partitions that are named, whether there is a limit or not. */
+  /** The byte rate of the listed partitions, whether or not a limit is set. */
   get byteRate(): number {
     return this.#throttle.byteRate(this.#options.clock.monotonicMs());
   }

@@ -1,6 +1,6 @@
 /**
- * Ties replication streams to the network between brokers: the leader's side of the Fetch method, and a link to each
- * leader that is followed.
+ * Connects the replication streams to the inter-broker network. It serves the Fetch method as a leader, and keeps a link to
+ * each leader that this broker follows.
  */
 import type { Clock, NodeId, Scheduler } from '@jackdaw/base';
 import type { PartitionFollower } from '@jackdaw/replication';
@@ -19,7 +19,7 @@ export interface ReplicationServiceOptions {
   readonly clusterId: () => string;
   readonly brokerEpoch: () => number;
   readonly clock: Clock;
-  /** Where a broker takes gRPC, `host:port`; undefined while it is not registered. */
+  /** Returns a broker's gRPC `host:port`, or undefined if it is not registered. */
   readonly addressOf: (brokerId: NodeId) => string | undefined;
   readonly leader: Pick<
     FollowerStreamOptions,
@@ -91,7 +91,7 @@ export class ReplicationService {
     this.#linkOf.get(partition)?.onDurable(partition);
   }
 
-  /** This broker has registered again: leaders must hear its positions under the new broker epoch. */
+  /** Called when this broker has re-registered, so that leaders get its positions under the new broker epoch. */
   onBrokerEpoch(): void {
     for (const link of this.#links.values()) link.onBrokerEpoch();
   }
@@ -135,7 +135,7 @@ export class ReplicationService {
     );
   }
 
-  /** The channel to a leader; made again when the broker has registered at another address. */
+  /** Returns the channel to a leader, replacing it if the broker has registered a new address. */
   #channelOf(leaderId: NodeId): RpcChannel | null {
     const address = this.#options.addressOf(leaderId);
     if (address === undefined) return null;

@@ -1,5 +1,5 @@
 /**
- * Effective topic configurations, computed once and kept until the metadata says that something changed.
+ * Caches each topic's effective configuration until the metadata changes it.
  */
 import type { LogConfig } from '@jackdaw/log';
 import {
@@ -21,9 +21,9 @@ export class TopicConfigs {
   readonly #durability: Durability;
   /** Bounded by the number of topics; emptied when broker-wide defaults change. */
   readonly #configs = new Map<string, TopicConfig>();
-  /** Of the few whose records wait until they are due. */
+  /** The settings of the schedule and retry topics. */
   readonly #scheduled = new Map<string, ScheduledTopic>();
-  /** Of all topics without a word of their own, which are most: worked out once for ten thousand of them. */
+  /** The configuration shared by all topics without overrides, which are the majority. */
   #common: TopicConfig | null = null;
 
   constructor(options: { view: ConfigView; image: () => MetadataImage; durability: Durability }) {
@@ -46,7 +46,7 @@ export class TopicConfigs {
     return config;
   }
 
-  /** Null for a topic whose records are for its readers. */
+  /** Returns the settings of a schedule or retry topic, or null for an ordinary topic. */
   scheduledOf(topicName: string): ScheduledTopic | null {
     this.of(topicName);
     return this.#scheduled.get(topicName) ?? null;
@@ -54,7 +54,7 @@ export class TopicConfigs {
 
   logConfigOf(topicName: string): LogConfig {
     const config = logConfigOf(this.of(topicName), this.#durability);
-    // What waits must stay, however old it is: the leader deletes what is delivered.
+    // Disable retention, because pending records must be kept however old they are. The leader deletes delivered ones.
     return this.scheduledOf(topicName) === null ? config : { ...config, ...ofSchedules };
   }
 
@@ -70,22 +70,22 @@ export class TopicConfigs {
   }
 }
 
-/** What a client is told that writes to a topic which a mirror fills. */
+/** Returns the error message for a client that writes to a mirrored topic. */
 export function readOnlyText(topic: string, { mirror }: MirroredTopic): string {
   return `topic ${topic} is read-only while mirror ${mirror} copies it; jackdaw mirror promote ends that`;
 }
 
-/** A copy has what its source has: only that one deletes and compacts. */
+/** A mirrored topic tracks its source, so it does no retention or compaction of its own. */
 const ofCopies = { isCompacting: false, isDeleting: true, retentionMs: -1, retentionBytes: -1 } as const;
 
 const ofSchedules = { isCompact: false, isDelete: true, retentionMs: -1, retentionBytes: -1 } as const;
 
-/** The part of a topic's configuration that its logs follow. */
+/** Derives the log config from a topic's configuration. */
 export function logConfigOf(ofTopic: TopicConfig, durability: Durability): LogConfig {
   const config = ofTopic.mirrored === null ? ofTopic : { ...ofTopic, ...ofCopies };
   return {
     segmentBytes: config.segmentBytes,
-    // A record in an open segment is not compacted, however old it is.
+    // The active segment is never compacted, so it must roll within the maximum compaction lag.
     segmentMs: config.isCompacting ? Math.min(config.segmentMs, config.maxCompactionLagMs) : config.segmentMs,
     segmentJitterMs: config.segmentJitterMs,
     segmentIndexBytes: config.segmentIndexBytes,

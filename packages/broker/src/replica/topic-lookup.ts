@@ -1,8 +1,8 @@
 /**
- * From what a request calls a topic to the partition on this broker, or to the error that Kafka gives.
+ * Resolves a request's topic and partition to the local replica, or to the error that Kafka would return.
  *
- * Old versions name topics, new ones give their ids; an id that is not known is UNKNOWN_TOPIC_ID, so that a client does
- * not take a topic that was deleted and created again for the old one (A25).
+ * Old request versions use topic names, and new ones use ids. An unknown id returns UNKNOWN_TOPIC_ID, so that a client cannot
+ * mistake a recreated topic for the old one (A25).
  */
 import { ErrorCode, zeroUuid, type ErrorName } from '@jackdaw/protocol';
 import type { NodeId } from '@jackdaw/base';
@@ -17,7 +17,7 @@ export interface TopicRef {
   readonly id: string;
 }
 
-/** A partition that this broker leads now. */
+/** A partition that this broker currently leads. */
 export interface LedPartition {
   readonly hosted: Partition;
   readonly leader: PartitionLeader;
@@ -26,13 +26,13 @@ export interface LedPartition {
 
 type Code = (typeof ErrorCode)[ErrorName];
 
-/** The topic that is meant, or the error code. */
+/** Returns the topic, by id if one is given and otherwise by name, or an error code. */
 export function findTopic(image: MetadataImage, ref: TopicRef): TopicImage | Code {
   if (ref.id !== zeroUuid && ref.id !== '') return image.topicsById.get(ref.id) ?? ErrorCode.UNKNOWN_TOPIC_ID;
   return image.topicByName(ref.name) ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
-/** What access control knows the topic of a request as; null for an id that no topic has. */
+/** Returns the topic name to authorize against, or null for an unknown topic id. */
 export function topicNameOf(
   { name, topicId }: { readonly name: string; readonly topicId: string },
   broker: { readonly image: () => MetadataImage },
@@ -41,7 +41,7 @@ export function topicNameOf(
   return hasId ? (broker.image().topicsById.get(topicId)?.name ?? null) : name;
 }
 
-/** The partition as led by this broker, or the error code. */
+/** Returns the partition if this broker leads it, and otherwise an error code. */
 export function findLedPartition(
   broker: { readonly replicas: ReplicaManager },
   topic: TopicImage,
@@ -60,7 +60,7 @@ export interface LeaderHint {
   readonly leaderEpoch: number;
 }
 
-/** Who leads now, for clients whose metadata is old (KIP-951). */
+/** Returns the current leader, for clients with stale metadata (KIP-951). */
 export function leaderHint(image: MetadataImage, topicId: string, partition: number): LeaderHint {
   const registration = image.partition(topicId, partition);
   return { leaderId: registration?.leader ?? -1, leaderEpoch: registration?.leaderEpoch ?? -1 };
@@ -73,7 +73,7 @@ export interface NodeEndpoint {
   readonly rack: string | null;
 }
 
-/** Where a client of this listener reaches a broker; null when it is not registered or has no such listener. */
+/** Returns a broker's endpoint on this listener, or null if it is not registered or has no such listener. */
 export function endpointOf(image: MetadataImage, brokerId: NodeId, listenerName: string): NodeEndpoint | null {
   const registration = image.brokers.get(brokerId);
   const address = registration === undefined ? null : addressOf(registration, listenerName);

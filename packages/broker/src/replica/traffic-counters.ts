@@ -1,7 +1,8 @@
 /**
- * Counts of what clients and followers move, for each topic: plain numbers, added to on the hot path, read by metrics.
+ * Per-topic counters of client and replication traffic. They are plain numbers, incremented on the hot path and read by
+ * metrics.
  *
- * Bounded: topics beyond the limit are counted under one name, so that a client cannot fill the memory with names.
+ * Topics beyond a limit are counted under one name, so that clients cannot exhaust memory with topic names.
  */
 export interface TopicTraffic {
   readonly topic: string;
@@ -24,10 +25,10 @@ const otherTopics = '(other)';
 
 export class TrafficCounters {
   readonly #topics = new Map<string, TopicTraffic>();
-  /** Of topics that are gone: a sum over all must not become smaller. */
+  /** The totals of deleted topics, kept so that the overall counters never decrease. */
   readonly #gone = noTraffic('');
 
-  /** To be added to. */
+  /** Returns the topic's counters for updating, creating them if needed. */
   of(topicName: string): TopicTraffic {
     const known = this.#topics.get(topicName);
     if (known !== undefined) return known;
@@ -37,7 +38,7 @@ export class TrafficCounters {
     return traffic;
   }
 
-  /** To be read: a topic without any traffic takes no place. */
+  /** Returns the topic's counters for reading, without creating an entry. */
   seenOf(topicName: string): Readonly<TopicTraffic> {
     return this.#topics.get(topicName) ?? none;
   }
@@ -53,7 +54,7 @@ export class TrafficCounters {
     return this.#topics.values();
   }
 
-  /** Since the start, also of topics that were deleted. */
+  /** Returns the totals since startup, including deleted topics. */
   total(): TopicTraffic {
     const total = { ...this.#gone };
     for (const traffic of this.#topics.values()) addTo(total, traffic);

@@ -1,41 +1,41 @@
 /**
- * gRPC options for the links between brokers, with the reason for each (measured; see docs/internals).
+ * The gRPC options for inter-broker links, each with its reason. See docs/internals for the measurements.
  */
 import type { ChannelOptions } from '@grpc/grpc-js';
 import { largestBatchBytes } from '@jackdaw/metadata';
 import { connectTimeoutOption, firstWordTimeoutOption } from './connect-deadline.ts';
 
-/** Around a batch in the message that carries it. */
+/** The allowance for message overhead around a batch. */
 const envelopeBytes = 1024 * 1024;
-/** Largest message that a peer may send: a push of one oversized batch, or a Raft snapshot chunk. */
+/** The largest message that a peer may send: a push of one oversized batch, or a Raft snapshot chunk. */
 export const maxMessageBytes = largestBatchBytes + envelopeBytes;
 
 const common: ChannelOptions = {
   'grpc.max_receive_message_length': maxMessageBytes,
   'grpc.max_send_message_length': maxMessageBytes,
-  // A peer that is gone without a FIN is noticed after keepalive time + timeout (F2).
+  // A peer that disappears without a FIN is detected after the keepalive time plus the timeout (F2).
   'grpc.keepalive_time_ms': 2_000,
   'grpc.keepalive_timeout_ms': 2_000,
   'grpc.keepalive_permit_without_calls': 1,
 };
 
-/** Raft and controller traffic: small messages on a connection of its own, so that data never delays a heartbeat. */
+/** Raft and controller traffic has its own connection, so that replication data never delays a heartbeat. */
 export const controlChannelOptions: ChannelOptions = {
   ...common,
   'grpc.use_local_subchannel_pool': 1,
-  // The default back-off grows to two minutes: a broker that comes back would look dead for as long.
+  // The default backoff grows to two minutes, so a restarted broker would appear dead for that long.
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
-  // Long enough for the system's first retry, which comes after a second.
+  // Long enough for the first TCP SYN retransmission, which comes after one second.
   [connectTimeoutOption]: 1_500,
   [firstWordTimeoutOption]: 5_000,
-  // A container or pod that is made again has a new address; the default would ask for it every 30 s at most.
+  // A recreated container or pod has a new address. By default, DNS is queried at most every 30 s.
   'grpc.dns_min_time_between_resolutions_ms': 500,
-  // Compose and many companies set http_proxy everywhere. A proxy has no business between brokers.
+  // Compose and many companies set http_proxy globally, but inter-broker traffic must not use a proxy.
   'grpc.enable_http_proxy': 0,
 };
 
-/** Replication traffic: the follower's window is what keeps the stream from being latency-bound. */
+/** Replication traffic needs a large flow control window, or its throughput would be limited by latency. */
 export const dataChannelOptions: ChannelOptions = {
   ...controlChannelOptions,
   'grpc-node.flow_control_window': 8 * 1024 * 1024,

@@ -1,8 +1,8 @@
 /**
- * Whether a peer is the broker that it says it is: its certificate must be made for an address of that broker.
+ * Verifies that a peer is the broker that it claims to be: its certificate must be valid for one of that broker's addresses.
  *
- * An authority often signs for clients, too, and a certificate of theirs must not open the port between brokers. So a node that
- * is known must have one of its addresses in its certificate; one that is new must have those in it with which it registers.
+ * The same CA often signs client certificates, and those must not grant access to the inter-broker port. A known node's
+ * certificate must therefore name one of its known hosts, and a new node's must name a host that it registers with.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { NodeId } from '@jackdaw/base';
@@ -13,15 +13,15 @@ import type { ControllerRequestMessage } from './messages.ts';
 import { noStreamEvents, type RpcHandlers, type RpcStream, type RpcStreamEvents, type RpcStreamHandler } from './rpc-network.ts';
 
 export interface PeerDirectory {
-  /** Hosts of a node, from the metadata and the configuration; empty when it is not known. */
+  /** Returns a node's hosts from the metadata and the configuration. Empty if the node is unknown. */
   hostsOf(nodeId: NodeId): readonly string[];
-  /** Of all brokers that the metadata knows. */
+  /** Returns the ids of all brokers in the metadata. */
   nodeIds(): readonly NodeId[];
-  /** A voter that has moved is known at its old address only, until it has told the new one. */
+  /** Whether voters may change address. One that has moved is known only by its old address until it reports the new one. */
   mayVotersMove(): boolean;
   /** `ssl.endpoint.identification.algorithm` */
   readonly areNamesChecked: boolean;
-  /** While a cluster changes over to TLS, peers without a certificate are taken, too. */
+  /** Whether peers without a certificate are accepted, as they are while a cluster migrates to TLS. */
   readonly areOthersTaken: boolean;
   onRefused(nodeId: NodeId, certificate: X509Certificate): void;
 }
@@ -29,19 +29,19 @@ export interface PeerDirectory {
 const nodeIdHeader = 'jackdaw-node-id';
 const addressHeader = 'jackdaw-address';
 
-/** The handlers behind a check of who calls. Whoever shows no certificate is nobody. */
+/** Wraps the handlers with a check of the peer's certificate. A peer without one is rejected, except during a TLS migration. */
 export function withCheckedPeers(handlers: RpcHandlers, directory: PeerDirectory): RpcHandlers {
   if (!directory.areNamesChecked) return handlers;
   const mayBe = (certificate: X509Certificate | null, nodeId: NodeId, named: readonly string[] = []): boolean => {
     if (certificate === null) return directory.areOthersTaken;
     const hosts = [...directory.hostsOf(nodeId), ...named];
-    // Before it registers, a new node only reads: any machine's certificate will do for that, but no person's.
+    // An unregistered node only reads, so accept any host certificate (one with a subject alternative name), but no user's.
     const isItself = hosts.length === 0 ? certificate.subjectAltName !== undefined : isNamedFor(certificate, hosts);
     if (!isItself) directory.onRefused(nodeId, certificate);
     return isItself;
   };
   const { fetch, peerLink, peerClient, peerStats } = handlers;
-  /** Its requests name no sender: any broker's certificate will do. */
+  /** For streams whose requests do not identify the sender, any broker's certificate is accepted. */
   const isBroker = (certificate: X509Certificate | null): boolean =>
     directory.nodeIds().some((nodeId) => certificate !== null && isNamedFor(certificate, directory.hostsOf(nodeId)));
   const forBrokers =
@@ -96,13 +96,13 @@ function refuse<In, Out>(stream: RpcStream<Out>): RpcStreamEvents<In> {
   return noStreamEvents;
 }
 
-/** Of `host:port`; nothing for an empty address. */
+/** Returns the host of `host:port` in a list, which is empty if the address is empty or invalid. */
 export function hostOf(address: string): string[] {
   const parsed = address === '' ? null : parseAddress(address, { minPort: 1 });
   return parsed?.ok === true ? [parsed.value.host] : [];
 }
 
-/** What a broker that registers, or a voter that has moved, says of itself. */
+/** Returns the hosts in a BrokerRegistration or UpdateRaftVoter request. */
 function registeredHosts({ apiKey, apiVersion, payload }: ControllerRequestMessage): string[] {
   const told = (): { listeners: readonly { host: string }[] } => {
     const reader = new Reader(payload);

@@ -1,21 +1,20 @@
 /**
- * Deadlines for connecting to another broker, which grpc-js does not have.
+ * Adds connection timeouts for inter-broker links, which grpc-js lacks.
  *
- * Without them a connection that is begun while the network is silent waits for the system's retries, which come 1, 2, 4, … 32
- * seconds apart: links would stay dead for half a minute after the network is back. And a peer that accepts and says nothing
- * would be waited for without end. The connector of grpc-js is replaced for channels that have the option below, and for no
- * others in the process.
+ * Without them, a connection attempt during a network outage waits for TCP's retries, which are 1, 2, 4, … 32 seconds apart, so
+ * links would stay down for half a minute after the outage. A peer that accepts a connection and sends nothing would be waited
+ * for forever. The grpc-js connector is patched only for channels that set the options below.
  */
 import { Http2SubchannelConnector } from '@grpc/grpc-js/build/src/transport.js';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import { secureLink, type LinkTarget } from './link-security.ts';
 
-/** Channel option: milliseconds until a connection must be there. */
+/** Channel option: the TCP connect timeout in milliseconds. */
 export const connectTimeoutOption = 'jackdaw.connect_timeout_ms';
-/** Channel option: milliseconds from then on until the peer must have said something. */
+/** Channel option: the timeout in milliseconds for the peer's first byte after connecting. */
 export const firstWordTimeoutOption = 'jackdaw.first_word_timeout_ms';
 
-/** Channel option: a `LinkTarget`, when the connection is to have TLS. */
+/** Channel option: a `LinkTarget`, set if the connection must use TLS. */
 export const linkTargetOption = 'jackdaw.link_target';
 
 type Options = Readonly<Record<string, unknown>>;
@@ -24,7 +23,7 @@ interface Connector {
   tcpConnect: (this: Connector, address: TcpNetConnectOpts, options: Options) => Promise<Socket>;
 }
 
-/** To be called once, before the first channel is made. */
+/** Patches grpc-js. Call it once, before the first channel is created. */
 export function installConnectDeadline(): void {
   const connector = Http2SubchannelConnector.prototype as unknown as Connector;
   const withoutDeadline = connector.tcpConnect;
@@ -49,7 +48,7 @@ function connectInTime(address: TcpNetConnectOpts, limits: { connectMs: number; 
       clearTimeout(timer);
       reject(new Error(`connection to ${where} closed`));
     };
-    // For good: below TLS, nobody else listens to this socket.
+    // Keep this listener attached, because nothing else handles errors of the raw socket under TLS.
     socket.on('error', reject);
     socket.once('close', onClose);
     socket.once('connect', () => {
@@ -61,7 +60,7 @@ function connectInTime(address: TcpNetConnectOpts, limits: { connectMs: number; 
   });
 }
 
-/** A server of HTTP/2 speaks first. */
+/** Closes the socket if nothing arrives in time. An HTTP/2 server always sends its settings first. */
 function expectFirstWord(socket: Socket, where: string, timeoutMs: number): void {
   const timer = setTimeout(() => {
     if (socket.bytesRead === 0) socket.destroy(new Error(`${where} accepts connections and says nothing for ${timeoutMs} ms`));

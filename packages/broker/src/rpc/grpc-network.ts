@@ -1,5 +1,5 @@
 /**
- * The links between brokers over grpc-js: Raft, controller and replication on one listener, and channels to the others'.
+ * The inter-broker network on grpc-js: one listener for Raft, controller and replication traffic, and channels to other nodes.
  */
 import {
   Client,
@@ -38,11 +38,11 @@ import type {
 } from './rpc-network.ts';
 import { controllerService, peerService, raftService, replicationService } from './services.ts';
 
-// What grpc-js writes to the console comes to us as errors too, and is told in the broker's own log.
+// Silence grpc-js. The same problems reach the broker as errors and appear in its own log.
 setLogVerbosity(logVerbosity.NONE);
 installConnectDeadline();
 
-/** How long a stop waits for peers to end their streams. */
+/** How long shutdown waits for peers to end their streams. */
 const shutdownGraceMs = 200;
 
 const channelOptions: Readonly<Record<ChannelKind, ChannelOptions>> = {
@@ -134,7 +134,7 @@ async function serve({ host, port, security }: Place, handlers: RpcHandlers): Pr
   return { port: bound, close: () => shutDown(server) };
 }
 
-/** The port is ours, and gRPC gets the connections whose peers have proved themselves. */
+/** Serves with TLS. This code owns the listening socket, and passes only authenticated connections to gRPC. */
 async function serveSecured(server: Server, { host, port, security }: Place & { security: LinkSecurity }): Promise<RpcServer> {
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   const listener = createServer({ noDelay: true }, (socket) =>
@@ -151,7 +151,7 @@ async function serveSecured(server: Server, { host, port, security }: Place & { 
 
 function listen(listener: TcpServer, host: string, port: number): Promise<number> {
   return new Promise((resolve, reject) => {
-    // For good: a connection that cannot be accepted later on is an error, too, and must not end the broker.
+    // Keep this listener attached: a later accept failure also emits an error, which must not crash the broker.
     listener.on('error', (error) => reject(bindError(error, `${host}:${port}`, port)));
     listener.listen({ port, ...(host === '' ? {} : { host }) }, () => {
       const address = listener.address();
@@ -161,9 +161,8 @@ function listen(listener: TcpServer, host: string, port: number): Promise<number
 }
 
 /**
- * A server of grpc-js takes what a serializer gives, asks for its `byteLength` and has it `copy` itself into a buffer with the
- * frame's header. A push writes itself there at once: without that, each would be made in a buffer of its own first, a second
- * copy of all record bytes for each follower.
+ * Avoids an extra copy of all record bytes per follower. A grpc-js server reads the serializer result's `byteLength` and calls
+ * its `copy` to write it after the frame header. Returning a buffer-like push lets it encode itself directly into that frame.
  */
 function withoutSpareCopy(service: ServiceDefinition): ServiceDefinition {
   const { Fetch: fetch } = service;
@@ -173,7 +172,7 @@ function withoutSpareCopy(service: ServiceDefinition): ServiceDefinition {
 
 function serializeIntoFrame(partitions: PartitionPush[]): Buffer {
   const push = new EncodablePush(partitions);
-  // Another version of grpc-js may do it differently; it must not send bytes that nobody has written.
+  // Another grpc-js version may not call `copy`, and must not send uninitialized bytes.
   queueMicrotask(() => assert(push.isWritten, 'grpc-js has taken a push without its bytes'));
   return push as Pick<Buffer, 'byteLength' | 'copy'> as Buffer;
 }
@@ -184,7 +183,7 @@ function takeStream<In extends object, Out extends object>(handler: RpcStreamHan
     const shown = call.getAuthContext().sslPeerCertificate;
     const certificate = shown === undefined ? null : new X509Certificate(shown.raw);
     listenToServerStream(call, stream, handler(stream, headersOf(call.metadata), certificate));
-    // At the client this is `onOpen`; a stream that was refused has only an end.
+    // This triggers `onOpen` at the client. A rejected stream only gets an end.
     if (!stream.isEnded) call.sendMetadata(new Metadata());
   };
 }
@@ -200,13 +199,13 @@ function headersOf(metadata: Metadata): RpcHeaders {
   return Object.fromEntries(texts);
 }
 
-/** Binds the listener, on all addresses when `host` is empty, and gives the port. Rejects when the port is taken. */
+/** Binds the listener, on all interfaces if `host` is empty, and returns the port. Rejects if the port is in use. */
 async function bind(server: Server, host: string, port: number): Promise<number> {
   if (host !== '') return await bindAddress(server, host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`, port);
   try {
     return await bindAddress(server, `[::]:${port}`, port);
   } catch (error) {
-    // A machine without IPv6.
+    // The machine has no IPv6.
     if (!/EAFNOSUPPORT|EADDRNOTAVAIL|EINVAL/.test(String(error))) throw error;
     return await bindAddress(server, `0.0.0.0:${port}`, port);
   }
@@ -221,7 +220,7 @@ function bindAddress(server: Server, address: string, port: number): Promise<num
   });
 }
 
-/** grpc-js tells the reason in its text only; whoever starts a broker looks for Node's code. */
+/** Adds Node's error code, which callers check for. grpc-js includes it only in the message. */
 function bindError(cause: Error, address: string, port: number): Error {
   const code = ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL'].find((one) => cause.message.includes(one));
   const error = new Error(`cannot listen for brokers on ${address}: ${cause.message}`, { cause });

@@ -1,14 +1,14 @@
 /**
- * One end of a gRPC stream as an `RpcStream`, and when it is over, told exactly once, whichever way it ended.
+ * Adapts one end of a gRPC stream to `RpcStream`, and reports its end exactly once, however it ended.
  *
- * grpc-js says so in several ways and in none of them always: a client stream's only certain event is `status`; a server
- * stream ends with `cancelled` when the peer or its connection is gone, with `end` when the peer has finished.
+ * grpc-js has several end events, and none of them always fires. The only reliable one on a client stream is `status`. A server
+ * stream gets `cancelled` if the peer or its connection is gone, and `end` if the peer has finished.
  */
 import { status, type ClientDuplexStream, type ServerDuplexStream, type StatusObject } from '@grpc/grpc-js';
 import { during } from '@jackdaw/base';
 import type { RpcEnd, RpcStream, RpcStreamEvents } from './rpc-network.ts';
 
-/** What both ends have in common. */
+/** The methods that client and server streams share. */
 interface GrpcCall<Out> {
   readonly writableLength: number;
   write(message: Out): boolean;
@@ -26,12 +26,12 @@ export class GrpcStream<Out> implements RpcStream<Out> {
     this.#giveUp = giveUp;
   }
 
-  /** Nothing may be sent any more; the peer may still speak. */
+  /** True once nothing more may be sent. The peer may still send. */
   get isEnded(): boolean {
     return !this.#isWritable;
   }
 
-  /** Given up by this end, or told to be at its end: nothing that still comes is passed on. */
+  /** True once the stream was cancelled or has ended. Later messages are discarded. */
   get isOver(): boolean {
     return this.#isOver;
   }
@@ -62,7 +62,7 @@ export class GrpcStream<Out> implements RpcStream<Out> {
   }
 }
 
-/** The client's end. Its events are passed on from the next turn at the earliest. */
+/** Wraps the client's end. Its events are never delivered synchronously. */
 export function clientStream<Out, In>(
   path: string,
   call: ClientDuplexStream<Out, In>,
@@ -78,7 +78,7 @@ export function clientStream<Out, In>(
   call.on('drain', () => {
     if (!stream.isEnded) events.onDrain?.();
   });
-  // Without a listener, a failed stream would end the process.
+  // Without an error listener, a failed stream would crash the process.
   call.on('error', () => undefined);
   call.on('status', (end: StatusObject) => {
     stream.onOver();
@@ -92,14 +92,14 @@ function clientEnd({ code, details }: StatusObject): RpcEnd {
   return { reason, isRefused: isConnectionRefused(details) };
 }
 
-/** grpc-js has the system's code in its text only. */
+/** grpc-js includes the system error code only in the message. */
 export function isConnectionRefused(details: string): boolean {
   return details.includes('ECONNREFUSED');
 }
 
-/** The server's end, still without listeners: whoever takes the stream may write to it before it gives them. */
+/** Wraps the server's end without attaching listeners, so that a handler can write to it before it returns them. */
 export function serverStream<In, Out>(call: ServerDuplexStream<In, Out>): GrpcStream<Out> {
-  // Not `destroy`: that would send no status, and the peer would wait on a stream that nobody serves.
+  // `destroy` would send no status, and the peer would keep waiting on a dead stream.
   const giveUp = (error?: Error): void => {
     process.nextTick(() => call.emit('error', error ?? new Error('the stream was given up')));
   };

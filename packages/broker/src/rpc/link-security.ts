@@ -1,15 +1,15 @@
 /**
- * TLS between brokers, under the gRPC of rpc/grpc-network.ts: both ends show who they are, by certificate or by a secret that
- * only brokers know.
+ * TLS for the inter-broker gRPC of rpc/grpc-network.ts. Both ends authenticate, with a certificate or with a secret that only
+ * brokers know.
  *
- * It lies below HTTP/2, so that nothing of gRPC is reached before a peer has proved itself, and so that new certificates count
- * from the next connection on. While a cluster changes over, a port may take both kinds of connections (`isOptional`).
+ * TLS is handled below HTTP/2, so that an unauthenticated peer never reaches gRPC, and new certificates apply from the next
+ * connection. While a cluster migrates to TLS, a port may accept plaintext too (`isOptional`).
  */
 import type { X509Certificate } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import { checkServerIdentity, connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 
-/** TLS on incoming connections: exactly one of the two is called, once. */
+/** Performs the TLS handshake on an incoming connection. Exactly one of the callbacks is called, once. */
 export interface LinkAcceptor {
   accept(
     socket: Socket,
@@ -21,30 +21,30 @@ export interface LinkAcceptor {
 }
 
 export interface LinkSecurity {
-  /** Takes incoming connections. */
+  /** Accepts incoming connections. */
   readonly acceptor: LinkAcceptor;
-  /** For outgoing ones; read at each, so that new certificates count. */
+  /** Returns the options for an outgoing connection. It is called each time, so that new certificates take effect. */
   readonly client: () => ConnectionOptions;
-  /** `ssl.endpoint.identification.algorithm`: whether certificates must have the name of their machine. */
+  /** Whether certificates must match the peer's host name (`ssl.endpoint.identification.algorithm`). */
   readonly areNamesChecked: boolean;
-  /** Connections without TLS are taken, too, and made where a peer has none. */
+  /** Whether plaintext connections are accepted, and used for peers that do not support TLS. */
   readonly isOptional: boolean;
   readonly onRefused: (client: string, reason: string) => void;
 }
 
-/** HTTP/2, and nothing else (ALPN). */
+/** The ALPN protocol list, which allows only HTTP/2. */
 export const linkProtocols = ['h2'];
 const handshakeTimeoutMs = 5_000;
-/** A TLS connection begins with a record of this type; HTTP/2 begins with a letter. */
+/** The first byte of a TLS connection. Plaintext HTTP/2 starts with a letter. */
 const handshakeRecord = 0x16;
 
 export interface LinkTarget {
   readonly security: LinkSecurity;
-  /** The name that was dialled, which the certificate must have. */
+  /** The host that was dialed, which the certificate must match. */
   readonly host: string;
 }
 
-/** Rejects when the peer is not who it should be. `again` makes a new connection for a peer without TLS. */
+/** Upgrades a socket to TLS, and rejects if verification fails. `again` opens a new connection for a plaintext-only peer. */
 export async function secureLink(socket: Socket, { security, host }: LinkTarget, again: () => Promise<Socket>): Promise<Socket> {
   try {
     return await handshake(socket, { security, host });
@@ -67,7 +67,7 @@ function handshake(socket: Socket, { security, host }: LinkTarget): Promise<TLSS
     });
     const timer = setTimeout(() => secured.destroy(new Error(`no TLS handshake with ${host} in time`)), handshakeTimeoutMs);
     const onClose = (): void => reject(new Error(`${host} ended the connection during the TLS handshake`));
-    // For good: an error that nobody listens to ends the process, and one may come before the next owner listens.
+    // Keep this listener attached: an error may arrive before the next owner listens, and would crash the process.
     secured.on('error', reject);
     secured.once('close', onClose);
     secured.once('close', () => clearTimeout(timer));
@@ -79,13 +79,13 @@ function handshake(socket: Socket, { security, host }: LinkTarget): Promise<TLSS
   });
 }
 
-/** A server of HTTP/2 without TLS answers with its own first frame, which is no TLS. */
+/** Whether the handshake failed because the peer is a plaintext HTTP/2 server, whose first frame is not valid TLS. */
 function speaksPlainly(error: unknown): boolean {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   return /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|BAD_RECORD|UNEXPECTED_MESSAGE|ECONNRESET|EPIPE/.test(code) || code === '';
 }
 
-/** Puts TLS on an incoming connection and hands it on; where both kinds are taken, its first byte says which it is. */
+/** Secures an incoming connection and passes it on. If plaintext is allowed too, the first byte decides which it is. */
 export function acceptLink(socket: Socket, security: LinkSecurity, take: (socket: Socket) => void): void {
   const client = socket.remoteAddress ?? '-';
   socket.on('error', () => undefined);
@@ -100,7 +100,7 @@ export function acceptLink(socket: Socket, security: LinkSecurity, take: (socket
   });
 }
 
-/** Whether the certificate was made for one of the hosts. */
+/** Whether the certificate is valid for one of the hosts. */
 export function isNamedFor(certificate: X509Certificate, hosts: readonly string[]): boolean {
   return hosts.some((host) => (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined);
 }

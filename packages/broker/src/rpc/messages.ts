@@ -1,9 +1,9 @@
 /**
- * The messages between brokers as proto-loader gives them: controller.proto, peers.proto and replication.proto. Raft's frames are
- * in quorum/raft-codec.ts, the pushes of replication in replica/push-codec.ts.
+ * The types of the inter-broker messages in controller.proto, peers.proto and replication.proto, as proto-loader decodes them.
+ * Raft frames are in raft-codec.ts, and replication pushes in push-codec.ts.
  */
 
-/** Messages of controller.proto, as proto-loader gives them. */
+/** The messages of controller.proto. */
 export interface ControllerRequestMessage {
   correlationId: number;
   apiKey: number;
@@ -12,7 +12,7 @@ export interface ControllerRequestMessage {
   clusterId: string;
   brokerId: number;
   brokerEpoch: number;
-  /** Empty where the broker asks for itself. */
+  /** The client principal, or '' if the broker makes the request on its own behalf. */
   principal: string;
 }
 
@@ -32,21 +32,21 @@ export interface PingResponseMessage {
   clusterId: string;
   nodeId: number;
   incarnationId: string;
-  /** Absent from nodes of 0.1.0. */
+  /** Absent in responses from release 0.1.0. */
   features?: { name: string; minSupportedVersion: number; maxSupportedVersion: number }[];
   isController?: boolean;
-  /** Of the directory that the node's vote lives in. */
+  /** The id of the directory that stores the node's vote. */
   directoryId?: string;
-  /** As in the files meta.properties: Kafka's tools know a controller by one of these. */
+  /** The directory ids in the meta.properties files. Kafka's tools identify a controller by one of them. */
   logDirectoryIds?: string[];
   quorum?: QuorumView | null;
 }
 
-/** The quorum as a node knows it. */
+/** One node's view of the quorum. */
 export interface QuorumView {
-  /** −1 for nobody. */
+  /** −1 if no leader is known. */
   leaderId: number;
-  /** Of two views, that with the higher one is newer. */
+  /** The view with the higher commit index is the newer one. */
   commitIndex: number;
   voters: { nodeId: number; address: string }[];
 }
@@ -105,7 +105,7 @@ export interface PositionMessage {
   fetchOffset: number;
   durableOffset: number;
   logStartOffset: number;
-  /** Only of delayed topics. */
+  /** Set only for topics with a delivery delay. */
   dueOffset?: number;
 }
 

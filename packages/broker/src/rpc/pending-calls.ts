@@ -1,8 +1,8 @@
 /**
- * Calls between brokers that share one stream: each has a correlation id and a deadline, and answers come in any order.
+ * Tracks in-flight requests that share one stream. Each has a correlation id and a timeout, and responses may arrive in any
+ * order.
  *
- * Who sends the request, and over which stream, is the caller's affair. Together with `callUntil` this is the client's half of
- * every request between brokers.
+ * The caller does the sending. Together with `callUntil`, this is the client side of every inter-broker request.
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import { sleep } from '../time/sleep.ts';
@@ -28,7 +28,7 @@ export class PendingCalls<Answer> {
     return this.#calls.size;
   }
 
-  /** Resolves with the answer that `resolve` brings; rejects with `silent()` when none has come in time. */
+  /** Sends a request, and resolves with its response. Rejects with the caller's timeout error if none arrives in time. */
   begin({ timeoutMs, send, silent }: PendingCall): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const id = this.#nextId++ % correlationIds;
@@ -50,7 +50,7 @@ export class PendingCalls<Answer> {
     });
   }
 
-  /** False for an answer that nobody waits for any more. */
+  /** Completes a request. Returns false if it is no longer pending. */
   resolve(id: number, answer: Answer): boolean {
     return this.#end(id, (call) => call.resolve(answer));
   }
@@ -59,7 +59,7 @@ export class PendingCalls<Answer> {
     return this.#end(id, (call) => call.reject(error));
   }
 
-  /** The stream is gone, and with it the answers. */
+  /** Fails all pending requests, after their stream has ended. */
   rejectAll(error: Error): void {
     const calls = [...this.#calls.values()];
     this.#calls.clear();
@@ -80,7 +80,7 @@ export interface PendingCall {
   readonly silent: () => Error;
 }
 
-/** An answer of this broker itself can wait for others as long as one that crosses the network. */
+/** Applies a timeout to a local request, which can wait on other nodes for as long as a remote one. */
 export function answeredWithin<Answer>(
   answer: Promise<Answer>,
   { timers, timeoutMs, silent }: { readonly timers: Timers; readonly timeoutMs: number; readonly silent: () => Error },
@@ -95,16 +95,16 @@ export interface Retries {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly timeoutMs: number;
-  /** Between two tries: the first pause, doubled each time up to the last one. */
+  /** The initial retry backoff. It doubles with each attempt, up to the maximum. */
   readonly firstPauseMs: number;
   readonly maxPauseMs: number;
-  /** Other errors are thrown at once. */
+  /** Whether to retry an error. Other errors are thrown immediately. */
   readonly isWorthRetrying: (error: unknown) => boolean;
-  /** False ends the tries early. */
+  /** Returning false stops the retries early. */
   readonly isWanted: () => boolean;
 }
 
-/** Tries until the deadline. Throws what an attempt threw that is not worth another, or `late(last error)`. */
+/** Retries until the deadline. Throws a non-retriable error immediately, or `late(lastError)` when time runs out. */
 export async function callUntil<T>(
   retries: Retries,
   attempt: (leftMs: number) => Promise<T>,

@@ -1,9 +1,9 @@
 /**
- * The other hot message of replication, a `FollowerMessage` of protos/replication.proto that has positions and nothing else:
- * each batch is acknowledged with one, by each follower.
+ * A hand-written codec for a `FollowerMessage` (protos/replication.proto) that contains only positions. It is a hot path,
+ * because every follower acknowledges every batch with one.
  *
- * protobufjs makes a Long of each 64-bit number, on both sides, and a message of each position, and then an object of each
- * message. Whatever is not plain here is left to it: other fields, numbers out of range, damaged bytes.
+ * protobufjs allocates a Long for each 64-bit number, a message for each position, and then a plain object for each message.
+ * Anything unusual still falls back to it: other fields, out-of-range numbers and malformed bytes.
  */
 import { Buffer } from 'node:buffer';
 import type { FollowerMessage, PositionMessage } from './messages.ts';
@@ -12,7 +12,7 @@ import { fieldSize, ProtoReader, ProtoWriter, PushDecodeError, varintSize } from
 const positionsTag = 0x1a;
 const maxHandle = 0xffff_ffff;
 
-/** Null when the message has more than positions. */
+/** Returns null if the message contains anything other than positions. */
 export function encodePositions({ hello, open, positions, close }: FollowerMessage): Buffer | null {
   const hasMore = (hello ?? null) !== null || (open ?? []).length > 0 || (close ?? []).length > 0;
   if (hasMore || positions === undefined) return null;
@@ -36,7 +36,7 @@ export function encodePositions({ hello, open, positions, close }: FollowerMessa
   return bytes;
 }
 
-/** Null when the bytes are anything but positions. */
+/** Returns null unless the bytes are a valid message with only positions. */
 export function decodePositions(bytes: Buffer): FollowerMessage | null {
   if (bytes[0] !== positionsTag) return null;
   try {

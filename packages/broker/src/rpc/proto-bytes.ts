@@ -1,15 +1,15 @@
 /**
- * The parts of protobuf's wire format that the hot messages of replication need: varints, lengths, and no copies.
+ * The parts of protobuf's wire format that the hot replication messages need: varints and zero-copy length-delimited fields.
  */
 import type { Buffer } from 'node:buffer';
 import { assert } from '@jackdaw/base';
 
-/** A malformed message from a peer: the stream is closed. */
+/** A peer sent a malformed message. The stream is closed. */
 export class PushDecodeError extends Error {
   override readonly name = 'PushDecodeError';
 }
 
-/** Fields whose value is 0 are left out, as proto3 does. */
+/** Returns a field's encoded size. As in proto3, a value of 0 is omitted. */
 export function fieldSize(value: number): number {
   return value === 0 ? 0 : 1 + varintSize(value);
 }
@@ -58,7 +58,7 @@ export class ProtoWriter {
     this.#position += chunk.length;
   }
 
-  /** Unwritten bytes of an uninitialised buffer must never leave the process. */
+  /** Asserts that the message was written completely, so that no uninitialized memory is sent. */
   finish(): void {
     assert(this.#position === this.#end && this.#end <= this.#out.length, 'a message is written whole', this.#position);
   }
@@ -110,7 +110,7 @@ export class ProtoReader {
     return new ProtoReader(this.#bytes, start, end);
   }
 
-  /** Reads a length and says where what it announces ends; the position is its beginning then. */
+  /** Reads a length prefix and returns the end of its field. The reader is left at the field's start. */
   endOfNested(): number {
     const length = this.varint();
     if (length > this.#end - this.#position) throw new PushDecodeError(`field of ${length} bytes runs past the end`);

@@ -1,9 +1,9 @@
 /**
- * The hot message of replication, `Push` of protos/replication.proto, encoded and decoded by hand.
+ * A hand-written codec for `Push` (protos/replication.proto), the hottest replication message.
  *
- * protobufjs would copy every record batch into an intermediate object and once more into the frame; this writes
- * header fields and batches straight into the one buffer that gRPC sends, and reads batches as views of the one that
- * it received. The bytes are exactly those of the .proto definition (a test compares both).
+ * protobufjs would copy every record batch into an intermediate object, and again into the frame. This codec writes straight
+ * into the buffer that gRPC sends, and decodes batches as views of the received buffer. The bytes match the .proto definition
+ * exactly, which a test verifies.
  */
 import { Buffer } from 'node:buffer';
 import { fieldSize, ProtoReader, ProtoWriter, varintSize } from './proto-bytes.ts';
@@ -12,21 +12,21 @@ export { PushDecodeError } from './proto-bytes.ts';
 
 export interface PartitionPush {
   readonly handle: number;
-  /** A Kafka error code; not 0 means that the fetch is over. */
+  /** A Kafka error code. A nonzero value ends the fetch. */
   readonly error: number;
   readonly highWatermark: number;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly diverging: { readonly leaderEpoch: number; readonly endOffset: number } | null;
-  /** Whole record batches in order; together they are the message's `batches` field. */
+  /** Whole record batches in order. Concatenated, they form the message's `batches` field. */
   readonly batches: readonly Uint8Array[];
-  /** With OFFSET_OUT_OF_RANGE: what is known of producers at `logStartOffset`, as a producer snapshot; null: nothing. */
+  /** With OFFSET_OUT_OF_RANGE, the producer snapshot at `logStartOffset`, if there is one. */
   readonly producers: Uint8Array | null;
-  /** Null where records are delivered at once. */
+  /** Null if the topic has no delivery delay. */
   readonly delivery: DeliveryEnds | null;
 }
 
-/** Of a delayed topic (`replica/delayed-end.ts`). */
+/** The delivery offsets of a delayed topic (`replica/delayed-end.ts`). */
 export interface DeliveryEnds {
   readonly dueOffset: number;
   readonly visibleOffset: number;
@@ -39,7 +39,7 @@ export function encodePush(partitions: readonly PartitionPush[]): Buffer {
   return bytes;
 }
 
-/** A push whose size is known and whose bytes are written where they are wanted: record bytes are copied only once. */
+/** A push with a known size that encodes itself into a given buffer, so that record bytes are copied only once. */
 export class EncodablePush {
   readonly byteLength: number;
   isWritten = false;
@@ -99,7 +99,7 @@ function partitionSize(partition: PartitionPush): number {
   if (bytes > 0) size += 1 + varintSize(bytes) + bytes;
   const { producers } = partition;
   if (producers !== null) size += 1 + varintSize(producers.length) + producers.length;
-  // Two numbers: their size takes one byte.
+  // The nested message has only two numbers, so its length fits in one byte.
   if (partition.delivery !== null) size += 2 + deliverySize(partition.delivery);
   return size;
 }
@@ -142,7 +142,7 @@ function writePartition(out: ProtoWriter, partition: PartitionPush): void {
   out.bytes(partition.producers);
 }
 
-/** The fields of a partition while it is read. */
+/** A mutable `PartitionPush`, used while decoding. */
 interface PartitionFields extends Record<
   Exclude<keyof PartitionPush, 'diverging' | 'batches' | 'producers' | 'delivery'>,
   number
@@ -181,7 +181,7 @@ function readPartition(reader: ProtoReader): PartitionPush {
   return push;
 }
 
-/** Other encoders write a field that is not there as an empty one. */
+/** Other encoders write an absent field as an empty one. */
 function nullIfEmpty(bytes: Uint8Array): Uint8Array | null {
   return bytes.length === 0 ? null : bytes;
 }

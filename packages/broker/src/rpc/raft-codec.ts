@@ -1,8 +1,7 @@
 /**
- * Raft messages and entries as protos/raft.proto and as LevelDB values.
+ * Encodes Raft messages and entries for the wire (protos/raft.proto) and for LevelDB.
  *
- * What arrives from a peer is checked for its kind only; the state machine itself bears messages that are late, doubled
- * or out of order (E10).
+ * Incoming messages get only basic checks. The state machine itself tolerates late, duplicated and reordered messages (E10).
  */
 import { Buffer } from 'node:buffer';
 import { identitiesOfVoters, type Entry, type Identities, type RaftMessage, type SnapshotMetadata } from '@jackdaw/raft';
@@ -36,7 +35,7 @@ interface WireRejection {
   hintTerm: number;
 }
 
-/** RaftFrame as proto-loader gives it: of the kinds, exactly one is not null. */
+/** A RaftFrame as proto-loader decodes it. Exactly one of the message kinds is non-null. */
 export interface RaftFrame {
   from: number;
   to: number;
@@ -91,7 +90,7 @@ export function frameOf(message: RaftMessage): RaftFrame {
   }
 }
 
-/** With all fields, so that frames of every kind have one shape. Null is left out of the bytes. */
+/** Creates a frame with every field set, so that all frames share one object shape. Null fields are not encoded. */
 function emptyFrame(message: RaftMessage): RaftFrame {
   return {
     from: message.from,
@@ -115,18 +114,18 @@ function emptyFrame(message: RaftMessage): RaftFrame {
   };
 }
 
-/** No honest cluster counts this far; beyond 2^53 a number and the next one could be the same. */
+/** No real cluster reaches this term or index, and numbers beyond 2^53 would lose precision. */
 const maxCount = 2 ** 48;
 
-/** The message, or null when its kind is not known to this version, or a term or index in it cannot be. */
+/** Returns the message, or null if its kind is unknown or it has an invalid term or index. */
 export function messageOf(frame: RaftFrame): RaftMessage | null {
   const message = anyMessageOf(frame);
   return message === null || !areCounts(message) ? null : message;
 }
 
-/** Whether every number in a message, at any depth, is one that can be counted on from. */
+/** Whether every number in the message, at any depth, is an integer that can safely be incremented. */
 function areCounts(value: object): boolean {
-  // Messages are plain objects and arrays of ours, so nothing is inherited.
+  // Messages are plain objects and arrays, so there are no inherited properties.
   for (const key in value) {
     const field: unknown = value[key as keyof typeof value];
     if (typeof field === 'number') {
@@ -136,9 +135,7 @@ function areCounts(value: object): boolean {
   return true;
 }
 
-/**
- * Field by field: of spread objects the engine cannot foresee the shape, and this runs for every message of every peer.
- */
+/** Converts a frame field by field. This runs for every message, and object spread would defeat V8's shape optimizations. */
 function anyMessageOf(frame: RaftFrame): RaftMessage | null {
   const { from, to } = frame;
   const term = frame.term ?? 0;
@@ -175,7 +172,7 @@ function snapshotMessageOf(frame: RaftFrame, snapshot: WireSnapshot, voters: rea
   return { from, to, term: frame.term ?? 0, kind: 'snapshot', snapshot: { metadata, data } };
 }
 
-/** What is said around elections only. */
+/** Converts the infrequent messages, which are used around elections. */
 function rareMessageOf(frame: RaftFrame): RaftMessage | null {
   const ofTerm = { from: frame.from, to: frame.to, term: frame.term ?? 0 };
   const signed = { ...ofTerm, directoryId: frame.directoryId ?? '' };
@@ -218,7 +215,7 @@ export function identitiesOf(wire: readonly WireIdentity[]): Identities {
   return new Map(wire.map(({ voterId, directoryId }) => [voterId, directoryId]));
 }
 
-/** Identities as they stand in the database, parsed. Throws when they are something else. */
+/** Parses the voter identities stored in the database. Throws if they are malformed. */
 export function storedIdentitiesOf(value: unknown): Identities {
   if (!Array.isArray(value)) throw new Error('identities are no list');
   return identitiesOf(
@@ -256,7 +253,7 @@ function storedBodyOf(entry: Entry): Uint8Array {
 
 const storedHeaderBytes = 9;
 
-/** Throws when the value is not an entry of a known kind: the database is damaged or from a newer version. */
+/** Decodes a stored entry. Throws if it is invalid, which means that the database is corrupt or from a newer version. */
 export function decodeStoredEntry(index: number, value: Buffer): Entry {
   if (value.length < storedHeaderBytes) throw new Error(`Raft entry ${index} is ${value.length} bytes long`);
   const term = Number(value.readBigUInt64BE(1));

@@ -1,10 +1,10 @@
 /**
- * Streams and calls between brokers, as far as the broker uses them: grpc-js in production (grpc-network.ts), memory in
- * the simulator. Both carry the bytes of the services' own codecs (services.ts).
+ * The interface for inter-broker streams and calls. It is grpc-js in production (grpc-network.ts), and in-memory in the
+ * simulator. Both carry bytes encoded by the services' codecs (services.ts).
  *
- * A stream's end is told exactly once on each side, whichever way it came, and nothing is told after it. Messages arrive
- * in order or not at all; one that was written before an end may be lost with it. A stream that was given up tells its
- * end and nothing else. No event is told from within a call of `open`, of a handler or of the stream's own methods.
+ * Each side gets exactly one end event, and no events after it. Messages arrive in order, but those written just before an end
+ * may be lost. A cancelled stream delivers only its end. No event is delivered synchronously from `open`, a handler or a stream
+ * method.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { MethodDefinition } from '@grpc/grpc-js';
@@ -30,43 +30,43 @@ export type RpcMethod<Request extends object, Response extends object> = MethodD
 /** Metadata of a stream, sent ahead of its first message. */
 export type RpcHeaders = Readonly<Record<string, string>>;
 
-/** One end of a stream in both directions. */
+/** One end of a bidirectional stream. */
 export interface RpcStream<Out> {
-  /** Messages that were written and not yet taken by the network. */
+  /** The number of messages written but not yet sent. */
   readonly queuedMessages: number;
-  /** False asks to wait for `onDrain`; the message is sent all the same. After the end, writes are ignored. */
+  /** Returns false to ask the caller to wait for `onDrain`; the message is still sent. Writes after the end are ignored. */
   write(message: Out): boolean;
-  /** Nothing more is sent; the peer is told. */
+  /** Ends the sending side, and notifies the peer. */
   end(): void;
-  /** Gives the stream up at once, with what is queued. With an error, the peer is told of it. */
+  /** Aborts the stream immediately, dropping queued messages. If an error is given, the peer receives it. */
   cancel(error?: Error): void;
 }
 
 /** How a stream ended. */
 export interface RpcEnd {
   readonly reason: string;
-  /** The system said that nobody listens there, as opposed to silence or an error of the peer. */
+  /** True if the connection was refused, as opposed to a timeout or an error from the peer. */
   readonly isRefused: boolean;
 }
 
 export interface RpcStreamEvents<In> {
-  /** At the client: the server has accepted the stream. */
+  /** Called on the client when the server has accepted the stream. */
   onOpen?(): void;
   onMessage(message: In): void;
   onDrain?(): void;
   onEnd(end: RpcEnd): void;
 }
 
-/** For a stream that a handler refuses: nobody waits for what it still tells. */
+/** No-op event handlers, for a stream that is rejected. */
 export const noStreamEvents: RpcStreamEvents<unknown> = { onMessage: () => undefined, onEnd: () => undefined };
 
 /**
- * Why a call has no answer. `refused`: the system at the address said that nothing listens there, which is the only proof that a
- * process is gone. `failed`: anything else, such as a name that is not found, a broken connection, or silence.
+ * Why a call got no response. `refused` means that the connection was refused, which is the only proof that a process is gone.
+ * `failed` is anything else, such as a DNS failure, a broken connection or a timeout.
  */
 export type RpcFailure = 'refused' | 'failed';
 
-/** The way to one address. Dials when it is first needed, and again after it broke. */
+/** A channel to one address. It connects on first use, and reconnects after a failure. */
 export interface RpcChannel {
   open<Out extends object, In extends object>(
     method: RpcMethod<Out, In>,
@@ -82,8 +82,8 @@ export interface RpcChannel {
 }
 
 /**
- * Takes a stream that a peer has opened: what is written to it, and what to do with what arrives. `certificate` is what the peer
- * has proved itself with, if with one.
+ * Accepts a stream that a peer has opened, and returns its event handlers. `certificate` is the peer's TLS certificate, if it
+ * presented one.
  */
 export type RpcStreamHandler<In, Out> = (
   stream: RpcStream<Out>,
@@ -91,7 +91,7 @@ export type RpcStreamHandler<In, Out> = (
   certificate?: X509Certificate | null,
 ) => RpcStreamEvents<In>;
 
-/** What a node serves to the others; one without the broker's role has only the first three. */
+/** The methods that a node serves to other nodes. A controller-only node has only the first three. */
 export interface RpcHandlers {
   readonly raftLink: RpcStreamHandler<RaftFrame, RaftFrame>;
   readonly controllerLink: RpcStreamHandler<ControllerRequestMessage, ControllerResponseMessage>;
@@ -104,18 +104,18 @@ export interface RpcHandlers {
 
 export interface RpcServer {
   readonly port: number;
-  /** Ends all streams, after a short grace by force. */
+  /** Ends all streams, forcibly after a short grace period. */
   close(): Promise<void>;
 }
 
-/** `control`: small messages that data must never delay. `data`: replication, with a large window. */
+/** `control` is for small messages that data must never delay. `data` is for replication, and has a large window. */
 export type ChannelKind = 'control' | 'data';
 
 export interface RpcNetwork {
   /** `address` is `host:port`. */
   channel(address: string, kind: ChannelKind): RpcChannel;
-  /** Rejects with the system's error code and the port when it is taken. */
+  /** Starts the server. If the port is in use, it rejects with the system error code and the port. */
   serve(host: string, port: number, handlers: RpcHandlers): Promise<RpcServer>;
-  /** The same network with TLS under it; a simulator has none. */
+  /** Returns the same network secured with TLS. Absent in the simulator. */
   readonly secured?: (security: LinkSecurity) => RpcNetwork;
 }

@@ -1,7 +1,7 @@
 /**
- * The gRPC services between brokers, loaded from this package's own .proto files and typed by hand.
+ * The inter-broker gRPC services, loaded from the bundled .proto files and typed manually.
  *
- * Only files that ship with the product are loaded, never a path from configuration or the wire (security.md).
+ * Only files that ship with the product are loaded, never a path from the configuration or the network (security.md).
  */
 import { fileURLToPath } from 'node:url';
 import type { Buffer } from 'node:buffer';
@@ -33,7 +33,7 @@ const definitions: PackageDefinition = loadSync(['raft.proto', 'replication.prot
   arrays: true,
 });
 
-/** A service by its full name; a missing one is a defect of the package, found at start. */
+/** Returns a service by its full name. A missing one is a packaging error and fails at startup. */
 function service(name: string): ServiceDefinition {
   const definition = definitions[name];
   if (definition === undefined || 'format' in definition) throw new Error(`${name} is not in ${protosDirectory}`);
@@ -46,8 +46,8 @@ export const peerService = service('jackdaw.Peers');
 export const replicationService = withHotCodecs(service('jackdaw.Replication'));
 
 /**
- * The methods under the names of their handlers (`RpcHandlers`), with path and codecs: what a network needs to carry them.
- * proto-loader's own types are untyped objects; the message types are stated here.
+ * Each method's path and codecs, keyed by its handler's name in `RpcHandlers`. proto-loader's definitions are untyped, so the
+ * message types are declared here.
  */
 export const rpcMethods = {
   raftLink: method<RaftFrame, RaftFrame>(raftService, 'Link'),

@@ -1,8 +1,7 @@
 /**
- * The voters that the quorum's log holds, as protos/raft.proto and as JSON in the database, and where each is reached.
+ * Encodes the quorum's voters and their endpoints, for the wire (protos/raft.proto) and as JSON for the database.
  *
- * To Raft the addresses are bytes. They are JSON here, so that a later version can say more of a voter: who reads them takes
- * what it knows.
+ * Raft treats the endpoints as opaque bytes. They are JSON, so that a later version can add fields that older readers ignore.
  */
 import { Buffer } from 'node:buffer';
 import { utf8Decode, utf8Encode, type NodeId } from '@jackdaw/base';
@@ -10,13 +9,13 @@ import type { Voter, Voters } from '@jackdaw/raft';
 
 export interface WireVoter {
   voterId: number;
-  /** Empty for none. */
+  /** '' if the directory id is unknown. */
   directoryId: string;
   data: Uint8Array;
   isVacant: boolean;
 }
 
-/** A listener on which a voter takes what brokers say to each other. */
+/** A listener on which a voter accepts inter-broker traffic. */
 export interface VoterEndpoint {
   readonly name: string;
   readonly host: string;
@@ -40,19 +39,19 @@ export function votersOf(wire: readonly WireVoter[]): Voters {
 interface StoredVoter {
   readonly voterId: number;
   readonly directoryId: string | null;
-  /** Base64. */
+  /** Base64-encoded. */
   readonly data: string;
   readonly isVacant: boolean;
 }
 
-/** To be written as JSON. */
+/** Converts the voters to their JSON form. */
 export function storedVoters(voters: Voters): StoredVoter[] {
   return [...voters].map(([voterId, { directoryId, data, isVacant }]) => {
     return { voterId, directoryId, data: Buffer.from(data).toString('base64'), isVacant };
   });
 }
 
-/** Voters as they stand in the database, parsed. Throws when they are something else. */
+/** Parses the voters stored in the database. Throws if they are malformed. */
 export function votersOfStored(value: unknown): Voters {
   if (!Array.isArray(value) || value.length === 0) throw new Error('voters are no list of some');
   return new Map(
@@ -71,7 +70,7 @@ export function encodeEndpoints(endpoints: readonly VoterEndpoint[]): Uint8Array
   return utf8Encode(JSON.stringify(endpoints.map(({ name, host, port }) => ({ name, host, port }))));
 }
 
-/** None when it says nothing that this version understands. */
+/** Returns the endpoints that this version can parse, which may be none. */
 export function decodeEndpoints(data: Uint8Array | null): VoterEndpoint[] {
   if (data === null || data.length === 0) return [];
   try {

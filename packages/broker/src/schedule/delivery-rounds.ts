@@ -1,8 +1,9 @@
 /**
- * The way of records from a schedule topic to their targets, in two steps with a note in the log before and after.
+ * Delivers due records from a schedule topic to their targets, in rounds with a control record in the log before and after.
  *
- * First the log says which records go where, under which sequence numbers. Once that is committed they are sent, again and again
- * until each partition's leader has answered; it takes a batch once. Whoever leads next does the same with the same numbers.
+ * The first control record states which records go where, with which sequence numbers. Once it is committed, the batches are
+ * sent and retried until each target partition's leader responds. The sequence numbers deduplicate retries, even those by the
+ * next leader.
  */
 import type { Offset } from '@jackdaw/base';
 import { partitionForKey } from '@jackdaw/client';
@@ -28,19 +29,19 @@ import { PendingRecords } from './pending-records.ts';
 
 interface Producer {
   readonly id: number;
-  /** By partition of the target. */
+  /** The next sequence number for each target partition. */
   readonly nextSequences: Map<number, number>;
 }
 
-/** The batch may be there, or may be taken as it is later. */
+/** The backoff for a retriable error, after which the same batch is sent again. */
 const soonMs = 200;
-/** Somebody has to do something. */
+/** The backoff when delivery is blocked until an operator acts. */
 const laterMs = 5_000;
 const timeoutMs = 10_000;
 const maxProducers = 1_000;
 const maxSequence = 2_000_000_000;
 
-/** The batch may be taken under the numbers of another producer. */
+/** Errors that are retried with a new producer id. */
 const ofNumbers: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
@@ -50,9 +51,9 @@ const ofNumbers: ReadonlySet<number> = new Set([
 export class DeliveryRounds {
   readonly #options: LedScheduleOptions;
   readonly #records: PendingRecords;
-  /** By route and topic, the last used at the end. */
+  /** The producer for each route and target topic, least recently used first. */
   readonly #producers = new Map<string, Producer>();
-  /** What became of shipments whose round is not over: a refusal, or null when it is there. */
+  /** The outcomes of shipments in unfinished rounds: the rejection, or null if the shipment was delivered. */
   readonly #outcomes = new Map<string, Refusal | null>();
   #nextPartition = 0;
 
@@ -61,9 +62,9 @@ export class DeliveryRounds {
     this.#records = new PendingRecords(options);
   }
 
-  /** Null when a note in the log says how the route goes on, else the time until it may be tried again. */
+  /** Runs the next step. Resolves to null if a control record now drives the route, and otherwise to the retry backoff. */
   advance(work: Work): Promise<number | null> {
-    // Else each try would use up a producer id.
+    // Check first, or each failed attempt would use up a producer id.
     if (work.kind === 'begin' && !this.#mayNote) return Promise.resolve(soonMs);
     return work.kind === 'begin' ? this.#begin(work) : this.#send(work.route, work.round);
   }
@@ -90,7 +91,7 @@ export class DeliveryRounds {
     return noted;
   }
 
-  /** As many records, from the first on, as were read. */
+  /** Splits the records that were read into one shipment per target partition. */
   #shipments(
     { partitions, partition, maxMessageBytes }: Target,
     from: Pick<Work & { kind: 'begin' }, 'offsets' | 'reasons'> & {
@@ -107,7 +108,7 @@ export class DeliveryRounds {
       const chosen = partition ?? (record.key === null ? withoutKey : partitionForKey(record.key, partitions));
       const shipment = byPartition.get(chosen) ?? { offsets: [], reasons: [], sizeBytes: 0 };
       shipment.sizeBytes += sizeOf(record) + (reasons[index]?.length ?? 0);
-      // The rest comes with the next round. One that is too large by itself is refused by the target, or fits compressed.
+      // The rest goes in the next round. A single oversized record either fits when compressed or is rejected by the target.
       if (shipment.sizeBytes > maxMessageBytes && shipment.offsets.length > 0) break;
       shipment.offsets.push(offset);
       if (reasons.length > 0) shipment.reasons.push(reasons[index] ?? '');
@@ -136,12 +137,12 @@ export class DeliveryRounds {
     if (keys.some((key) => !this.#outcomes.has(key))) return soonMs;
     const refusals = keys.flatMap((key) => this.#outcomes.get(key) ?? []);
     for (const key of keys) this.#outcomes.delete(key);
-    // Its numbers were not used.
+    // The rejected batch's sequence numbers were not used, so the route needs a new producer.
     if (refusals.length > 0) this.#producers.delete(JSON.stringify([name, round.topicId]));
     return this.#note({ kind: 'settled', route: name, atMs: broker.clock.wallMs(), refusals });
   }
 
-  /** Null: it is there. A text says why that is not known yet. */
+  /** Sends one batch. Returns null if it was delivered, a rejection, or a string with the reason to retry. */
   async #ship(round: RoundNote, shipment: Shipment): Promise<Refusal | string | null> {
     const { hosted, broker } = this.#options;
     const { offsets, partition } = shipment;
@@ -179,7 +180,7 @@ export class DeliveryRounds {
     }
   }
 
-  /** A route keeps its producer: the target remembers each one for a day. */
+  /** Returns the route's producer. It is reused, because the target keeps state for each producer id for a day. */
   async #producerFor(key: string): Promise<Producer | null> {
     const known = this.#producers.get(key);
     this.#producers.delete(key);
@@ -198,12 +199,12 @@ export class DeliveryRounds {
     }
   }
 
-  /** Notes follow the rules of records with acks=all (A13). */
+  /** Control records have the same requirements as acks=all writes (A13). */
   get #mayNote(): boolean {
     return this.#options.leader.checkAppend(-1) === ErrorCode.NONE;
   }
 
-  /** Null when it is in the log. */
+  /** Appends a control record. Returns null on success, and otherwise the retry backoff. */
   #note(note: ScheduleNote): number | null {
     const { hosted, leader, broker } = this.#options;
     if (!this.#mayNote) return soonMs;

@@ -1,5 +1,5 @@
 /**
- * Where due records may go now: the rules that held when they were written hold again.
+ * Resolves the target of due records. The checks that were made when they were produced are repeated at delivery time.
  */
 import { isInternalTopic } from '@jackdaw/metadata';
 import type { RouteName } from '@jackdaw/schedule';
@@ -11,25 +11,25 @@ export interface Target {
   readonly kind: 'found';
   readonly topic: string;
   readonly topicId: string;
-  /** How many there are. */
+  /** The number of partitions. */
   readonly partitions: number;
-  /** The only one that is meant; null: the key says. */
+  /** A fixed target partition, or null to partition by key. */
   readonly partition: number | null;
   readonly maxMessageBytes: number;
 }
 
 export type FoundTarget =
   | Target
-  /** They wait, for something may change. */
+  /** The records stay pending, because the problem may be resolved. */
   | { readonly kind: 'later'; readonly reason: string }
-  /** They are dead letters. */
+  /** The records go to the dead-letter topic. */
   | { readonly kind: 'never'; readonly reason: string };
 
 export async function findTarget(route: RouteName, { hosted, broker }: LedScheduleOptions): Promise<FoundTarget> {
   const deadLetterTopic = broker.topicConfigs.scheduledOf(hosted.topicName)?.deadLetterTopic ?? '';
   const { image, topicConfigs, mayWrite } = broker;
   if (route.target === '') {
-    // Release 0.3.0 did not record the writer of a dead letter that its topic had rejected.
+    // Release 0.3.0 did not record the writer of a record that was dead-lettered because its target rejected it.
     const isAllowed = deadLetterTopic === '' || route.writer.principal === '' || mayWrite(route.writer, deadLetterTopic);
     if (isAllowed) return await findDeadLetters(deadLetterTopic, hosted.partition, broker);
     return {
@@ -46,11 +46,11 @@ export async function findTarget(route: RouteName, { hosted, broker }: LedSchedu
     return { kind: 'found', topic: route.target, topicId, partitions: partitions.size, partition: null, maxMessageBytes };
   }
   const reason = `${route.target} does not take it: ${refusal ?? 'the topic does not exist'}`;
-  // Without a place for dead letters the topic may still be made, or the right given.
+  // Without a dead-letter topic, keep waiting: the target may still be created, or the permission granted.
   return { kind: deadLetterTopic === '' ? 'later' : 'never', reason };
 }
 
-/** What is wrong with a topic to which records are to go, but for the rights of whoever says so. */
+/** Returns the reason why a topic cannot be a delivery target, or null. Authorization is checked separately. */
 export function targetProblem(
   name: string,
   { image, topicConfigs }: Pick<SchedulingBroker, 'image' | 'topicConfigs'>,

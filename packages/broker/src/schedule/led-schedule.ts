@@ -1,6 +1,6 @@
 /**
- * One partition of a schedule topic, as long as this broker leads it in one epoch: reads its log up to the high watermark, and
- * starts what the state says is to be done.
+ * Runs one schedule partition for as long as this broker leads it in one epoch. It replays the log up to the high watermark,
+ * and starts the deliveries that are due.
  */
 import { Slices, type Offset, type Timer } from '@jackdaw/base';
 import { batchBaseOffset, batchRecordsCount } from '@jackdaw/protocol';
@@ -21,23 +21,23 @@ export interface LedScheduleOptions {
 
 export interface ScheduleStats {
   readonly waitingRecords: number;
-  /** Since the first record was due that is not delivered. */
+  /** The time since the oldest undelivered record became due. */
   readonly lateMs: number;
 }
 
 const limits = { recordsPerSecond: 10_000, recordsPerRound: 500 };
-/** Replayed in one step; of records with ids, a megabyte takes more than 20 ms. */
+/** The bytes replayed in one step. A megabyte of records with ids takes more than 20 ms. */
 const maxReadBytes = 256 << 10;
-/** Rounds at the same time. */
+/** The maximum number of concurrent delivery rounds. */
 const maxRunning = 32;
 /** A transactional batch is appended only after its coordinator has verified the transaction. */
 const maxAppendDelayMs = 30_000;
 const afterErrorMs = 1_000;
-/** While records wait: timers do not notice that the wall clock is set. */
+/** The longest sleep while records are pending, because timers do not react to wall-clock changes. */
 const maxWaitMs = 1_000;
 
 export class LedSchedule {
-  /** For operators. */
+  /** Lets operators list and alter the pending records. */
   readonly waiting: WaitingRecords;
   readonly #options: LedScheduleOptions;
   readonly #state = new SchedulePartition(limits);
@@ -45,9 +45,9 @@ export class LedSchedule {
   #position: Offset;
   #running = 0;
   #isClosed = false;
-  /** Of whoever waits for something to do. */
+  /** Wakes the main loop while it is sleeping. */
   #wake: (() => void) | null = null;
-  /** Since the loop last began to look. */
+  /** True if `wake` was called during the loop's current iteration. */
   #isWoken = false;
   #nextUpkeepMs: number;
 
@@ -96,14 +96,14 @@ export class LedSchedule {
     return this.#isClosed || hosted.leader !== leader;
   }
 
-  /** As that of other topics; a timer takes no more than 24 days. */
+  /** The same retention check interval as for other topics, capped because a timer cannot exceed 24 days. */
   get #upkeepIntervalMs(): number {
     return Math.min(this.#options.broker.view.number('log.retention.check.interval.ms'), 86_400_000);
   }
 
   async #run(): Promise<void> {
     const { hosted, leader, broker } = this.#options;
-    // What the leader before this one has decided on must be known first.
+    // Wait until all of the previous leader's decisions are committed and can be read.
     await whenCommitted(hosted, leader);
     while (!this.#isOver) {
       this.#isWoken = false;
@@ -145,7 +145,7 @@ export class LedSchedule {
     try {
       for (const chunk of chunks) this.#state.replay(chunk, fetchOffset);
     } catch (error) {
-      // Half of it is known now: nothing may be known twice.
+      // The chunk was partly applied, and retrying would apply some records twice.
       this.close();
       throw error;
     }
@@ -170,7 +170,7 @@ export class LedSchedule {
       broker.onError(hosted.topicName, error);
     }
     this.#running--;
-    // Else a note in the log says how it goes on.
+    // On success, the control record in the log determines the next step.
     if (pauseMs !== null) this.#state.release(work.route, broker.clock.wallMs() + pauseMs);
     this.wake();
   }
@@ -179,7 +179,7 @@ export class LedSchedule {
     const { clock, timers } = this.#options.broker;
     const upkeepMs = this.#nextUpkeepMs - clock.monotonicMs();
     const nowMs = clock.wallMs();
-    // With so many at work, the first that ends says when to go on.
+    // At the concurrency limit, the next round that finishes wakes the loop.
     const dueMs = this.#running < maxRunning ? this.#state.wakeAtMs(nowMs) - nowMs : Infinity;
     const waitMs = Math.min(dueMs, upkeepMs, dueMs === Infinity ? Infinity : maxWaitMs);
     return new Promise((resolve) => {
@@ -192,7 +192,9 @@ export class LedSchedule {
     });
   }
 
-  /** What is delivered goes when it is older than the topic's retention; what waits stays, and all that was written after it. */
+  /**
+   * Deletes delivered records that are past the topic's retention. The oldest pending record and everything after it are kept.
+   */
   async #deleteDelivered(): Promise<void> {
     const { hosted, leader, broker } = this.#options;
     this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
@@ -207,7 +209,7 @@ export class LedSchedule {
     if (offset > (hosted.log?.logStartOffset ?? 0)) hosted.deleteBefore(leader, await this.#startOfBatch(offset));
   }
 
-  /** Where the notes about the batch begin in which the record is. */
+  /** Returns the offset of the first control record that describes the batch containing `offset`. */
   async #startOfBatch(offset: Offset): Promise<Offset> {
     const { hosted, leader } = this.#options;
     const read = await hosted.read(leader, (log) => {

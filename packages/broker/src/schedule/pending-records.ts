@@ -1,41 +1,41 @@
 /**
- * Records that were due are read from the log again: memory only keeps when and where.
+ * Reads due records back from the log. Only their due times and targets are kept in memory.
  */
 import { Slices, type Offset } from '@jackdaw/base';
 import { batchSizeInBytes, decodeRecordsAt, eachBatch, isControlBatch, type DecodedRecord } from '@jackdaw/protocol';
 import { sizeOf } from '@jackdaw/schedule';
 import type { LedScheduleOptions } from './led-schedule.ts';
 
-/** Of the records of one round. */
+/** The maximum size of the records in one round. */
 const maxRoundBytes = 1 << 20;
 const maxReadBytes = 64 << 10;
-/** With no other wanted record within so many offsets, only the batch of a record is read. */
+/** If no other requested record is within this many offsets, only the record's own batch is read. */
 const nearOffsets = 32;
 
 export interface ReadRecords {
   readonly records: ReadonlyMap<Offset, DecodedRecord>;
-  /** Deleted from the log; it is then all that is known. */
+  /** The offsets that have been deleted from the log. A partial read then returns no records. */
   readonly missing: readonly Offset[];
 }
 
 export class PendingRecords {
   readonly #options: LedScheduleOptions;
-  /** Of the round that began last, until they are sent. */
+  /** The records of the most recently started round, cached until they are sent. */
   #kept = new Map<Offset, DecodedRecord>();
 
   constructor(options: LedScheduleOptions) {
     this.#options = options;
   }
 
-  /** The next complete read of each of these does not go to the log. */
+  /** Caches the records for their next complete read. */
   keep(records: ReadonlyMap<Offset, DecodedRecord>): void {
     this.#kept = new Map(records);
   }
 
-  /** From the first on, as many as a round takes, or all. */
+  /** Reads the records in order, up to one round's size, or all of them if `isComplete` is set. */
   async read(offsets: readonly Offset[], { isComplete = false } = {}): Promise<ReadRecords> {
     const found = new Map<Offset, DecodedRecord>();
-    /** What came with them: records that were written together are often due together. */
+    /** Other requested records from the same reads. Records that were written together are often due together. */
     const nearby = new Map<Offset, DecodedRecord>();
     const wanted = new Set(offsets);
     const start = this.#options.hosted.log?.logStartOffset ?? 0;
@@ -65,7 +65,7 @@ export class PendingRecords {
     return record;
   }
 
-  /** Those of `wanted` that come with the record at `offset`. */
+  /** Reads at `offset`, and returns the requested records that the read contains. */
   async #recordsFrom(offset: Offset, wanted: ReadonlySet<Offset>): Promise<DecodedRecord[]> {
     const { hosted, leader, broker } = this.#options;
     const records: DecodedRecord[] = [];

@@ -35,7 +35,7 @@ export class ScheduleBudget {
     this.#options = options;
   }
 
-  /** Charges the batch and returns null, or returns why it is rejected. */
+  /** Charges the batch and returns null, or returns the reason to reject it. */
   tryAdd(batch: ScheduledBatch): string | null {
     const { writer, bytes } = batch;
     if (bytes === 0) return null;

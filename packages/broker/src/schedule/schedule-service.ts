@@ -1,5 +1,5 @@
 /**
- * Schedules and retries on this broker: each partition of such a topic that it leads, as long as it does.
+ * Runs a delivery loop for each schedule or retry partition while this broker leads it.
  */
 import { configResourceTypes, scheduledTopicOf, type MetadataDelta } from '@jackdaw/metadata';
 import type { Writer } from '@jackdaw/schedule';
@@ -16,9 +16,9 @@ interface HostedSchedule {
 
 export class ScheduleService {
   readonly #broker: () => SchedulingBroker;
-  /** Replicas of these topics on this broker, whoever leads them. */
+  /** This broker's replicas of schedule and retry topics, both leaders and followers. */
   readonly #hosted = new Map<Partition, HostedSchedule>();
-  /** Whose settings say that records wait there. */
+  /** The names of the topics that are configured as schedule or retry topics. */
   readonly #topics = new Set<string>();
   readonly #budget: ScheduleBudget;
   #isClosed = false;
@@ -28,7 +28,7 @@ export class ScheduleService {
     this.#budget = new ScheduleBudget({ ...limit, sizes: () => this.#sizes() });
   }
 
-  /** Reserves memory for a batch that is about to be appended. Returns null, or why the batch is rejected. */
+  /** Reserves memory for a batch that is about to be appended. Returns null, or the reason to reject the batch. */
   tryReserve(hosted: Partition, writer: Writer, bytes: number): string | null {
     const isMeasured = this.#hosted.get(hosted)?.led?.watchNextAppend() ?? ((): boolean => true);
     return this.#budget.tryAdd({ writer, bytes, isMeasured });
@@ -38,24 +38,24 @@ export class ScheduleService {
     for (const { led } of this.#hosted.values()) if (led !== null) yield* led.sizes();
   }
 
-  /** Of the partitions that this broker leads. */
+  /** Yields statistics for the partitions that this broker leads. */
   *stats(): Generator<ScheduleStats & Pick<Partition, 'topicName' | 'partition'>> {
     for (const [{ topicName, partition }, { led }] of this.#hosted)
       if (led !== null) yield { topicName, partition, ...led.stats };
   }
 
-  /** The records that wait in a partition, if this broker leads it. */
+  /** Returns the partition's pending records, or null unless this broker leads it. */
   waitingIn(hosted: Partition): WaitingRecords | null {
     return this.#hosted.get(hosted)?.led?.waiting ?? null;
   }
 
-  /** After partitions and configurations are as the metadata says. */
+  /** Called after partitions and configurations have been updated from the metadata. */
   onMetadata(delta: MetadataDelta): void {
     if (this.#isClosed) return;
     const { image } = this.#broker();
     for (const { resourceType, resourceName } of delta.changedConfigs.values()) {
       if (resourceType !== configResourceTypes.topic) continue;
-      // Cheaper than its whole configuration: ten thousand topics may come at once.
+      // This is cheaper than computing the whole config, which matters when ten thousand topics arrive at once.
       const isScheduled = scheduledTopicOf(image().overridesOf(resourceType, resourceName)) !== null;
       if (isScheduled) this.#topics.add(resourceName);
       else if (!this.#topics.delete(resourceName)) continue;

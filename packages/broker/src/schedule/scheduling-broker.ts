@@ -1,4 +1,4 @@
-/** What schedules need of the broker on which they run. */
+/** The parts of the broker that scheduled delivery needs. */
 import type { Clock, EventLoop, Timers } from '@jackdaw/base';
 import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
@@ -15,13 +15,13 @@ export interface SchedulingBroker extends EventLoop {
   readonly peers: PeerClient;
   readonly replicas: ReplicaManager;
   readonly topicConfigs: TopicConfigs;
-  /** The newest committed image; read it again after every await. */
+  /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   readonly nextProducerId: () => Promise<number>;
-  /** A topic for dead letters. Resolves when it can be used, or after a moment. */
+  /** Creates a dead-letter topic. Resolves when it is usable, or after a short timeout. */
   readonly createTopic: (name: string) => Promise<void>;
   readonly mayWrite: (writer: Writer, topic: string) => boolean;
-  /** Records of the topic wait, and why. */
+  /** Called with the reason when delivery of the topic's due records is blocked. */
   readonly onWaiting: (topic: string, reason: string) => void;
   readonly onError: (topic: string, error: unknown) => void;
 }

@@ -1,7 +1,7 @@
 /**
- * What an operator sees of the records that wait in a partition, and what he decides about them.
+ * Lets an operator list a partition's pending records, and deliver or drop them early.
  *
- * A decision is a note in the log, like each step of a delivery: what one leader has answered holds for the next.
+ * Like every delivery step, such a decision is a control record in the log, so it survives a leader change.
  */
 import type { Offset } from '@jackdaw/base';
 import { ErrorCode, type DecodedRecord } from '@jackdaw/protocol';
@@ -11,9 +11,9 @@ import type { LedScheduleOptions } from './led-schedule.ts';
 import { PendingRecords } from './pending-records.ts';
 
 export interface ListedRecord extends WaitingRecord {
-  /** Which retry it will be; 0 in topics without retries. */
+  /** The number of the upcoming retry, or 0 in a topic without retries. */
   readonly attempt: number;
-  /** Of key, value and headers. */
+  /** The total size of the key, value and headers. */
   readonly sizeInBytes: number;
 }
 
@@ -25,19 +25,19 @@ export interface RefusedRecord {
 
 export interface Decision {
   readonly refused: readonly RefusedRecord[];
-  /** The decision counts when all before this offset is replicated; 0: there is none. */
+  /** The decision takes effect once the log is replicated up to this offset. 0 if nothing was written. */
   readonly endOffset: Offset;
 }
 
 interface WaitingRecordsOptions extends LedScheduleOptions {
   readonly state: SchedulePartition;
-  /** Whether the state shows all that is committed. */
+  /** Whether the state reflects everything that is committed. */
   readonly isKnown: () => boolean;
 }
 
 const checkMs = 10;
 
-/** What has no result is an error code. */
+/** Lists and alters pending records. The methods return an error code on failure. */
 export class WaitingRecords {
   readonly #options: WaitingRecordsOptions;
   readonly #records: PendingRecords;
@@ -47,7 +47,7 @@ export class WaitingRecords {
     this.#records = new PendingRecords(options);
   }
 
-  /** The soonest first. */
+  /** Returns up to `limit` pending records, earliest due time first. */
   async list(limit: number, deadlineMs: number): Promise<readonly ListedRecord[] | number> {
     const error = await this.#untilKnown(deadlineMs);
     if (error !== ErrorCode.NONE) return error;
@@ -67,11 +67,11 @@ export class WaitingRecords {
     return listed.toSorted((one, other) => one.dueMs - other.dueMs || one.offset - other.offset);
   }
 
-  /** Notes in the log what becomes of those that wait. */
+  /** Appends a control record that delivers or cancels those of the given records that are still pending. */
   async decide(kind: 'hastened' | 'cancelled', offsets: readonly Offset[], deadlineMs: number): Promise<Decision | number> {
     const error = await this.#untilKnown(deadlineMs);
     if (error !== ErrorCode.NONE) return error;
-    // From here on without a wait: nothing may leave between the look and the note.
+    // No awaits from here on, so that no record is delivered between the check and the append.
     const { state, hosted, leader, broker } = this.#options;
     const wanted = new Set(offsets);
     const found = state.find(wanted);
@@ -101,7 +101,7 @@ export class WaitingRecords {
     return { offset, errorCode: ErrorCode.INVALID_RECORD_STATE, errorMessage };
   }
 
-  /** A new leader reads the partition first. */
+  /** Waits until a new leader has replayed the partition. */
   async #untilKnown(deadlineMs: number): Promise<number> {
     const { hosted, leader, broker, isKnown } = this.#options;
     for (;;) {

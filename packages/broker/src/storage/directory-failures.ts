@@ -1,9 +1,9 @@
 /**
- * What a broker does when one of its log directories fails (KIP-112, KIP-858): the replicas in it are offline at once, the
- * controller is told and lets others lead, and the other directories serve on.
+ * Handles a failed log directory (KIP-112, KIP-858). Its replicas go offline immediately, the controller is notified so that it
+ * elects other leaders, and the remaining directories keep serving.
  *
- * The broker ends itself when none is left, when the metadata log was in it, or when the controller cannot be told for too long:
- * its replicas there might lead, as far as anybody else knows.
+ * The broker shuts down if no directory is left, if the directory held the metadata log, or if the controller cannot be
+ * notified in time. In the last case, the rest of the cluster might still consider its replicas leaders.
  */
 import type { Timers } from '@jackdaw/base';
 import type { LogDirectory, LogManager } from '@jackdaw/log';
@@ -20,11 +20,11 @@ export interface DirectoryFailuresOptions {
   readonly logManager: LogManager;
   readonly replicas: ReplicaManager;
   readonly lifecycle: BrokerLifecycle;
-  /** The node cannot go on. */
+  /** Called when the node must shut down. */
   readonly onFatal: (error: Error) => void;
 }
 
-/** A heartbeat is answered long before; then the metadata says of the replicas in the directory that they are out of sync. */
+/** The delay before rechecking the directory's replicas. By then the heartbeat has normally removed them from their ISRs. */
 const secondLookMs = 1_000;
 
 export class DirectoryFailures {
@@ -34,7 +34,7 @@ export class DirectoryFailures {
     this.#options = options;
   }
 
-  /** All logs of the directory are offline already. */
+  /** Handles the failure. All of the directory's logs are already offline. */
   onFailure(directory: LogDirectory, cause: Error): void {
     const { config, log, logManager, replicas, lifecycle, onFatal, timers } = this.#options;
     if (isIndispensable(directory, { config, logManager })) {
@@ -49,7 +49,7 @@ export class DirectoryFailures {
     );
     replicas.onDirectoryFailed(directory, cause);
     lifecycle.onDirectoriesChanged();
-    // Where the controller took them to be in another directory, the heartbeat did not speak of them.
+    // The heartbeat does not cover replicas that the controller has recorded in another directory.
     timers.setTimer(secondLookMs, () => replicas.checkDirectoryOf(directory));
     const patienceMs = config.view.number('log.dir.failure.timeout.ms');
     timers.setTimer(patienceMs, () => {
@@ -60,7 +60,7 @@ export class DirectoryFailures {
   }
 }
 
-/** The last one that worked, or that of the metadata log. */
+/** Whether the broker cannot run without this directory: it was the last working one, or it holds the metadata log. */
 export function isIndispensable(
   directory: Pick<LogDirectory, 'path'>,
   { config, logManager }: Pick<DirectoryFailuresOptions, 'config' | 'logManager'>,
@@ -68,7 +68,7 @@ export function isIndispensable(
   return logManager.directoryIds.length === 0 || directory.path === config.metadataLogDir;
 }
 
-/** What the controller has to know of this broker's directories. */
+/** Returns the offline and cordoned directories to report to the controller. */
 export function directoryStates({ view, logDirs }: BrokerConfig, { directories }: LogManager): DirectoryStates {
   const cordoned = cordonedPaths(view, logDirs);
   return {

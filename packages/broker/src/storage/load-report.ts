@@ -1,6 +1,5 @@
 /**
- * What a heartbeat says about this broker's load, for the balancer: room on its disks, how long Produce takes, and when the
- * controller asks, the size of each partition.
+ * Builds the load report in a heartbeat, for the balancer: disk space, produce latency and, on request, partition sizes.
  */
 import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
 import type { DiskSpace, Fs, LogManager } from '@jackdaw/log';
@@ -14,7 +13,7 @@ export interface LoadSources {
   readonly produceLatency: RecentLatency;
 }
 
-/** Nothing in a cluster that brokers of 0.1.0 may join. */
+/** Returns an empty report while the cluster may still contain 0.1.0 brokers. */
 export function loadReport({ broker, fs, produceLatency }: LoadSources, withSizes: boolean): LoadReport {
   if (jackdawLevel(broker.image()) < jackdawLevels.elasticAndSecure) return {};
   const disks = disksOf(broker, fs);
@@ -28,7 +27,7 @@ export function loadReport({ broker, fs, produceLatency }: LoadSources, withSize
   };
 }
 
-/** Directories that lie on one disk say the same of it. */
+/** Returns the space on each disk. Directories that report identical values are assumed to share a disk. */
 export function disksOf({ logManager }: { readonly logManager: LogManager }, fs: Fs): DiskSpace[] {
   const disks = new Map<string, DiskSpace>();
   for (const { path, isOffline } of logManager.directories) {
@@ -37,7 +36,7 @@ export function disksOf({ logManager }: { readonly logManager: LogManager }, fs:
       const space = fs.space(path);
       disks.set(`${space.totalBytes} ${space.freeBytes}`, space);
     } catch {
-      // It is about to be found offline.
+      // The directory is about to be marked offline.
     }
   }
   return [...disks.values()];

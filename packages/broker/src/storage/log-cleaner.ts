@@ -1,7 +1,7 @@
 /**
- * Compaction of the broker's logs, as its configuration says: when, how fast, and with how much memory.
+ * Runs log compaction with the broker's configured rate and memory limits.
  *
- * The offsets topic is left out: its coordinators keep it small (groups/group-service.ts).
+ * The offsets topic is excluded, because its coordinators bound its size themselves (groups/group-service.ts).
  */
 import { bytesPerKey, type CompactionRun, type PartitionLog } from '@jackdaw/log';
 import { isInternalTopic } from '@jackdaw/metadata';
@@ -9,28 +9,28 @@ import type { MaintainedBroker } from './maintained-broker.ts';
 import { sleep } from '../time/sleep.ts';
 
 export interface CleanerEvents {
-  /** Sizes in bytes. */
+  /** Reports a log's size in bytes before and after compaction. */
   onCompacted(partition: string, before: number, after: number): void;
-  /** Told once of each log: it is left alone until the broker starts again. */
+  /** Called once per log. The log is then skipped until the broker restarts. */
   onUncleanable(partition: string, offset: number): void;
 }
 
 export interface Cleaning {
   readonly highWatermarkOf: (log: PartitionLog) => number;
-  /** False when the broker stops: a compaction that is under way is given up. */
+  /** Returns false when the broker is stopping, which aborts a compaction in progress. */
   readonly isWanted: () => boolean;
   readonly events: CleanerEvents;
 }
 
-/** Shorter pauses are saved up. */
+/** Shorter sleeps are accumulated until they reach this length. */
 const minPauseMs = 10;
-/** Longer ones are cut into pieces: a log that closes waits for its compaction. */
+/** Longer sleeps are split up, because closing a log waits for its compaction. */
 const maxPauseMs = 500;
 
-/** Logs with a batch that cannot be read (Kafka's uncleanable partitions). */
+/** Logs with an unreadable batch (Kafka's uncleanable partitions). */
 const uncleanable = new WeakSet<PartitionLog>();
 
-/** One round over all logs. */
+/** Runs one compaction pass over all logs. */
 export async function cleanLogs(broker: MaintainedBroker, cleaning: Cleaning): Promise<void> {
   const { config, codecs, logManager, replicas } = broker;
   if (!config.view.boolean('log.cleaner.enable')) return;
@@ -54,7 +54,7 @@ export async function cleanLogs(broker: MaintainedBroker, cleaning: Cleaning): P
   });
 }
 
-/** Waits so that no more is read than `log.cleaner.io.max.bytes.per.second`. */
+/** Throttles compaction reads to `log.cleaner.io.max.bytes.per.second`. */
 function pacer({ config, timers }: MaintainedBroker): CompactionRun['pace'] {
   let owedMs = 0;
   return async (bytes, isWanted) => {

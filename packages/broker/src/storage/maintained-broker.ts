@@ -1,4 +1,4 @@
-/** What the work that a broker does by the clock needs of it. */
+/** The parts of the broker that periodic maintenance needs. */
 import type { EventLoop, Timers } from '@jackdaw/base';
 import type { LogManager } from '@jackdaw/log';
 import type { Codecs } from '@jackdaw/protocol';

@@ -1,6 +1,6 @@
 /**
- * The broker's housekeeping by the clock: followers that lag, retention, checkpoints. One small timer each; a run that
- * takes longer than its interval is not started twice.
+ * The broker's periodic jobs, such as ISR checks, retention and checkpoints. Each has its own timer, and never overlaps with
+ * its previous run.
  */
 import { during, settleWork, type Timer, type Timers } from '@jackdaw/base';
 import type { PartitionLog } from '@jackdaw/log';
@@ -24,13 +24,13 @@ interface Job {
   readonly run: () => Promise<void> | void;
 }
 
-/** No job runs more often, whatever is configured. */
+/** The minimum interval of any job, whatever is configured. */
 const minIntervalMs = 10;
-/** The longest time that a timer of Node can wait; "no limit" is longer. */
+/** The maximum delay of a Node timer. Longer intervals, which mean "never", are capped at it. */
 const maxIntervalMs = 2 ** 31 - 1;
-/** Deleted files go no later than so long after their delay. */
+/** Deleted files are removed at most this long after their delay has expired. */
 const maxRemovalIntervalMs = 5_000;
-/** How often flush.ms is looked after when `log.flush.scheduler.interval.ms` is not set; Kafka then never does. */
+/** How often flush.ms is checked if `log.flush.scheduler.interval.ms` is not set. Kafka never checks it in that case. */
 const defaultFlushIntervalMs = 1_000;
 
 export class Maintenance {
@@ -47,7 +47,7 @@ export class Maintenance {
     for (const job of this.#jobs()) this.#schedule(job);
   }
 
-  /** Stops the timers and waits for what is running. */
+  /** Stops the timers, and waits for running jobs to finish. */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const timer of this.#pending.values()) timer.cancel();
@@ -61,7 +61,8 @@ export class Maintenance {
     return [
       {
         name: 'ISR check',
-        // Kafka looks every half lag time; a shorter look costs little and keeps "lag time + one round trip" (A16).
+        // Kafka checks every half lag time. Checking more often is cheap and keeps the bound at "lag time + one round trip"
+        // (A16).
         intervalMs: () => Math.max(50, Math.min(1_000, view.number('replica.lag.time.max.ms') / 4)),
         run: () => {
           isrUpdater.tick();
@@ -126,14 +127,14 @@ export class Maintenance {
   }
 }
 
-/** In the fsync mode every append asks for its own sync. */
+/** Returns the flush job's interval. The job is not needed in fsync mode, where every append requests its own sync. */
 function flushIntervalMs({ config }: MaintainedBroker): number {
   if (config.durability === 'fsync') return maxIntervalMs;
   const key = 'log.flush.scheduler.interval.ms';
   return config.view.isSet(key) ? config.view.number(key) : defaultFlushIntervalMs;
 }
 
-/** How far a log may be cut: the high watermark of the replica that it belongs to, 0 when it has none. */
+/** Returns the high watermark of the log's replica, or 0 if it has none. Retention and compaction must stay below it. */
 export function highWatermark(broker: MaintainedBroker, log: PartitionLog): number {
   const hosted = broker.replicas.ofLog(log);
   return hosted?.highWatermark ?? 0;

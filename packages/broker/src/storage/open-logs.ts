@@ -1,5 +1,5 @@
 /**
- * Opens the log directories of a broker, and turns what can go wrong into a text for its user.
+ * Opens a broker's log directories, and reports any problems in user-facing messages.
  */
 import {
   defaultOpenSegmentsLimits,
@@ -30,14 +30,14 @@ export interface OpenLogsOptions {
   readonly platform: Platform;
   readonly log: Notices;
   readonly onDurable: (log: PartitionLog) => void;
-  /** A group commit took so long. */
+  /** Called with the duration of each group commit. */
   readonly onSynced: (durationMs: number) => void;
   readonly onOffline: (directory: LogDirectory, error: Error) => void;
 }
 
 /**
- * Recent batches kept in memory for followers and tailing consumers. With twice as much for a log, buffers stay in use under load
- * for two collections of new objects; V8 then counts them as old and frees them late (124 → 132 MB in P1, at the same speed).
+ * The in-memory cache of recent batches, for followers and tailing consumers. With twice as much per log, buffers survive two
+ * young-generation collections under load, so V8 promotes them and frees them late (124 → 132 MB in P1, at the same speed).
  */
 const tailCache = { maxTotalBytes: 16 * 1024 * 1024, maxBytesPerLog: 512 * 1024 };
 
@@ -53,12 +53,12 @@ export async function openLogs(config: BrokerConfig, options: OpenLogsOptions): 
   for (const directory of manager.missing)
     options.log.warn({ directory }, 'a partition is gone from the disk: this broker has to catch up before it may lead');
   for (const log of manager.logs()) reportRecovery(options.log, log);
-  // Of a partition that is gone altogether a later start may know nothing any more.
+  // A later startup might not notice that a whole partition is missing.
   if (manager.missing.length > 0) forgetLastRegistration(options.platform.fs, config.logDirs);
   return manager;
 }
 
-/** Whether the node can do without it, the log manager says. */
+/** Creates the directory, ignoring storage errors. The log manager decides whether the node can run without it. */
 function makeOrLeave(fs: Fs, directory: string): void {
   try {
     makeDirectoryDurable(fs, directory);
@@ -100,14 +100,14 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     isCordoned: (path) => cordonedPaths(config.view, config.logDirs).includes(path),
   });
   return opening.catch((error: unknown) => {
-    // A failure of an open file knows no path; the user must at least know where to look.
+    // An error on an open file has no path, so add the log directories to show the user where to look.
     if (!(error instanceof StorageError) || error.path !== '') throw error;
     const where = config.logDirs.join(',');
     throw new StorageError(error.kind, where, `${error.message}: log.dirs=${where}`, error);
   });
 }
 
-/** Configured, or what the directories say, or what follows from the voters; null makes a new one. */
+/** Returns the cluster id from the config, the directories or the voter list, in that order. Null means generate one. */
 function clusterIdFor(config: BrokerConfig, fs: Fs): string | null {
   if (config.clusterId !== null) return config.clusterId;
   for (const directory of config.logDirs) {
@@ -121,19 +121,18 @@ function clusterIdIn(fs: Fs, directory: string): string | undefined {
   try {
     return readMetaProperties(fs, directory)?.clusterId;
   } catch (error) {
-    // One whose disk does not work is left out, or keeps the node from starting, when it is opened.
+    // A directory on a failed disk is handled when it is opened: it is skipped, or it prevents startup.
     if (!(error instanceof StorageError) || error.kind !== 'io') throw error;
     return undefined;
   }
 }
 
 /**
- * Before the metadata is there, a topic is opened with the broker's defaults; the metadata corrects it. Offsets are missing
- * in the middle of a log only where Kafka has compacted it: what we wrote ourselves has none, and a gap there is a lost
- * tail that a crash has left (B2).
+ * Returns the log configs to use until the metadata is loaded, which are the broker's defaults. Offset gaps are legal in the
+ * offsets topic only if Kafka compacted it. Jackdaw writes none there, so a gap would be a tail lost in a crash (B2).
  */
 function configsAtStart(config: BrokerConfig, mayBeOfKafka: boolean): (topicName: string) => LogConfig {
-  // Worked out once: there may be thousands of partitions.
+  // Compute these once, because there may be thousands of partitions.
   const topic = effectiveTopicConfig(new Map(), config.view);
   const ordinary = logConfigOf(topic, config.durability);
   const offsets = logConfigOf({ ...topic, isDeleting: false, isCompacting: mayBeOfKafka }, config.durability);

@@ -1,14 +1,14 @@
 /**
- * Bounds the idempotent producers that all logs of a broker remember together.
+ * Bounds the number of idempotent producers that a broker's logs track in total.
  *
- * Appends are never rejected for it, because followers must take whatever their leader has. Instead the logs with the most
- * producers forget those that have been silent longest, as `producer.id.expiration.ms` would make them do later.
+ * Appends are never rejected for this, because followers must accept whatever their leader has. Instead, the logs with the most
+ * producers evict the least recently active ones, as `producer.id.expiration.ms` would do later.
  */
 import type { PartitionLog } from '@jackdaw/log';
 
 type Log = Pick<PartitionLog, 'producerCount' | 'evictSilentProducers'>;
 
-/** The broker remembers one producer of one partition for each so many bytes of its memory. */
+/** The broker tracks one producer entry per this many bytes of its memory. */
 export const memoryBytesPerProducer = 4_096;
 /** Evicting a little more than necessary makes evictions rare. */
 const keptShare = 0.9;

@@ -1,9 +1,12 @@
 /**
- * `Array.from(items, change)` for lists that may have thousands of elements: in slices, as all long work.
+ * A time-sliced `Array.from(items, change)`, for lists that may have thousands of elements.
  */
 import { Slices, type EventLoop } from '@jackdaw/base';
 
-/** `work` names it for whoever watches the event loop. What `change` has read is not trusted at the next item. */
+/**
+ * Maps the items, yielding to the event loop as needed, so shared state may change between items. `work` labels it in stall
+ * reports.
+ */
 export async function mapInSlices<T, R>(
   { work, loop }: { readonly work: string; readonly loop: EventLoop },
   items: Iterable<T>,

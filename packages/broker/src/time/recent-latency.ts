@@ -1,19 +1,19 @@
 /**
- * The 99th percentile of the last seconds, exact enough to see that it has changed by a tenth: the controller slows the moving of
- * replicas down by it. (`LatencyHistogram` counts since the start, in buckets that are made for dashboards.)
+ * Tracks the p99 latency of the last few seconds, precisely enough to detect a 10 % change. It is used to slow down
+ * reassignments. `LatencyHistogram`, in contrast, counts since startup in coarse buckets for dashboards.
  */
 import type { Clock } from '@jackdaw/base';
 import type { MeasuredLatency } from '@jackdaw/replication';
 
-/** Each bucket ends 5 % above the last: 50 µs to about a minute. */
+/** Buckets grow by 5 % each, from 50 µs to about a minute. */
 const firstBucketMs = 0.05;
 const bucketRatio = Math.log(1.05);
 const bucketCount = 288;
-/** Two windows take turns, so that an answer is about the last 5 to 10 s. */
+/** Two windows alternate, so that a result covers the last 5 to 10 s. */
 const windowMs = 5_000;
-/** Of fewer, the 99th percentile is chance. */
+/** With fewer samples, the p99 is just noise. */
 const leastCount = 200;
-/** How many standard deviations of the number of slower requests a range spans to each side. */
+/** The half-width of the confidence interval, in standard deviations of the number of slower requests. */
 const deviations = 3;
 
 export class RecentLatency {
@@ -33,12 +33,12 @@ export class RecentLatency {
     this.#current[at] = (this.#current[at] ?? 0) + 1;
   }
 
-  /** In milliseconds; null after too few observations. */
+  /** Returns the p99 in milliseconds, or null with too few samples. */
   p99Ms(): number | null {
     return this.p99()?.ms ?? null;
   }
 
-  /** With the range in which it lies, as far as so many observations can tell; null after too few. */
+  /** Returns the p99 with its confidence interval, or null with too few samples. */
   p99(): MeasuredLatency | null {
     this.#turn();
     const countOf = (bucket: number): number => (this.#last[bucket] ?? 0) + (this.#current[bucket] ?? 0);

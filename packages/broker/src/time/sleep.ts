@@ -1,5 +1,5 @@
 /**
- * A pause in a chain of promises, on the platform's timers.
+ * An async sleep that uses the platform's timers.
  */
 import type { Timers } from '@jackdaw/base';
 

@@ -1,4 +1,4 @@
-/** The clock of the machine: `performance.now` for intervals, `Date.now` for timestamps. */
+/** The system clock: `performance.now` for intervals, and `Date.now` for timestamps. */
 import type { Clock } from '@jackdaw/base';
 
 export const systemClock: Clock = {

@@ -1,8 +1,8 @@
 /**
- * One timer for all requests that wait: a hashed wheel in which setting and cancelling cost nothing much.
+ * A hashed timer wheel for request timeouts, in which setting and cancelling a timer are cheap.
  *
- * Produce and Fetch requests nearly always end before their timeout; a Node timer for each of them would cost more than
- * the request. Deadlines are kept to one slot's width. The wheel sleeps until the next slot that has something in it.
+ * Produce and Fetch requests almost always finish before their timeout, and a Node timer for each would cost more than the
+ * request itself. Deadlines are accurate to one slot. The wheel sleeps until the next non-empty slot.
  */
 import { type Clock, type Timer, type Timers } from '@jackdaw/base';
 
@@ -21,7 +21,7 @@ export class TimerWheel implements Timers {
   #size = 0;
   #cursor = 0;
   #timer: Timer | null = null;
-  /** The slot for which the timer is set, counted from the start of the clock; infinite while none is set. */
+  /** The absolute slot number for which the timer is set, or infinity if none is set. */
   #wakeSlot = Number.POSITIVE_INFINITY;
 
   constructor(clock: Clock, timers: Timers) {
@@ -56,7 +56,9 @@ export class TimerWheel implements Timers {
     this.#size = 0;
   }
 
-  /** The timer stays when its entry is cancelled: most are, and the next request then needs no new one. */
+  /**
+   * Moves the timer earlier if needed. It stays set when its entry is cancelled, as most are, so the next request can reuse it.
+   */
   #wakeAt(slot: number, now: number): void {
     if (slot >= this.#wakeSlot) return;
     this.#wakeSlot = slot;
@@ -67,9 +69,9 @@ export class TimerWheel implements Timers {
 
   #advance(): void {
     const target = Math.floor(this.#clock.monotonicMs() / slotMs);
-    // What callbacks set meanwhile is found afterwards.
+    // Keep callbacks from setting the timer. Entries that they add are picked up below.
     this.#wakeSlot = Number.NEGATIVE_INFINITY;
-    // After a stall of more than a round, one pass over all slots is enough.
+    // After a stall of more than one revolution, a single pass over all slots is enough.
     if (target - this.#cursor > slotCount) this.#cursor = target - slotCount;
     try {
       while (this.#cursor < target && this.#size > 0) this.#fire(this.#slots[++this.#cursor % slotCount] as Set<Entry>, target);
@@ -79,7 +81,7 @@ export class TimerWheel implements Timers {
     }
   }
 
-  /** Entries of a later round stay. */
+  /** Fires a slot's due entries. Those for a later revolution stay. */
   #fire(slot: Set<Entry>, target: number): void {
     for (const entry of slot) {
       if (entry.dueSlot > target) continue;

@@ -1,6 +1,7 @@
 /**
- * Before a transaction's first batch in a partition, its coordinator is asked: whether the partition is part of the transaction,
- * or, for newer clients, to make it one (KIP-890, C7). Without that a late batch could open a transaction that nobody ends.
+ * Checks with the coordinator, before a transaction's first batch in a partition, that the partition is part of the
+ * transaction. For newer clients it adds the partition instead (KIP-890, C7). Without this, a late batch could open a
+ * transaction that never ends.
  */
 import type { ProducerIdentity, TopicPartition } from '@jackdaw/coordinator';
 import { internalTopics } from '@jackdaw/metadata';
@@ -13,11 +14,11 @@ import { topicsOf } from './marker-sender.ts';
 export interface Enlistment extends ProducerIdentity {
   readonly transactionalId: string;
   readonly partitions: readonly TopicPartition[];
-  /** The client leaves it to the broker to make the partitions part of the transaction. */
+  /** True if the broker should add the partitions on the client's behalf, and false to only verify them. */
   readonly mayAdd: boolean;
 }
 
-/** The coordinator's error code for each partition, in order. */
+/** Returns the coordinator's error code for each partition, in order. */
 export async function enlist(broker: TransactionalBroker, wanted: Enlistment): Promise<readonly number[]> {
   const { transactionalId, producerId, producerEpoch, partitions, mayAdd } = wanted;
   const all = (errorCode: number): number[] => partitions.map(() => errorCode);
@@ -44,7 +45,7 @@ export async function enlist(broker: TransactionalBroker, wanted: Enlistment): P
   }
 }
 
-/** What a producer is told: the coordinator's own errors are not all known to it. */
+/** Maps a coordinator error to one that producers understand in a Produce response. */
 export function produceErrorOf(errorCode: number, { isAbortableKnown }: { readonly isAbortableKnown: boolean }): number {
   switch (errorCode) {
     case ErrorCode.PRODUCER_FENCED:
@@ -57,7 +58,7 @@ export function produceErrorOf(errorCode: number, { isAbortableKnown }: { readon
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:
     case ErrorCode.NOT_COORDINATOR:
     case ErrorCode.OPERATION_NOT_ATTEMPTED:
-      // Retried by every client, and without a look for other leaders.
+      // Every client retries this error, without refreshing its metadata.
       return ErrorCode.NOT_ENOUGH_REPLICAS;
     default:
       return errorCode;

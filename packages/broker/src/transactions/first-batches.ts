@@ -1,7 +1,7 @@
 /**
- * The first batch of a transaction in a partition waits until the coordinator knows the partition (`enlist`); all others are
- * appended at once. What the same producer sends there meanwhile waits behind the first, so that the order of its batches
- * survives (KIP-890).
+ * Holds a transaction's first batch in a partition until the coordinator has verified the partition (KIP-890). Later batches
+ * are appended immediately, except that those arriving during the verification queue behind the first, to preserve the
+ * producer's order.
  */
 import type { ProducerIdentity } from '@jackdaw/coordinator';
 import type { Verification } from '@jackdaw/log';
@@ -13,13 +13,13 @@ import { enlist } from './enlist.ts';
 export interface FirstBatch extends ProducerIdentity {
   readonly led: LedPartition;
   readonly baseSequence: number;
-  /** Appends it, or fails with the coordinator's error. Called once. */
+  /** Appends the batch, or fails it with the coordinator's error. Called exactly once. */
   readonly settle: (errorCode: number, verification: Verification | undefined) => void;
 }
 
 export interface Transaction {
   readonly transactionalId: string;
-  /** The client leaves it to the broker to make partitions part of the transaction. */
+  /** True if the broker adds partitions to the transaction on the client's behalf. */
   readonly mayAdd: boolean;
 }
 
@@ -29,15 +29,15 @@ interface Head {
 }
 
 export class FirstBatches {
-  /** What waits behind a first batch, by partition and producer. */
+  /** The batches queued behind a first batch, by producer and partition. */
   readonly #behind = new Map<string, FirstBatch[]>();
 
-  /** Whether the batch has to be given to `append`; else it can be appended at once. */
+  /** Whether the batch must go through `append`. Otherwise it can be appended immediately. */
   mustWait(batch: Pick<FirstBatch, 'led' | 'producerId' | 'producerEpoch'>): boolean {
     return !batch.led.log.hasOpenTransaction(batch.producerId, batch.producerEpoch) || this.#behind.has(keyOf(batch));
   }
 
-  /** Resolves when each of them is settled. The batches are of one producer. */
+  /** Verifies and appends one producer's batches. Resolves when all of them are settled. */
   async append(broker: TransactionalBroker, transaction: Transaction, batches: readonly FirstBatch[]): Promise<void> {
     const heads: Head[] = [];
     const followers: Promise<void>[] = [];
@@ -73,13 +73,16 @@ export class FirstBatches {
     await this.#appendHeads(broker, transaction, again);
   }
 
-  /** In one turn, so that nothing comes in between. What waits behind a batch that failed must not go before its repetition. */
+  /**
+   * Settles a first batch and its queue in one turn. If it failed, the queued batches fail too, so that they cannot overtake
+   * its retry.
+   */
   #settle(head: FirstBatch, errorCode: number, verification: Verification): void {
     const behind = this.#behind.get(keyOf(head)) ?? [];
     this.#behind.delete(keyOf(head));
     for (const batch of [head, ...behind]) {
       const { producerId, producerEpoch, led } = batch;
-      // Of another transaction, which has to be asked for by itself.
+      // A batch with another epoch belongs to another transaction, which needs its own verification.
       const isOther = producerEpoch !== head.producerEpoch;
       const isOpen = led.log.hasOpenTransaction(producerId, producerEpoch);
       batch.settle(isOther ? ErrorCode.CONCURRENT_TRANSACTIONS : errorCode, isOpen ? undefined : verification);
@@ -92,9 +95,10 @@ function beginVerification({ led, producerId, producerEpoch, baseSequence }: Fir
 }
 
 /**
- * A marker has come while the coordinator was asked. A producer with an epoch for each transaction sends the next one's first
- * batch as soon as the last one is decided, so that the marker may be of that; if it was of this one, the coordinator now says
- * so. In the older protocol a producer waits for the markers: there it can only be of this one.
+ * Whether a marker that arrived during the verification requires verifying again. A producer that bumps its epoch per
+ * transaction sends the next one's first batch as soon as the last is decided, so the marker may be the previous transaction's.
+ * If it was this one's, the coordinator will now say so. Older producers wait for the markers, so theirs can only be this
+ * transaction's.
  */
 function mustAskAgain(
   { led, producerId, producerEpoch }: Pick<FirstBatch, 'led' | 'producerId' | 'producerEpoch'>,

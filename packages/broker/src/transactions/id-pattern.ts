@@ -1,16 +1,18 @@
 /**
- * The patterns of transactional ids in ListTransactions: RE2 regular expressions, as in Kafka, with the size limit of
- * subscriptions.
+ * Matches transactional id patterns for ListTransactions. As in Kafka they are RE2 regular expressions, and they have the same
+ * size limit as subscription patterns.
  */
 import { compilePattern } from '@jackdaw/coordinator';
 import { MessageLimitError } from '@jackdaw/protocol';
 
-/** The pattern's size times the id's length, which is what one match can cost. The largest pattern fits ids of 250 characters. */
+/**
+ * The limit on a match's cost, which is the pattern's size times the id's length. The largest pattern allows 250-character ids.
+ */
 const maxMatchSteps = 2_500_000;
 
 /**
- * A test for whole ids, which an empty pattern lets pass, or null when the text is no pattern. The test throws MessageLimitError
- * instead of blocking the event loop.
+ * Returns a predicate that matches whole ids, or null if the pattern is invalid. An empty pattern matches everything. The
+ * predicate throws MessageLimitError instead of blocking the event loop.
  */
 export function idPattern(text: string): ((transactionalId: string) => boolean) | null {
   if (text === '') return () => true;

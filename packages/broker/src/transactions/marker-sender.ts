@@ -1,9 +1,8 @@
 /**
- * Brings the markers of decided transactions to the leaders of their partitions, and asks again until each has its own.
+ * Sends the markers of decided transactions to their partitions' leaders, and retries until each is written.
  *
- * Markers for one broker that come while it is busy go together in the next request. Partitions are looked up again each time: a
- * leader may have moved. What a coordinator has enlisted was in its metadata then, so a partition that is not there any more has
- * been deleted, and needs no marker.
+ * Markers for a busy broker are batched into its next request. Leaders are looked up again on each attempt. Every partition
+ * existed when it was added to the transaction, so one that is missing now has been deleted and needs no marker.
  */
 import type { NodeId, Scheduler } from '@jackdaw/base';
 import { markerOutcome, type MarkerOrder, type TopicPartition } from '@jackdaw/coordinator';
@@ -21,18 +20,18 @@ export interface MarkerSenderOptions {
   readonly onFailure: (error: unknown) => void;
 }
 
-/** Of one transaction: the partitions that have no marker yet. */
+/** Tracks how many of one transaction's partitions still lack their marker. */
 interface Delivery {
   readonly order: MarkerOrder;
   missing: number;
   isOver: boolean;
 }
 
-/** A part of a delivery that goes to one broker. */
+/** The part of a delivery that goes to one broker. */
 interface MarkerBatch {
   readonly delivery: Delivery;
   readonly partitions: TopicPartition[];
-  /** Before it is tried again. */
+  /** The backoff before the next retry. */
   readonly pauseMs: number;
 }
 
@@ -41,7 +40,10 @@ interface Destination {
   requests: number;
 }
 
-/** Requests that one broker may have before others wait and go together: one that replicates slowly must not hold up the rest. */
+/**
+ * The in-flight requests per broker, beyond which markers are batched. Several are allowed so that a slow partition blocks no
+ * others.
+ */
 const maxRequests = 4;
 const firstPauseMs = 10;
 const maxPauseMs = 250;
@@ -57,12 +59,12 @@ export class MarkerSender {
     this.#options = options;
   }
 
-  /** Transactions whose markers are not all written. */
+  /** The number of transactions whose markers are not all written yet. */
   get openOrders(): number {
     return this.#openOrders;
   }
 
-  /** Markers that wait because their partition has no leader. */
+  /** The number of markers that are waiting for their partition to have a leader. */
   get withoutLeader(): number {
     return this.#withoutLeader;
   }
@@ -70,7 +72,7 @@ export class MarkerSender {
   send(order: MarkerOrder): void {
     this.#openOrders++;
     const delivery: Delivery = { order, missing: order.partitions.length, isOver: false };
-    // Never within the call: the coordinator is at work.
+    // Start asynchronously, so that the calling coordinator is not re-entered.
     const begin = (): void => {
       if (delivery.missing === 0) this.#end(delivery, true);
       else this.#dispatch({ delivery, partitions: [...order.partitions], pauseMs: firstPauseMs });
@@ -140,7 +142,7 @@ export class MarkerSender {
     const { waiting, requests } = destination;
     waiting.push(batch);
     if (waiting.length > 1 || requests >= maxRequests) return;
-    // What is decided in the same turn goes together.
+    // Defer, so that transactions decided in the same turn share a request.
     this.#options.scheduler.defer(() => this.#request(brokerId, destination));
   }
 
@@ -180,7 +182,7 @@ export class MarkerSender {
   }
 }
 
-/** One marker for each batch, answered in the same order. */
+/** Builds a request with one marker per batch. The response has the same order. */
 function requestOf(batches: readonly MarkerBatch[]): WriteTxnMarkersRequestDraft {
   return {
     markers: batches.map(({ delivery: { order }, partitions }) => ({

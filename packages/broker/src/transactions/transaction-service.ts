@@ -1,7 +1,7 @@
 /**
- * The transaction coordinators of this broker: which partition of `__transaction_state` an id belongs to, and its shard there.
- * The runtime that all coordinators share (`coordinators/coordinator-runtime.ts`) loads and writes; markers go out through the
- * `MarkerSender`.
+ * This broker's transaction coordinator. It maps each transactional id to a `__transaction_state` partition and its shard. The
+ * shared coordinator runtime (`coordinators/coordinator-runtime.ts`) loads and writes the state, and `MarkerSender` sends the
+ * markers.
  */
 import { buggify } from '@jackdaw/base';
 import { partitionFor, TransactionShard, type MarkerOrder, type NewProducerId, type Now } from '@jackdaw/coordinator';
@@ -19,11 +19,11 @@ type RuntimeOptions = Omit<CoordinatorRuntimeOptions<TransactionShard>, 'topicNa
 export interface TransactionServiceOptions extends RuntimeOptions {
   readonly config: TransactionConfig;
   readonly image: () => MetadataImage;
-  /** Rejects with an error that has a Kafka code as its `errorCode`. */
+  /** Allocates a producer id. Rejects with an error whose `errorCode` is a Kafka error code. */
   readonly nextProducerId: () => Promise<number>;
   readonly sendMarkers: (order: MarkerOrder) => void;
   readonly onEvent: (event: TransactionEvent, partition: number) => void;
-  /** The cluster serves no transactions yet; called for each request. */
+  /** Called for each request that is rejected because the cluster does not support transactions yet. */
   readonly onRefused: (reason: string) => void;
 }
 
@@ -40,7 +40,7 @@ export class TransactionService implements Coordinator {
     });
   }
 
-  /** The shard that serves a transactional id here, or the error code: it is elsewhere, or nowhere yet. */
+  /** Returns the id's local shard, or an error code if the id has another coordinator or none yet. */
   shardOf(transactionalId: string): TransactionShard | number {
     const partition = this.partitionOf(transactionalId);
     if (partition === null) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
@@ -110,7 +110,7 @@ export class TransactionService implements Coordinator {
     };
     this.#options.nextProducerId().then(
       (producerId) => settle({ producerId }),
-      // Every client takes this for a reason to try again.
+      // Every client retries this error.
       () => settle({ errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }),
     );
   }

@@ -1,4 +1,4 @@
-/** What transactions need of their broker, beside their coordinator. */
+/** The parts of the broker that transaction handling needs, besides the coordinator itself. */
 import type { Clock, Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../config/broker-config.ts';
@@ -12,7 +12,7 @@ export interface TransactionalBroker {
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** The newest committed image; read it again after every await. */
+  /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   readonly replicas: ReplicaManager;
   readonly topicConfigs: TopicConfigs;

@@ -1,10 +1,10 @@
 /**
- * WriteTxnMarkers on the leader of a partition: appends the marker that ends a producer's transaction there, and answers when it
- * is replicated.
+ * Handles WriteTxnMarkers on a partition leader: appends the marker that ends a producer's transaction, and responds once it is
+ * replicated.
  *
- * Other brokers' coordinators ask for it, and administrators who end a hanging transaction. A partition of `__consumer_offsets`
- * has its marker written by the group coordinator, whose offsets count from it on. A marker that comes again changes nothing, one
- * of an older coordinator is refused by the log (C5).
+ * The requests come from transaction coordinators, and from administrators who abort a hanging transaction. Markers for
+ * `__consumer_offsets` are written by the group coordinator, which applies the transaction's offsets at that point. A repeated
+ * marker has no effect, and the log rejects one from an older coordinator (C5).
  */
 import type { EndOfTransaction } from '@jackdaw/coordinator';
 import { encodeEndTxnMarker, ErrorCode, type WriteTxnMarkersRequest, type WriteTxnMarkersResponseDraft } from '@jackdaw/protocol';
@@ -44,7 +44,7 @@ function writeMarker(
   const led = findLedPartition(broker, found, partition);
   if (typeof led === 'number') return led;
   if (topic === offsetsTopic) return broker.groups.endTransaction(partition, endOf(marker));
-  // Nothing can have been written there, and what is copied must not move.
+  // A mirrored topic cannot contain the transaction's records, and a marker would shift its offsets.
   if (broker.topicConfigs.of(topic).mirrored !== null) return ErrorCode.NONE;
   const refusal = led.leader.checkAppend(-1);
   if (refusal !== ErrorCode.NONE) return refusal;
