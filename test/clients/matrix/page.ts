@@ -106,7 +106,7 @@ function daysOf(rows: readonly Row[]): string {
 
 const introduction = `# Clients
 
-Kafka clients of all ages work with Jackdaw unchanged, from those of 2018 to the current ones. Every version in this table was
+Kafka clients from 2018 to today work with Jackdaw unchanged. Every version in this table was
 tested against a cluster of three brokers, with [all features listed below](#what-is-tested) unless the table says otherwise.
 `;
 
@@ -121,8 +121,8 @@ const wrappers = `Many clients are built on librdkafka. See the row of confluent
 
 const settings = `## What to configure
 
-Only the addresses of the brokers, with one exception: kafka-python 1.4 and 2.0 do not retry by default. Set \`retries=5\`,
-as with Apache Kafka, so that they survive a change of leaders.
+Clients need only the bootstrap servers, with one exception: kafka-python 1.4 and 2.0 do not retry by default. Set \`retries=5\`,
+as with Apache Kafka, so that they survive a leader change.
 
 ## Transactions with librdkafka
 

@@ -43,7 +43,7 @@ test('a guard that cannot be obeyed stops the start; the message says what to do
   for (const name of [...guardKeys.keys()].filter((key) => !warningOnly.includes(key))) {
     const refused = load({ [name]: guardingValue(name) });
     assert.ok(!refused.ok, `${name} was taken`);
-    assert.match(refused.errors[0] ?? '', /cannot be obeyed here, and without it .+; .+\. To start all the same, set /, name);
+    assert.match(refused.errors[0] ?? '', /cannot run this Java plug-in, and without it .+; .+\. To start all the same, set /, name);
     const [, setting = ''] = / set (jackdaw\.ignored\.guards=\S+)$/.exec(refused.errors[0] ?? '') ?? [];
     const [key = '', value = ''] = setting.split('=');
     const started = load({ [name]: guardingValue(name), [key]: value });
@@ -95,8 +95,8 @@ test('variables of Kafka’s images put up guards, too', () => {
 
 test('no client puts up a guard that nobody keeps', () => {
   const change = (name: string, value: string): string | null => validateBrokerConfigChange({ name, value, scope: 'broker' });
-  assert.match(change('listener.name.outside.principal.builder.class', 'com.example.Ours') ?? '', /cannot be obeyed here/);
-  assert.match(change('ssl.engine.factory.class', 'com.example.Ours') ?? '', /cannot be obeyed here/);
+  assert.match(change('listener.name.outside.principal.builder.class', 'com.example.Ours') ?? '', /cannot run this Java plug-in/);
+  assert.match(change('ssl.engine.factory.class', 'com.example.Ours') ?? '', /cannot run this Java plug-in/);
   const standard = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder';
   assert.equal(change('listener.name.outside.principal.builder.class', standard), null);
 });

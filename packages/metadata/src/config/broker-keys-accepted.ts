@@ -166,21 +166,21 @@ num.recovery.threads.per.data.dir int 2 >=1 cluster high
 /** Keys whose reasons are their own. */
 const single = `
 compression.lz4.level int 9 1..17 cluster medium
-  Taken and ignored: lz4 has one level here.
+  Accepted but ignored: the LZ4 codec has only one compression level.
 controller.quorum.fetch.timeout.ms int 2000 >=10 ro high
-  Taken and ignored: controller.quorum.election.timeout.ms alone says how long a voter goes without its leader.
+  Accepted but ignored: only controller.quorum.election.timeout.ms determines how long a voter waits for its leader.
 initial.broker.registration.timeout.ms int 60000 >=1 ro medium
-  Taken and ignored: a broker goes on trying to register until the controller answers or it is stopped.
+  Accepted but ignored: a broker retries its registration until it succeeds or the broker is stopped.
 replication.quota.window.num int 11 >=1 ro low
-  Taken and ignored: the rate of throttled replicas is even here, not that of a window, and measured over 11 seconds.
+  Accepted but ignored: throttled replication is paced evenly, without windows. Its rate metric covers 11 seconds.
 replication.quota.window.size.seconds int 1 >=1 ro low
-  Taken and ignored: the rate of throttled replicas is even here, not that of a window, and measured over 11 seconds.
+  Accepted but ignored: throttled replication is paced evenly, without windows. Its rate metric covers 11 seconds.
 queued.max.requests int 500 >=1 ro high
-  Taken and ignored: there is no queue of requests; a connection with 64 requests in progress is not read from.
+  Accepted but ignored: there is no request queue. The broker stops reading from a connection that has 64 requests in flight.
 replica.fetch.min.bytes int 1 >=0 ro high
-  Taken and ignored: leaders push to their followers as soon as there is anything; nobody polls.
+  Accepted but ignored: leaders push new records to their followers immediately, so followers do not poll.
 replica.fetch.wait.max.ms int 500 >=1 ro high
-  Taken and ignored: leaders push to their followers as soon as there is anything; nobody polls.
+  Accepted but ignored: leaders push new records to their followers immediately, so followers do not poll.
 `;
 
 const metrics = `
@@ -220,24 +220,24 @@ socket.send.buffer.bytes int 102400 - ro high
 
 /** Each section with the reason for which its keys do nothing. */
 const sections: readonly (readonly [table: string, reason: string])[] = [
-  [tls, 'TLS is built in, without Java classes; what a key store is, its content says.'],
-  [sasl, 'it is for logins of Kafka clients, for Kerberos or for Java classes.'],
-  [groups, 'the coordinator has no threads.'],
-  [share, 'share coordinators have no threads, and there is one assignor.'],
-  [streams, 'streams groups are not served in this version.'],
+  [tls, 'TLS does not use Java classes, and the keystore type is detected from the file.'],
+  [sasl, 'it applies only to client-side logins, Kerberos or Java classes.'],
+  [groups, 'the group coordinator has no thread pools or write buffers to tune.'],
+  [share, 'the share coordinator has no thread pools or write buffers to tune, and there is only one assignor.'],
+  [streams, 'streams groups are not supported.'],
   [
     transactions,
-    'the coordinator aborts a transaction as soon as its time is over, and waits for the one before; no two-phase commit.',
+    'transactions are aborted as soon as they time out, there is no retry backoff, and two-phase commit is not supported.',
   ],
-  [tiered, 'there is no tiered storage.'],
-  [quotas, 'limits on replication are kept without windows, and quotas are those of the metadata.'],
-  [logs, 'the log is kept in another way here (no cleaner threads, no preallocation; the metadata log is not made of segments).'],
-  [metrics, 'metrics are served at /metrics, without reporters.'],
-  [other, 'it tunes a part of Kafka that is built in another way here (threads, purgatories, socket buffers), or a plug-in.'],
+  [tiered, 'tiered storage is not supported.'],
+  [quotas, 'moves between log directories are throttled without sample windows.'],
+  [logs, 'there are no cleaner or recovery threads and no preallocation, and the metadata log has no segments.'],
+  [metrics, 'metrics are served at /metrics instead of through reporters.'],
+  [other, 'it tunes Kafka internals that Jackdaw implements differently, such as threads, purgatories and socket buffers.'],
 ];
 
-const guardDoc = 'Java code cannot run here: a broker does not start with it, unless jackdaw.ignored.guards names it.';
+const guardDoc = 'Java plug-ins are not supported. Setting this prevents startup unless jackdaw.ignored.guards lists it.';
 
 export const acceptedBrokerKeys: readonly ConfigKey[] = sections
-  .flatMap(([text, reason]) => readKeyTable(text, { status: 'accepted', doc: `Taken and ignored: ${reason}` }))
+  .flatMap(([text, reason]) => readKeyTable(text, { status: 'accepted', doc: `Accepted but ignored: ${reason}` }))
   .concat(readKeyTable(single, { status: 'accepted' }), readKeyTable(guards, { status: 'accepted', doc: guardDoc }));

@@ -9,51 +9,51 @@ import { readKeyTable } from './key-table.ts';
 
 const access = `
 authorizer.class.name string '' - ro low
-  Who decides what clients may do: StandardAuthorizer, also by Kafka's full name of it, goes by access control lists. Empty,
-  everybody may do everything.
+  Set to StandardAuthorizer, or Kafka's fully qualified class name, to enforce ACLs. If empty, all requests are allowed.
 delegation.token.expiry.check.interval.ms long 3600000 >=1 ro low
-  How often delegation tokens that are over are removed.
+  How often expired delegation tokens are removed.
 delegation.token.expiry.time.ms long 86400000 >=1 ro medium
-  How long a delegation token is good for until it must be renewed.
+  How long a delegation token is valid before it must be renewed.
 delegation.token.max.lifetime.ms long 604800000 >=1 ro medium
-  How long a delegation token can be renewed at all.
+  Maximum lifetime of a delegation token, including renewals.
 delegation.token.secret.key password null - ro medium
-  What the secrets of delegation tokens are made from, the same on every node. Unset, there are no tokens.
+  Secret from which delegation token HMACs are derived. It must be the same on every node. If unset, delegation tokens are
+  disabled.
 `;
 
 /** Kafka's authorizer has these: they are described only where they are set. */
 const authorizer = `
 allow.everyone.if.no.acl.found boolean false - ro low
-  Whether a resource for which there is no entry at all is open to everybody.
+  Whether every principal may access a resource that has no ACLs.
 super.users string null - ro low
-  Who may do everything, whatever the lists say: principals such as User:admin, separated by semicolons.
+  Semicolon-separated principals, such as User:admin, that are allowed every operation regardless of ACLs.
 `;
 
 const own = `
 jackdaw.ignored.guards list '' [${[...guardKeys.keys()].join(',')}] ro medium
-  Keys that guard something in Kafka by Java code, which cannot run here. Without an entry here they stop the start. With one the
-  broker starts, and what they guard is open: the log says so every day.
+  Java plug-in configs to ignore. Jackdaw cannot run plug-ins, so a config that enforces a policy prevents startup unless it is
+  listed here. The policy is then not enforced, and the broker logs a warning every day.
 `;
 
 /** Described only where they are set. */
 const ofFeatures = `
 jackdaw.mirror.allowed.urls list '' - ro medium
-  The values that sasl.oauthbearer.token.endpoint.url of a mirror may have. The broker opens no other URL or file for a mirror.
-  KAFKA_OPTS sets it, too, with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=URLS.
+  Allowed values for a mirror's sasl.oauthbearer.token.endpoint.url. The broker opens no other URL or file for a mirror. Can also
+  be set with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=URLS in KAFKA_OPTS.
 schema.registry.max.bytes long -1 >=-1 ro low
-  Limit of the estimated memory of all subjects and schemas. The last quarter is reserved for users who have less than 1/32 of it.
-  -1 is 1/16 of the broker's memory.
+  Limit on the estimated memory of all subjects and schemas. The last quarter is reserved for users who use less than 1/32 of it.
+  -1 means 1/16 of the broker's memory.
 `;
 
 const quotas = `
 controller.quota.window.num int 11 >=1 ro low
-  Windows that the quota of metadata changes (controller_mutation_rate) remembers.
+  Number of sample windows for the controller_mutation_rate quota.
 controller.quota.window.size.seconds int 1 >=1 ro low
-  Length of each of them.
+  Length of each sample window for the controller_mutation_rate quota.
 quota.window.num int 11 >=1 ro low
-  Windows over which the rate of a client is averaged.
+  Number of sample windows over which a client's rate is averaged.
 quota.window.size.seconds int 1 >=1 ro low
-  Length of each of them.
+  Length of each sample window for client quotas.
 `;
 
 export const accessBrokerKeys: readonly ConfigKey[] = [access, own, quotas]

@@ -10,20 +10,20 @@ export const balanceModes = { off: 'off', brokers: 'brokers', continuous: 'conti
 
 const table = `
 jackdaw.balance.drain list '' @ids cluster medium
-  Brokers that hand over all their replicas and get no new ones. It works in every mode.
+  Brokers to drain: their replicas are moved to other brokers, and they get no new ones. Applies in every balance mode.
 jackdaw.balance.fill list '' @ids cluster low
-  Brokers that are being given their share of replicas and leaderships. The controller adds a broker that is new and takes
-  it from the list when it has its share.
+  Brokers that are receiving their share of replicas and leaders. The controller adds each new broker to the list and removes it
+  once it is balanced.
 jackdaw.balance.max.bytes long 4294967296 >=1 cluster medium
-  Most bytes that the balancer has copied at a time, replicas that are copied together; a larger replica is copied alone.
+  Maximum total size of the replicas that the balancer moves at once. A larger replica is moved on its own.
 jackdaw.balance.max.partitions int 50 >=1 cluster medium
-  Most partitions that the balancer moves at a time.
+  Maximum number of partitions that the balancer moves at once.
 jackdaw.balance.mode string brokers {off,brokers,continuous} cluster high
-  When partitions are moved without being asked for. brokers: when the set of brokers changes, so that a new one gets its share,
-  and internal topics that were created with fewer replicas than configured get the rest. continuous: also when brokers have
-  drifted apart by a fifth. off: never.
+  When partitions are reassigned automatically. brokers: when the set of brokers changes, to fill new brokers and to bring
+  internal topics up to their configured replication factor. continuous: also when the imbalance between brokers exceeds 20%.
+  off: never.
 jackdaw.balance.paused boolean false - cluster medium
-  Whether the balancer begins no more moves, of whatever kind; those that are under way go on.
+  If true, the balancer starts no new reassignments. Those in progress continue.
 `;
 
 const rules: ReadonlyMap<string, CustomRule> = new Map([

@@ -8,17 +8,17 @@ import { readKeyTable } from './key-table.ts';
 /** Kafka has these as dynamic configurations only. */
 const throttles = `
 follower.replication.throttled.rate long null >=0 cluster medium
-  Bytes a second that this broker takes of the replicas in follower.replication.throttled.replicas of their topics while they
-  catch up; unset, there is no limit. Replicas in sync never wait.
+  Maximum bytes per second that this broker receives for replicas listed in their topic's
+  follower.replication.throttled.replicas. Unlimited if unset. In-sync replicas are never throttled.
 leader.replication.throttled.rate long null >=0 cluster medium
-  Bytes a second that this broker gives of the replicas in leader.replication.throttled.replicas of their topics while others
-  catch up; unset, there is no limit. Replicas in sync never wait.
+  Maximum bytes per second that this broker sends for replicas listed in their topic's leader.replication.throttled.replicas.
+  Unlimited if unset. In-sync followers are never throttled.
 `;
 
 const reading = `
 replica.selector.class string null - ro medium
-  rack-aware, or Kafka's name for it, org.apache.kafka.common.replica.RackAwareReplicaSelector: a consumer with client.rack reads
-  from an in-sync replica whose broker.rack is the same. Unset: from the leader.
+  Set to rack-aware, or org.apache.kafka.common.replica.RackAwareReplicaSelector, to let a consumer fetch from an in-sync replica
+  whose broker.rack matches its client.rack. If unset, consumers fetch from the leader.
 jackdaw.fenced.broker.listing.ms long 60000 >=0 cluster low
   How long Metadata responses to librdkafka clients still list a broker after it is fenced. This avoids a hang in librdkafka's
   transactional producer when a broker restarts (docs/clients.md). Other clients see only live brokers. 0 turns it off.

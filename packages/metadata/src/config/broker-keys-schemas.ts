@@ -8,24 +8,24 @@ import { readKeyTable } from './key-table.ts';
 
 const port = `
 access.control.allow.methods list GET,POST,HEAD - ro low
-  Methods that pages of access.control.allow.origin may use on the port of the schema registry.
+  HTTP methods allowed in cross-origin (CORS) requests to the schema registry port.
 access.control.allow.origin list '' - ro low
-  Pages of other origins that may use the port of the schema registry, such as https://app.example.com, or * for all. Unset, no
-  page of another origin may.
+  Origins allowed to make cross-origin (CORS) requests to the schema registry port, such as https://app.example.com, or * for
+  any. None by default.
 schema.registry.group.id string schema-registry - ro low
-  Consumer group by which other registries, such as Confluent's, agree on who writes to _schemas. While it has members, schemas
-  are registered there, and this registry is read-only.
+  Group that other registries, such as Confluent's, use to elect the writer of _schemas. While this group has members, the
+  built-in registry is read-only.
 schema.registry.host string null - ro medium
-  Address on which the schema registry is served; unset, that of the first of listeners.
+  Address on which the schema registry listens. Defaults to the host of the first listener.
 schema.registry.max.connections int 1000 >=1 ro low
-  Open connections on the port of the schema registry; one more is closed at once.
+  Maximum number of connections to the schema registry port. Further connections are closed immediately.
 schema.registry.names list '' - ro low
-  Names under which clients reach the port of the schema registry through a proxy or an ingress, such as schemas.example.com. Only
-  a cluster without users needs them.
+  Host names by which clients reach the schema registry port through a proxy or ingress, such as schemas.example.com. Only needed
+  in a cluster without authentication.
 schema.registry.port int -1 -1..65535 ro medium
-  Port of the schema registry, usually 8081; 0 takes a free port, -1 serves none.
+  Port of the schema registry, usually 8081. 0 picks a free port, and -1 disables the registry.
 schema.registry.security.protocol string PLAINTEXT {PLAINTEXT,SSL} ro medium
-  SSL serves the schema registry over HTTPS, with the certificates of listener.name.schema.registry.ssl.* or ssl.*.
+  Set to SSL to serve the schema registry over HTTPS, using the certificates in listener.name.schema.registry.ssl.* or ssl.*.
 `;
 
 export const schemaBrokerKeys: readonly ConfigKey[] = readKeyTable(port, {

@@ -6,8 +6,8 @@ import { readKeyTable } from './key-table.ts';
 
 const ofTopics = `
 jackdaw.delivery.delay.ms long 0 0..31536000000 cluster medium
-  How old a record must be before consumers get it. The topic needs message.timestamp.type=LogAppendTime, and keeps its records
-  for longer than that.
+  Minimum age of a record before consumers can fetch it. Requires message.timestamp.type=LogAppendTime and a retention longer
+  than the delay.
 `;
 
 /** Described only where they are set. */

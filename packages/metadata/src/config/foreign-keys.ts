@@ -13,7 +13,7 @@ const providerPrefix = 'config.providers.';
 /** Each section with the reason for which its names do nothing. A row is a name and, maybe, the key to use instead. */
 const sections: readonly (readonly [reason: string, rows: string])[] = [
   [
-    'Kafka dropped it by version 4, and files of older versions still hold it.',
+    'Removed in Kafka 4 or earlier.',
     `
 advertised.host.name advertised.listeners
 advertised.port advertised.listeners
@@ -49,7 +49,7 @@ unstable.metadata.versions.enable
 `,
   ],
   [
-    'Kafka has it for its own tests and developers.',
+    'Internal to Kafka, for its tests and developers.',
     `
 controller.performance.always.log.threshold.ms
 controller.performance.sample.period.ms
@@ -65,7 +65,7 @@ unstable.feature.versions.enable
 `,
   ],
   [
-    "it is a client's; Bitnami's image and some guides put it into the broker's file.",
+    "A client config, although Bitnami's image and some guides set it on brokers.",
     `
 fetch.min.bytes
 max.partition.fetch.bytes
@@ -73,13 +73,13 @@ max.request.size message.max.bytes
 `,
   ],
   [
-    'It guards something: a broker does not start with it, unless jackdaw.ignored.guards names it.',
+    'A Java plug-in. Setting it prevents startup unless jackdaw.ignored.guards lists it.',
     `
 broker.interceptor.class
 `,
   ],
   [
-    'Kafka 4 does not have it; the broker logs a warning that names the replacement.',
+    'Not a config in Kafka 4. The broker logs a warning with the replacement.',
     `
 enable.fips
 quota.consumer.default

@@ -53,70 +53,70 @@ const rules: ReadonlyMap<string, CustomRule> = new Map([
 
 const consumer = `
 consumer.assignment.interval.ms int 1000 >=0 cluster medium
-  Shortest time between two assignments of a group of the consumer protocol.
+  Minimum time between assignments in a group that uses the consumer protocol.
 consumer.heartbeat.interval.ms int 5000 >=1 cluster medium
-  Heartbeat interval told to members of a group of the consumer protocol.
+  Heartbeat interval for members that use the consumer protocol.
 consumer.session.timeout.ms int 45000 >=1 cluster medium
-  Silence after which a member of a group of the consumer protocol is removed.
+  Time without a heartbeat after which a member that uses the consumer protocol is removed.
 `;
 
 const share = `
 errors.deadletterqueue.copy.record.enable boolean false - cluster medium
-  Whether a share group copies the key and value of a record to its dead-letter topic, or only writes where the record is.
+  Whether dead-letter records include the original key and value, or only the original record's location.
 errors.deadletterqueue.topic.name string '' - cluster medium
-  Dead-letter topic of a share group: for records that were rejected, or delivered too often. Empty is none.
+  Dead-letter topic for records that the share group rejected or that reached the delivery limit. Disabled if empty.
 share.assignment.interval.ms int 1000 >=0 cluster medium
-  Shortest time between two assignments of a share group.
+  Minimum time between assignments in the share group.
 share.auto.offset.reset string latest @share-reset cluster medium
-  Where a share group starts in a partition that it has not read.
+  Where the share group starts in a partition for which it has no state.
 share.delivery.count.limit int 5 >=2 cluster medium
-  Delivery attempts of one record of a share group.
+  Maximum number of times that a record is delivered to the share group.
 share.heartbeat.interval.ms int 5000 >=1 cluster medium
-  Heartbeat interval told to members of a share group.
+  Heartbeat interval for members of the share group.
 share.isolation.level string read_uncommitted {read_committed,read_uncommitted} cluster medium
-  Whether a share group sees records of open and aborted transactions.
+  Whether the share group receives records from open and aborted transactions.
 share.partition.max.record.locks int 2000 >=100 cluster medium
-  Records of one partition that a share group may hold at once.
+  Maximum number of records per partition that the share group may have acquired at once.
 share.record.lock.duration.ms int 30000 >=1000 cluster medium
-  How long a share consumer holds a record that it was given.
+  How long a share consumer holds the lock on an acquired record.
 share.release.backoff.max.ms int 60000 >=0 cluster medium
-  Longest time for which a record that a share consumer gave back stays away, when it grows with each delivery.
+  Maximum backoff before a released record is redelivered, in exponential mode.
 share.release.backoff.mode string off {exponential,fixed,off} cluster medium
-  Whether a record that a share consumer gave back stays away for a while before it is delivered again: always for the same time
-  (fixed), or twice as long each time (exponential).
+  How redelivery of a released record is delayed: by a constant backoff (fixed), by one that doubles with each delivery
+  (exponential), or not at all (off).
 share.release.backoff.ms int 2000 >=0 cluster medium
-  How long a record that a share consumer gave back stays away, at first.
+  Initial backoff before a released record is redelivered.
 share.renew.acknowledge.enable boolean true - cluster medium
-  Whether a share consumer may renew its hold on a record.
+  Whether a share consumer may renew its lock on a record.
 share.session.timeout.ms int 45000 >=1 cluster medium
-  Silence after which a member of a share group is removed.
+  Time without a heartbeat after which a member is removed from the share group.
 `;
 
 /** Of streams groups, which are not served. */
 const others = `
 streams.assignment.interval.ms int 1000 >=0 cluster medium
-  Shortest time between two assignments of a streams group.
+  Minimum time between assignments in a streams group.
 streams.assignor.name string sticky - cluster medium
   Name of the assignor of a streams group.
 streams.heartbeat.interval.ms int 5000 >=1 cluster medium
-  Heartbeat interval told to members of a streams group.
+  Heartbeat interval for members of a streams group.
 streams.initial.rebalance.delay.ms int 3000 >=0 cluster medium
-  Wait for further members before a new streams group is assigned.
+  How long a new streams group waits for more members before its first rebalance.
 streams.num.standby.replicas int 0 >=0 cluster medium
-  Standby replicas of each task of a streams group.
+  Number of standby replicas for each task of a streams group.
 streams.rack.aware.assignment.tags list '' - cluster medium
-  Tags of clients over which the standby tasks of a streams group are spread.
+  Client tags across which the standby tasks of a streams group are distributed.
 streams.session.timeout.ms int 45000 >=1 cluster medium
-  Silence after which a member of a streams group is removed.
+  Time without a heartbeat after which a member is removed from a streams group.
 `;
 
 const clientMetrics = `
 interval.ms int 300000 100..3600000 cluster medium
   How often clients push the metrics of this subscription.
 match list '' - cluster medium
-  Which clients the subscription is for: selector=pattern pairs.
+  Selects the clients to which the subscription applies, as selector=pattern pairs.
 metrics list '' - cluster medium
-  Prefixes of the metrics that clients push; * is all of them.
+  Name prefixes of the metrics that clients push. * means all metrics.
 `;
 
 export const groupConfigKeys: ConfigTable = tableOf(

@@ -25,86 +25,86 @@ const rows: readonly (readonly [name: string, harmless: RegExp, lost: string, in
   [
     'create.topic.policy.class.name',
     onlyEmpty,
-    'nobody checks new topics',
-    'let only administrators create topics (docs/security.md#acls), and set default.replication.factor and ' +
-      'min.insync.replicas for all',
+    'new topics are not validated',
+    'restrict topic creation with ACLs (docs/security.md#acls), and set default.replication.factor and ' +
+      'min.insync.replicas on the brokers',
   ],
   [
     'alter.config.policy.class.name',
     onlyEmpty,
-    'nobody checks changes of configurations',
-    'let only administrators change them (docs/security.md#acls)',
+    'config changes are not validated',
+    'restrict config changes with ACLs (docs/security.md#acls)',
   ],
   [
     'principal.builder.class',
     /^(org\.apache\.kafka\.common\.security\.authenticator\.DefaultKafkaPrincipalBuilder)?$/,
-    'clients have other names, and so other rights',
-    'ssl.principal.mapping.rules makes names of certificates, and access control lists go by the names of logins',
+    'clients get different principals, and therefore different permissions',
+    'map certificates to principals with ssl.principal.mapping.rules, and use SASL user names in ACLs',
   ],
   [
     'client.quota.callback.class',
     onlyEmpty,
-    'its quotas do not count',
-    'set those of users, clients and addresses with `jackdaw quota set`',
+    'its quotas are not enforced',
+    'set user, client and IP quotas with `jackdaw quota set`',
   ],
   [
     'quota.producer.default',
     noQuota,
     'producers have no quota',
-    'remove it, and run `jackdaw quota set produce=VALUE --client-defaults` once the cluster runs',
+    'remove it, and run `jackdaw quota set produce=VALUE --client-defaults` once the cluster is running',
   ],
   [
     'quota.consumer.default',
     noQuota,
     'consumers have no quota',
-    'remove it, and run `jackdaw quota set consume=VALUE --client-defaults` once the cluster runs',
+    'remove it, and run `jackdaw quota set consume=VALUE --client-defaults` once the cluster is running',
   ],
   [
     'ssl.engine.factory.class',
     /^(org\.apache\.kafka\.common\.security\.ssl\.DefaultSslEngineFactory)?$/,
-    'nobody checks what it checks of certificates',
-    'ssl.keystore.*, ssl.truststore.* and ssl.client.auth say whom to trust',
+    'its certificate checks are not performed',
+    'configure trust with ssl.keystore.*, ssl.truststore.* and ssl.client.auth',
   ],
   [
     'ssl.trustmanager.algorithm',
     /^(PKIX|SunPKIX|SunX509|X\.?509|Ibm(PKIX|X509))?$/i,
-    'nobody checks what it checks of certificates',
-    'ssl.truststore.* says whom to trust',
+    'its certificate checks are not performed',
+    'configure trust with ssl.truststore.*',
   ],
   [
     'ssl.provider',
     /^(SunJSSE|OpenJSSE|IBMJSSE2?|Conscrypt)?$/i,
-    'TLS is that of Node.js',
-    'for FIPS, run Node.js with an OpenSSL that has it (nodejs.org/api/crypto.html#fips-mode)',
+    'Node.js provides TLS',
+    'for FIPS, run Node.js with a FIPS-enabled OpenSSL (nodejs.org/api/crypto.html#fips-mode)',
   ],
   [
     'security.providers',
     onlyEmpty,
-    'TLS and hashes are those of Node.js',
-    'for FIPS, run Node.js with an OpenSSL that has it (nodejs.org/api/crypto.html#fips-mode)',
+    'Node.js provides TLS and hashing',
+    'for FIPS, run Node.js with a FIPS-enabled OpenSSL (nodejs.org/api/crypto.html#fips-mode)',
   ],
   [
     'enable.fips',
     /^(false)?$/i,
-    'TLS and hashes are those of Node.js',
-    'for FIPS, run Node.js with an OpenSSL that has it (nodejs.org/api/crypto.html#fips-mode)',
+    'Node.js provides TLS and hashing',
+    'for FIPS, run Node.js with a FIPS-enabled OpenSSL (nodejs.org/api/crypto.html#fips-mode)',
   ],
   [
     'sasl.oauthbearer.jwt.validator.class',
     /^(org\.apache\.kafka\.common\.security\.oauthbearer\.\w+)?$/,
-    'nobody checks what it checks of tokens',
-    'sasl.oauthbearer.expected.issuer and .expected.audience say which tokens to take',
+    'its token checks are not performed',
+    'restrict tokens with sasl.oauthbearer.expected.issuer and sasl.oauthbearer.expected.audience',
   ],
   [
     'broker.interceptor.class',
     /^(org\.apache\.kafka\.server\.interceptor\.DefaultBrokerInterceptor)?$/,
-    'nobody looks at requests as it does',
-    'access control lists say who may do what (docs/security.md#acls)',
+    'requests are not intercepted',
+    'restrict access with ACLs (docs/security.md#acls)',
   ],
   [
     'confluent.append.record.interceptor.classes',
     onlyEmpty,
-    'nobody refuses the records that it refuses',
+    'the records that it would reject are accepted',
     'validate records in the producers, or turn on schema validation (docs/schema-registry.md)',
   ],
 ];
@@ -138,7 +138,7 @@ function guardOfListener(name: string): GuardKey | undefined {
 
 /** The error message for a setting that cannot be enforced. */
 export function guardProblem(guard: GuardKey, value: string): string {
-  return `this cannot be obeyed here, and without it ${guard.lost}; ${guardRemedy(guard, value)}`;
+  return `Jackdaw cannot run this Java plug-in, and without it ${guard.lost}; ${guardRemedy(guard, value)}`;
 }
 
 /** What to use instead of the setting. */

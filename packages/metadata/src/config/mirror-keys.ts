@@ -8,27 +8,27 @@ import { readKeyTable, tableOf } from './key-table.ts';
 
 const settings = `
 acl.sync.enable boolean false - cluster medium
-  Whether access control lists of the source are added here. None is removed.
+  Whether the source cluster's ACLs are copied to this cluster. ACLs are never deleted.
 bytes.per.second long -1 >=-1 cluster medium
-  What each broker reads from the source at most; -1 is no limit.
+  Maximum rate at which each broker fetches from the source cluster. -1 means no limit.
 consumer.offset.sync.enable boolean true - cluster medium
-  Whether committed offsets of consumer groups are copied. A group with members in this cluster is left out.
+  Whether committed offsets are copied. Groups with active members in this cluster are skipped.
 groups list * - cluster medium
   Groups whose offsets are copied, such as billing*.
 groups.exclude list '' - cluster medium
-  Exceptions from groups.
+  Groups to exclude, even if they match groups.
 mirror.state string running {paused,running} cluster medium
-  A mirror that is paused copies nothing, and its topics stay read-only.
+  A paused mirror copies nothing, and its topics stay read-only.
 prefix string '' - cluster medium
   Prefix for the names of the copied topics.
 quota.sync.enable boolean false - cluster medium
-  Whether quotas of the source are copied.
+  Whether the source cluster's client quotas are copied.
 refresh.interval.ms int 10000 100..3600000 cluster medium
-  How often topics, settings and committed offsets are copied.
+  How often the topic list, configs and committed offsets are synchronized.
 topics list '' - cluster medium
   Topics to copy, such as orders*.
 topics.exclude list '' - cluster medium
-  Exceptions from topics.
+  Topics to exclude, even if they match topics.
 `;
 
 /**
@@ -37,39 +37,39 @@ topics.exclude list '' - cluster medium
  */
 const connection = `
 bootstrap.servers list '' - cluster high
-  Brokers of the source.
+  Bootstrap servers of the source cluster.
 sasl.jaas.config password null - cluster medium
-  User and password at the source.
+  JAAS login module with the credentials for the source cluster.
 sasl.mechanism string PLAIN - cluster medium
-  How the mirror logs in at the source.
+  SASL mechanism for the source cluster.
 sasl.oauthbearer.client.credentials.client.id string null - cluster medium
-  Client id for the token endpoint.
+  Client ID for the token endpoint.
 sasl.oauthbearer.client.credentials.client.secret password null - cluster medium
-  Secret for the token endpoint.
+  Client secret for the token endpoint.
 sasl.oauthbearer.scope string null - cluster medium
-  Scope of the tokens.
+  Scope to request from the token endpoint.
 sasl.oauthbearer.token.endpoint.url string null - cluster medium
-  Where access tokens are issued. Every broker must have it in jackdaw.mirror.allowed.urls.
+  URL of the OAuth token endpoint. It must be listed in jackdaw.mirror.allowed.urls on every broker.
 sasl.password password null - cluster medium
-  Password at the source.
+  Password for the source cluster.
 sasl.username string null - cluster medium
-  User at the source.
+  User name for the source cluster.
 security.protocol string PLAINTEXT i{PLAINTEXT,SSL,SASL_PLAINTEXT,SASL_SSL} cluster medium
-  Protocol of the source's listener.
+  Security protocol of the source cluster's listener.
 ssl.cipher.suites list '' - cluster medium
-  Cipher suites for the source; empty allows all that are secure.
+  Cipher suites for connections to the source cluster. If empty, all secure suites are allowed.
 ssl.enabled.protocols list '' - cluster medium
-  TLS versions for the source.
+  TLS versions for connections to the source cluster.
 ssl.endpoint.identification.algorithm string https - cluster medium
-  https checks that the certificate of the source has its host name; empty checks only the authority.
+  Hostname verification for the source cluster: https enables it. If empty, only the certificate chain is verified.
 ssl.key.password password null - cluster medium
-  Password of the client's key.
+  Password of the client's private key.
 ssl.keystore.certificate.chain password null - cluster medium
-  The client's certificate, as PEM.
+  Client certificate chain in PEM format.
 ssl.keystore.key password null - cluster medium
-  The client's key, as PEM.
+  Client private key in PEM format.
 ssl.truststore.certificates password null - cluster medium
-  CA certificates for the source, as PEM.
+  CA certificates of the source cluster in PEM format.
 `;
 
 const noSynonyms = (text: string): ReadonlyMap<string, readonly ConfigSynonym[]> =>
@@ -104,13 +104,14 @@ export function isMirrorConnectionKey(name: string): boolean {
 
 const ofTopics = `
 mirror.name string '' - cluster medium
-  The mirror that copies this topic, which is read-only as long as this is set. Set by the mirror.
+  Name of the mirror that copies this topic. The mirror sets it, and the topic is read-only while it is set.
 mirror.source.topic string '' - cluster medium
-  Name of the topic at the source.
+  Name of the topic in the source cluster.
 mirror.source.topic.id string '' - cluster medium
-  Id of the topic at the source, which differs if the topic is deleted and created again.
+  ID of the topic in the source cluster, used to detect that it was deleted and recreated.
 mirror.topic.state string mirroring {finishing,mirroring,promoting} cluster medium
-  finishing ends the copy at the last record of the source, promoting ends it at once; then the topic can be written to.
+  finishing stops mirroring once the topic has caught up with the source, and promoting stops it immediately. The topic then
+  becomes writable.
 `;
 
 /** Described only where they are set. */

@@ -21,15 +21,15 @@ const rules: ReadonlyMap<string, CustomRule> = new Map([
 
 const ofTopics = `
 jackdaw.retry.dead.letter.topic string '' - cluster medium
-  Where a record goes that was tried again after each delay, or that cannot be sent back.
+  Dead-letter topic for records that have exhausted their retries or cannot be redelivered.
 jackdaw.retry.delays list '' @delays cluster medium
-  How long a record waits here before it is sent back, for its first attempt and each that follows, such as 10s,1m,10m.
+  Delay before each successive retry, such as 10s,1m,10m.
 jackdaw.retry.to string '' - cluster medium
-  The topic to which the records of this one are sent back.
+  The topic to which this retry topic redelivers its records.
 jackdaw.schedule.dead.letter.topic string '' - cluster medium
-  Where a record goes that cannot be delivered.
+  Dead-letter topic for scheduled records that cannot be delivered.
 jackdaw.schedule.enable boolean false - cluster medium
-  Whether records wait here until the time in their headers, and then go to the topic that they name.
+  Whether this is a schedule topic. Its records are delivered to the topic and at the time given in their headers.
 `;
 
 const names = Array.from(ofTopics.matchAll(/^(\S+) /gm), (row) => row[1] ?? '');

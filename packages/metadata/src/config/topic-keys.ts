@@ -76,63 +76,63 @@ const rules: ReadonlyMap<string, CustomRule> = new Map([
 
 const honoured = `
 cleanup.policy list delete [compact,delete] cluster medium
-  What happens to old segments: delete deletes them by age and size, compact leaves of each key the newest record (and refuses
-  records without a key); with neither, every record is kept for ever.
+  How old records are removed. delete removes segments by age and size. compact keeps the latest record for each key and rejects
+  records without a key. An empty list retains all records forever.
 compression.gzip.level int -1 1..9|-1 cluster medium
-  Level with which the broker compresses again when compression.type is gzip.
+  Compression level that the broker uses if compression.type is gzip.
 compression.type string producer {uncompressed,zstd,lz4,snappy,gzip,producer} cluster medium
-  Codec in which batches are stored; producer keeps what the producer chose, without touching the bytes.
+  Codec with which batches are stored. producer stores them as the producer sent them.
 compression.zstd.level int 3 -131072..22 cluster medium
-  Level with which the broker compresses again when compression.type is zstd.
+  Compression level that the broker uses if compression.type is zstd.
 delete.retention.ms long 86400000 >=0 cluster medium
-  How long a tombstone stays readable in a compacted topic, from the first compaction on that finds it.
+  How long a compacted topic retains a tombstone, starting from the first compaction that includes it.
 errors.deadletterqueue.group.enable boolean false - cluster medium
-  Whether share groups may write dead letters to this topic.
+  Whether share groups may use this topic as a dead-letter topic.
 file.delete.delay.ms long 60000 >=0 cluster medium
-  Wait between taking a segment out of the log and removing its files.
+  Delay between removing a segment from the log and deleting its files.
 flush.messages long 9223372036854775807 >=1 cluster medium
-  Records after which a log is forced to disk in any case; in the fsync mode every acknowledged record already is.
+  Number of records after which the log is flushed to disk. In fsync mode, every acknowledged record is already flushed.
 flush.ms long 9223372036854775807 >=0 cluster medium
-  Longest time that a record may wait before its log is forced to disk; in the fsync mode every acknowledged record already is.
+  Maximum time before a record is flushed to disk. In fsync mode, every acknowledged record is already flushed.
 follower.replication.throttled.replicas list '' @throttled-replicas cluster medium
-  Replicas for which follower.replication.throttled.rate of their brokers holds, as partition:broker pairs, or * for all.
+  Replicas to which follower.replication.throttled.rate applies, as partition:broker pairs, or * for all.
 index.interval.bytes int 4096 >=0 cluster medium
-  Bytes of log between two entries of the offset index.
+  Number of log bytes between entries in the offset index.
 leader.replication.throttled.replicas list '' @throttled-replicas cluster medium
-  Replicas for which leader.replication.throttled.rate of their brokers holds, as partition:broker pairs, or * for all.
+  Replicas to which leader.replication.throttled.rate applies, as partition:broker pairs, or * for all.
 max.compaction.lag.ms long 9223372036854775807 >=1 cluster medium
-  Longest time that records of a compacted topic wait for compaction, whatever their share is; it closes segments, too.
+  Maximum time that a record remains uncompacted, regardless of the dirty ratio. The active segment is rolled if necessary.
 max.decompressed.message.bytes int 104857600 1..2147483639 cluster medium
-  Most bytes to which one batch may decompress, where the broker must look inside. Kafka's limit is for each record, and
-  2147483639 by default: a few kilobytes may then fill the memory of a broker.
+  Maximum decompressed size of a batch that the broker has to inspect. Kafka applies this limit per record and defaults to
+  2147483639, which lets a few compressed kilobytes exhaust a broker's memory.
 max.message.bytes int 1048588 >=0 cluster medium
-  Largest record batch (as sent, compressed) that a partition takes, its header of 12 log-overhead bytes included.
+  Maximum size of a record batch after compression, including 12 bytes of log overhead.
 message.timestamp.after.max.ms long 3600000 >=0 cluster medium
-  How far ahead of the broker's clock a record's CreateTime may be before the batch is refused.
+  A batch is rejected if a record's CreateTime is more than this far ahead of the broker's clock.
 message.timestamp.before.max.ms long 9223372036854775807 >=0 cluster medium
-  How far behind the broker's clock a record's CreateTime may be before the batch is refused.
+  A batch is rejected if a record's CreateTime is more than this far behind the broker's clock.
 message.timestamp.type string CreateTime {CreateTime,LogAppendTime} cluster medium
   Whether records keep the producer's timestamp or get the broker's when they are appended.
 min.cleanable.dirty.ratio double 0.5 0..1 cluster medium
-  Share of a log's bytes that has to be new before it is compacted.
+  Fraction of a log's bytes that must be uncompacted before the log is compacted.
 min.compaction.lag.ms long 0 >=0 cluster medium
-  Shortest time that a record of a compacted topic stays as it is.
+  Minimum age of a record before compaction may remove it.
 min.insync.replicas int 1 >=1 cluster medium
-  In-sync replicas without which a write with acks=all is refused (NOT_ENOUGH_REPLICAS).
+  Minimum ISR size for writes with acks=all. Below it, they fail with NOT_ENOUGH_REPLICAS.
 retention.bytes long -1 - cluster medium
-  Size of one partition beyond which its oldest segments are deleted; -1 is no limit.
+  Partition size above which the oldest segments are deleted. -1 means no limit.
 retention.ms long 604800000 >=-1 cluster medium
-  Age beyond which segments are deleted; -1 is no limit.
+  Age after which segments are deleted. -1 means no limit.
 segment.bytes int 1073741824 >=1048576 cluster medium
-  Size at which a segment is closed and a new one is begun.
+  Size at which the active segment is rolled.
 segment.index.bytes int 10485760 >=4 cluster medium
-  Largest size of a segment's offset index; a full index also closes the segment.
+  Maximum size of a segment's offset index. The segment is rolled when its index is full.
 segment.jitter.ms long 0 >=0 cluster medium
-  Up to this much is taken off segment.ms at random, so that segments do not all roll at once.
+  Maximum random amount subtracted from segment.ms, so that segments do not all roll at once.
 segment.ms long 604800000 >=1 cluster medium
-  Age at which a segment is closed even when it is not full.
+  Age at which the active segment is rolled even if it is not full.
 unclean.leader.election.enable boolean false - cluster medium
-  Whether a replica outside the ISR may become leader when no other is left, losing acknowledged records.
+  Whether an out-of-sync replica may become leader if no in-sync replica is available. This can lose acknowledged records.
 `;
 
 const strategies = 'io.confluent.kafka.serializers.subject.';
@@ -141,35 +141,35 @@ const strategyRule = `{${['Topic', 'Record', 'TopicRecord'].map((kind) => `${str
 /** Those of Confluent's brokers: told only where they are set, for Kafka's do not have them. */
 const schemas = `
 confluent.key.schema.validation boolean false - cluster medium
-  Whether records are refused (INVALID_RECORD) whose keys name no schema that is registered for the topic.
+  Whether to reject records (INVALID_RECORD) whose key does not reference a schema registered for the topic.
 confluent.key.subject.name.strategy string ${strategies}TopicNameStrategy ${strategyRule} cluster medium
-  For confluent.key.schema.validation: which subjects belong to the topic.
+  Determines the topic's subjects for confluent.key.schema.validation.
 confluent.value.schema.validation boolean false - cluster medium
-  Whether records are refused (INVALID_RECORD) whose values name no schema that is registered for the topic. Null values are
-  taken.
+  Whether to reject records (INVALID_RECORD) whose value does not reference a schema registered for the topic. Null values are
+  accepted.
 confluent.value.subject.name.strategy string ${strategies}TopicNameStrategy ${strategyRule} cluster medium
-  For confluent.value.schema.validation: which subjects belong to the topic. By default TOPIC-value.
+  Determines the topic's subjects for confluent.value.schema.validation. The default subject is TOPIC-value.
 `;
 
 const accepted = `
 compression.lz4.level int 9 1..17 cluster medium
-  Level with which the broker compresses again when compression.type is lz4; there is one level here.
+  Compression level for lz4. Jackdaw's LZ4 codec has only one level.
 local.retention.bytes long -2 >=-2 cluster medium
-  Size kept locally by tiered storage; there is no tiered storage here.
+  Local retention size for tiered storage, which is not supported.
 local.retention.ms long -2 >=-2 cluster medium
-  Age kept locally by tiered storage; there is no tiered storage here.
+  Local retention time for tiered storage, which is not supported.
 preallocate boolean false - cluster medium
-  Kafka reserves a new segment's full size on disk; segments grow as they are written here.
+  Whether Kafka preallocates segment files. Jackdaw's segments grow as they are written.
 remote.copy.lag.bytes long -1 >=-1 cluster medium
-  When segments go to tiered storage, which is not there.
+  Controls when segments are copied to tiered storage, which is not supported.
 remote.copy.lag.ms long 0 >=-1 cluster medium
-  When segments go to tiered storage, which is not there.
+  Controls when segments are copied to tiered storage, which is not supported.
 remote.log.copy.disable boolean false - cluster medium
-  A switch of tiered storage, which is not there.
+  Applies to tiered storage, which is not supported.
 remote.log.delete.on.disable boolean false - cluster medium
-  A switch of tiered storage, which is not there.
+  Applies to tiered storage, which is not supported.
 remote.storage.enable boolean false @no-remote cluster medium
-  Tiered storage, which is not there: true is refused.
+  Enables tiered storage, which is not supported, so true is rejected.
 `;
 
 export const topicConfigKeys: ConfigTable = tableOf(
