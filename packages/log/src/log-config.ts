@@ -1,8 +1,7 @@
 /**
- * The settings of one partition log, under Kafka's names and with Kafka's defaults (kafka-reference part 3).
+ * The configuration of one partition log, with Kafka's names and defaults.
  *
- * The broker resolves topic overrides and broker defaults into one of these; `updateConfig` swaps it at run time.
- * Sizes are bytes and times milliseconds; −1 means "no limit" where Kafka says so.
+ * The broker resolves topic overrides and broker defaults into a `LogConfig`, and `updateConfig` replaces it at run time.
  */
 
 export interface LogConfig {
@@ -11,23 +10,23 @@ export interface LogConfig {
   segmentJitterMs: number;
   segmentIndexBytes: number;
   indexIntervalBytes: number;
-  /** −1: keep for ever. */
+  /** −1 disables time-based retention. */
   retentionMs: number;
-  /** −1: no limit. */
+  /** −1 disables size-based retention. */
   retentionBytes: number;
   isDelete: boolean;
   isCompact: boolean;
-  /** How long a tombstone stays when it has been compacted for the first time. */
+  /** How long a tombstone is retained after the first compaction that sees it. */
   deleteRetentionMs: number;
-  /** Share of the bytes that has to be new before a log is compacted: 0 to 1. */
+  /** The fraction of uncompacted bytes, from 0 to 1, above which the log is compacted. */
   minCleanableDirtyRatio: number;
-  /** Records younger than this stay as they are. */
+  /** Records younger than this are not compacted. */
   minCompactionLagMs: number;
-  /** Records older than this are compacted whatever the share. */
+  /** Records older than this are compacted regardless of the dirty ratio. */
   maxCompactionLagMs: number;
   fileDeleteDelayMs: number;
   maxMessageBytes: number;
-  /** What a batch may have come to when it was taken, as far as its records had to be looked at. */
+  /** The limit on a batch's decompressed size, enforced when an append has to inspect its records. */
   maxDecompressedBytes: number;
   /** Records between two syncs in page-cache mode. */
   flushMessages: number;

@@ -1,8 +1,8 @@
 /**
- * The file that is to take the place of some segments of a log: `<baseOffset>.log.cleaned`.
+ * The output of a compaction, `<baseOffset>.log.cleaned`, which will replace one or more segments.
  *
- * It has no holes. Where no record is left an empty batch covers the offsets, one for each leader epoch. So a compacted log is
- * as unbroken as any other, and what breaks off in one is damage there, too (B3); 61 bytes are its price.
+ * The file has no offset gaps. Offsets whose records were all removed are covered by an empty batch (61 bytes), one per leader
+ * epoch. A compacted log is therefore as contiguous as any other, and a gap always indicates corruption (B3).
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch, encodeBatch, noLeaderEpoch } from '@jackdaw/protocol';
@@ -14,28 +14,30 @@ import type { SegmentList } from '../segment/segment-list.ts';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
 import { SegmentIndexes } from '../segment/segment-indexes.ts';
 
-/** The log that the file is to become a part of. */
+/** The log that the compacted file will become part of. */
 export interface RewrittenLog {
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochCache;
-  /** Throws StorageError of kind `noSpace` when so many bytes more must not be written now; upkeep frees space in the end. */
+  /**
+   * Throws a `noSpace` StorageError if the disk lacks room for `bytes`. Maintenance writes may use part of the reserved space.
+   */
   readonly expectRoom: (bytes: number, isUpkeep: boolean) => void;
 }
 
-/** Gathered for one write. */
+/** Batches are buffered up to this size and then written together. */
 const writeBytes = 256 << 10;
 
 export class CompactedFile {
   readonly baseOffset: Offset;
   readonly indexes: SegmentIndexes;
-  /** Transactions of which a batch is left, by their markers in this file. */
+  /** The aborted transactions whose marker is in this file and that still have a data batch. */
   readonly aborted: AbortedTransaction[] = [];
   sizeBytes = 0;
   readonly #log: RewrittenLog;
   readonly #path: string;
   #file: FileHandle | null;
   #nextOffset: Offset;
-  /** Of the batches from `#nextOffset` on, which were left out; null while there are none. */
+  /** The leader epoch of the batches dropped since the last written batch, or null if none were dropped. */
   #epochLeftOut: LeaderEpoch | null = null;
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
@@ -49,7 +51,7 @@ export class CompactedFile {
     this.indexes = new SegmentIndexes(baseOffset);
     this.#path = join(directory.path, segmentFileName(baseOffset, logSuffix) + cleanedSuffix);
     this.#file = fs.open(this.#path, 'write');
-    // One of a compaction that a crash has ended.
+    // Discard any content left by a compaction that crashed.
     fs.truncate(this.#file, 0);
   }
 
@@ -57,7 +59,7 @@ export class CompactedFile {
     return this.#log.segments.context.fs;
   }
 
-  /** Batches come in order, those that stay and those of which nothing does. Throws StorageError, as do all that write. */
+  /** Appends a retained batch. Batches must be added or dropped in offset order. Throws StorageError. */
   add(batch: Uint8Array): void {
     this.#coverTo(batchBaseOffset(batch, 0));
     this.#append(batch);
@@ -69,7 +71,7 @@ export class CompactedFile {
     this.#epochLeftOut = leaderEpoch;
   }
 
-  /** Covers all offsets below `endOffset`, and brings the file to the disk. Its name is not durable. */
+  /** Covers all remaining offsets below `endOffset` and fsyncs the file. Does not sync the directory entry. */
   async finish(endOffset: Offset): Promise<void> {
     this.#coverTo(endOffset);
     this.#flush();
@@ -78,18 +80,18 @@ export class CompactedFile {
     this.#close();
   }
 
-  /** It is not wanted any more. */
+  /** Closes and deletes the unfinished file. */
   discard(): void {
     this.#close();
     try {
       this.#fs.unlink(this.#path);
     } catch (error) {
-      // The next start removes it.
+      // The file is removed at the next startup.
       if (!(error instanceof StorageError)) throw error;
     }
   }
 
-  /** Puts an empty batch where offsets before `endOffset` have none, under the epoch of what was there. */
+  /** Fills the offset gap before `endOffset` with an empty batch that has the leader epoch of the removed records. */
   #coverTo(endOffset: Offset): void {
     const leaderEpoch = this.#epochLeftOut ?? this.#log.epochs.epochForOffset(endOffset - 1) ?? noLeaderEpoch;
     this.#epochLeftOut = null;

@@ -1,10 +1,9 @@
 /**
- * What a compaction has to know of transactions while it walks a log in order (Kafka's CleanedTransactionMetadata).
+ * Tracks transaction state while a compaction scans the log in order (Kafka's CleanedTransactionMetadata).
  *
- * All that is compacted lies below the last stable offset, so each transaction there is decided: what an aborted one wrote goes,
- * what a committed one wrote counts like any other record. The marker stays as long as a batch of its transaction does, and then
- * for `delete.retention.ms`: a follower that has the batches must not miss it, or its log would have an open transaction for
- * good.
+ * Compaction stays below the last stable offset, so every transaction it sees is complete. Aborted records are removed, and
+ * committed records are treated like any others. A marker is kept while its transaction has a batch in the log, and then for
+ * `delete.retention.ms`. Otherwise a follower that has the batches could miss the marker and keep the transaction open forever.
  */
 import type { Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchProducerId, isControlBatch, isTransactionalBatch } from '@jackdaw/protocol';
@@ -14,18 +13,18 @@ export class CompactedTransactions {
   readonly #aborted: readonly AbortedTransaction[];
   readonly #byMarker: ReadonlyMap<Offset, AbortedTransaction>;
   #next = 0;
-  /** Of each producer the last aborted transaction that has begun. */
+  /** For each producer id, the latest aborted transaction that starts at or before the scan position. */
   readonly #begun = new Map<number, AbortedTransaction>();
-  /** Producers whose open transaction has a batch in the new files. */
+  /** The producers whose current transaction has a batch in the compacted output. */
   readonly #kept = new Set<number>();
 
-  /** `aborted`: of the whole range that is walked. */
+  /** `aborted` must list the aborted transactions of the whole range to be scanned. */
   constructor(aborted: readonly AbortedTransaction[]) {
     this.#aborted = [...aborted].sort((a, b) => a.firstOffset - b.firstOffset);
     this.#byMarker = new Map(aborted.map((entry) => [entry.lastOffset, entry]));
   }
 
-  /** Whether the records of a data batch were taken back. Batches are asked about in order. */
+  /** Whether a data batch belongs to an aborted transaction. Must be called for batches in offset order. */
   isAborted(batch: Uint8Array): boolean {
     const offset: Offset = batchBaseOffset(batch, 0);
     for (
@@ -41,17 +40,17 @@ export class CompactedTransactions {
     return last !== undefined && offset < last.lastOffset;
   }
 
-  /** A data batch stays, with or without records. */
+  /** Records that a data batch is retained, even if it is now empty. */
   onKept(batch: Uint8Array): void {
     if (isTransactionalBatch(batch, 0)) this.#kept.add(batchProducerId(batch, 0));
   }
 
-  /** A marker ends the producer's transaction; whether anything of that is still there. */
+  /** Ends the producer's transaction at this marker. Returns whether any of the transaction's batches were retained. */
   onMarker(batch: Uint8Array): boolean {
     return this.#kept.delete(batchProducerId(batch, 0));
   }
 
-  /** The transaction that a marker has aborted. */
+  /** Returns the transaction that this marker aborted, if any. */
   abortedBy(marker: Uint8Array): AbortedTransaction | undefined {
     return this.#byMarker.get(batchBaseOffset(marker, 0));
   }

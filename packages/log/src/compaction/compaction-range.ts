@@ -1,8 +1,9 @@
 /**
- * Which part of a log may be compacted now, and whether that pays (Kafka's LogCleanerManager).
+ * Determines which part of a log can be compacted, and how dirty that part is (Kafka's LogCleanerManager).
  *
- * Whole segments only, never the active one, and nothing that could still be taken back: it ends at the high watermark, before
- * the oldest open transaction, and where the disk does not have everything yet (B15).
+ * The range consists of whole segments and excludes the active one. It ends at the high watermark, the oldest open transaction
+ * or the first unsynced data, whichever comes first, so it never includes records that could still be truncated or aborted
+ * (B15).
  */
 import type { Offset } from '@jackdaw/base';
 import type { LogConfig } from '../log-config.ts';
@@ -16,17 +17,17 @@ interface SegmentedLog {
 }
 
 export interface CompactionRange {
-  /** All below has been compacted already: keys are collected from here on. */
+  /** The first offset that has not been compacted yet. The offset map is built from here. */
   readonly firstDirty: Offset;
-  /** Where a segment begins that stays as it is. */
+  /** The exclusive end of the range, which is always the base offset of a segment. */
   readonly end: Offset;
-  /** Of the bytes below `end`, those from `firstDirty` on: 0 to 1. */
+  /** The dirty ratio, from 0 to 1: the fraction of the bytes below `end` that have not been compacted. */
   readonly dirtyShare: number;
-  /** Records have waited for longer than `max.compaction.lag.ms`. */
+  /** True if some records have been left uncompacted for longer than `max.compaction.lag.ms`. */
   readonly isOverdue: boolean;
 }
 
-/** Null when there is nothing to compact. `stableOffset`: of the first record that may still be taken back. */
+/** Returns null if there is nothing to compact. `stableOffset` is the first offset that could still be truncated or aborted. */
 export function compactionRange({ segments, config }: SegmentedLog, nowMs: number, stableOffset: Offset): CompactionRange | null {
   if (!config.isCompact) return null;
   const { compactedOffset } = segments;
@@ -54,7 +55,7 @@ function isTooNew(segment: Segment, { minCompactionLagMs }: LogConfig, nowMs: nu
   return minCompactionLagMs > 0 && nowMs - segment.agesFrom(nowMs) < minCompactionLagMs;
 }
 
-/** Neighbours below `end` that go into one segment together (Cleaner.groupSegmentsBySize). */
+/** Groups adjacent segments below `end` so that each group fits into one segment (Kafka's Cleaner.groupSegmentsBySize). */
 export function groupSegments({ segments, config }: SegmentedLog, end: Offset): Segment[][] {
   const groups: Segment[][] = [];
   let sizeBytes = 0;

@@ -1,12 +1,12 @@
 /**
- * Compacts a log: of each key only the newest record stays, and a tombstone only for some time (Kafka's Cleaner; B15).
+ * Compacts a log, keeping only the latest record for each key and removing expired tombstones (Kafka's Cleaner; B15).
  *
- * First the keys of the new part are collected with their newest offsets, then the log is rewritten up to there, some
- * segments into one at a time, and each such file takes their place when it is on the disk. Readers and appends go on
- * meanwhile; whoever truncates the log or deletes from it ends the compaction, which then begins again another time.
+ * The first pass maps each key in the dirty section to its latest offset. The second pass rewrites the log up to the end of
+ * that section, one group of segments at a time, and swaps in each new file once it is durable. Reads and appends continue
+ * meanwhile. A truncation or a segment deletion aborts the compaction, and a later round starts it again.
  *
- * Offsets do not change and none is missing afterwards (`CompactedFile`). The last batches of each producer stay as headers,
- * so that whoever has to read them back from the log still knows a retry (C1). For transactions see `CompactedTransactions`.
+ * Offsets are preserved and stay contiguous (`CompactedFile`). Each producer's latest batches keep at least their headers, so
+ * that producer state rebuilt from the log still detects duplicates (C1). For transactions, see `CompactedTransactions`.
  */
 import { sometimes, type Offset } from '@jackdaw/base';
 import {
@@ -48,32 +48,32 @@ export interface CompactableLog extends RewrittenLog, SwappedLog, Pick<ReadableL
 
 export interface CompactionOptions {
   readonly codecs: Codecs;
-  /** By a clock that no jump ahead has moved: tombstones go by it. */
+  /** The time used for tombstone expiry. It comes from a clock that ignores forward jumps. */
   readonly nowMs: number;
-  /** Keys for which there is memory; where there are more, the rest of the log waits for the next time. */
+  /** The capacity of the offset map. If the log has more keys, the remainder is compacted in a later round. */
   readonly maxKeys: number;
-  /** Told of each read; what it returns is waited for, and is to end soon after `isWanted` has said false. */
+  /** Throttles the compaction; awaited after each read. Must resolve promptly once the callback returns false. */
   readonly pace: (bytes: number, isWanted: () => boolean) => Promise<void>;
-  /** Asked again and again: false ends the compaction. */
+  /** Polled during the compaction. Returning false cancels it. */
   readonly isWanted: () => boolean;
 }
 
 export type CompactionResult =
   | { readonly kind: 'compacted'; readonly bytesBefore: number; readonly bytesAfter: number }
-  /** The log was truncated, deleted from or closed meanwhile, or the compaction is not wanted any more. */
+  /** The compaction was cancelled, or the log was truncated, closed or had segments deleted. */
   | { readonly kind: 'interrupted' }
-  /** A batch is damaged: the log stays as it is. */
+  /** A batch is corrupt. The compaction stopped without removing it. */
   | { readonly kind: 'corrupt'; readonly baseOffset: Offset }
-  /** A batch is whole, and its records cannot be read or are too large to be inflated: the log stays as it is. */
+  /** A batch has a valid CRC, but its records cannot be decoded or exceed the decompression limit. The compaction stopped. */
   | { readonly kind: 'unreadable'; readonly baseOffset: Offset };
 
-/** Read at once; as much as one turn of the event loop may look through. */
+/** The size of one read, small enough to process in a single event-loop turn. */
 const readBytes = 128 << 10;
 const maxDecompressedBytesPerRead = 4 << 20;
-/** Bytes that the records of one batch may inflate to in any case: the topic's own limit was perhaps higher when it came. */
+/** The minimum decompression limit per batch. The topic's limit may have been higher when the batch was appended. */
 const minInflateLimitBytes = 256 << 20;
 
-/** Rejects with StorageError, of kind `noSpace` when the new files have no room: then the log is as it was. */
+/** Compacts `range`. Rejects with StorageError; after a `noSpace` error the log is still intact. */
 export async function compactLog(
   log: CompactableLog,
   range: CompactionRange,
@@ -84,7 +84,7 @@ export async function compactLog(
     return await compaction.run();
   } catch (error) {
     if (error instanceof Stop) return error.result;
-    // Files may go under a read; the log is another one then.
+    // A concurrent truncation or deletion may have removed the file being read.
     if (compaction.isOver) return interrupted;
     throw error;
   }
@@ -92,7 +92,7 @@ export async function compactLog(
 
 const interrupted: CompactionResult = { kind: 'interrupted' };
 
-/** Leads out of a compaction that cannot go on. */
+/** Thrown to abort a compaction with the given result. */
 class Stop extends Error {
   override readonly name = 'Stop';
   readonly result: CompactionResult;
@@ -108,15 +108,15 @@ class Compaction {
   readonly #range: CompactionRange;
   readonly #options: CompactionOptions;
   readonly #newest: OffsetMap;
-  /** Keys below it are in the map. */
+  /** The offset map contains the keys of all dirty records below this offset. */
   #mappedEnd: Offset;
-  /** Batches that a retry could repeat. */
+  /** The last offsets of the batches that duplicate detection still needs. */
   readonly #remembered: ReadonlySet<Offset>;
   readonly #aborted: readonly AbortedTransaction[];
-  /** For the new files, which are written in the order of the log. */
+  /** Transaction state for the rewrite pass, which proceeds in offset order. */
   readonly #transactions: CompactedTransactions;
   #truncations: number;
-  /** Since the last read. */
+  /** The number of bytes decompressed since the last read. */
   #decompressedBytes = 0;
   readonly #codecs: CompactionOptions['codecs'] = {
     compress: (codec, bytes, level) => this.#options.codecs.compress(codec, bytes, level),
@@ -170,7 +170,7 @@ class Compaction {
     return { kind: 'compacted', bytesBefore, bytesAfter };
   }
 
-  /** Shows each batch until `visit` says false; whether it never did. */
+  /** Visits the batches in the range until `visit` returns false. Returns true if every batch was visited. */
   async #read(from: Offset, end: Offset, visit: (batch: Uint8Array) => boolean): Promise<boolean> {
     for (let offset = from; offset < end;) {
       if (this.isOver) throw new Stop(interrupted);
@@ -196,7 +196,10 @@ class Compaction {
     return true;
   }
 
-  /** Records that cannot be read in spite of a right CRC are no damage, which another replica could repair: all have the same. */
+  /**
+   * Runs `work` and aborts the compaction if the records cannot be decoded. The CRC is valid, so all replicas have the same
+   * bytes and repairing from another replica would not help.
+   */
   #opened<T>(batch: Uint8Array, work: () => T): T {
     try {
       return work();
@@ -207,7 +210,7 @@ class Compaction {
     }
   }
 
-  // The keys ------------------------------------------------------------------------------------------------------
+  // Building the offset map ---------------------------------------------------------------------------------------
 
   #collectKeys(batch: Uint8Array): boolean {
     const baseOffset = batchBaseOffset(batch, 0);
@@ -221,9 +224,9 @@ class Compaction {
     return true;
   }
 
-  // The new files -------------------------------------------------------------------------------------------------
+  // Rewriting segments --------------------------------------------------------------------------------------------
 
-  /** Puts one new segment in the place of `group`; returns its size. */
+  /** Replaces `group` with one compacted segment and returns that segment's size. */
   async #rewrite(group: readonly Segment[]): Promise<number> {
     const { segments } = this.#log;
     const { fs, directory } = segments.context;
@@ -245,12 +248,12 @@ class Compaction {
       throw error;
     }
     this.#truncations = segments.truncations;
-    // Before the next file is begun: beside one that is not finished, a start would not believe this one's name.
+    // Sync before starting the next file. Recovery distrusts a `.swap` file that it finds next to an unfinished one.
     await fs.syncDirectory(directory.path);
     return file.sizeBytes;
   }
 
-  /** What stays of a batch, or null. */
+  /** Returns the compacted batch, or null if the batch is dropped. */
   #compacted(batch: Uint8Array, file: CompactedFile): Uint8Array | null {
     const isAborted = this.#transactions.isAborted(batch);
     if (isControlBatch(batch, 0)) return this.#compactedMarker(batch, file);
@@ -261,7 +264,7 @@ class Compaction {
     return result;
   }
 
-  /** A marker without a transaction is worth keeping only where it is all that is known of its producer (C5). */
+  /** Compacts a transaction marker. One with no remaining data expires, unless it is the only trace of its producer (C5). */
   #compactedMarker(batch: Uint8Array, file: CompactedFile): Uint8Array | null {
     if (this.#transactions.onMarker(batch)) {
       const aborted = this.#transactions.abortedBy(batch);
@@ -285,7 +288,7 @@ class Compaction {
         const offset = baseOffset + record.offsetDelta;
         if (offset >= this.#mappedEnd) return true;
         const key = record.key();
-        // One without a key is from before the topic was compacted; nobody could ever replace it.
+        // A record without a key predates the topic's compact policy. Drop it, because no later record can supersede it.
         if (key === null || this.#newest.get(key) > offset) return false;
         return record.valueLength >= 0 || !mayTombstonesGo;
       },
@@ -299,7 +302,7 @@ function* batchesOf(chunks: readonly Uint8Array[]): Generator<Uint8Array> {
   }
 }
 
-/** Offsets, sequence numbers and time of a batch, without its records. */
+/** Returns a copy of the batch with its offsets, sequence numbers and timestamp, but no records. */
 function emptied(batch: Uint8Array): Uint8Array {
   return encodeBatch({
     records: [],

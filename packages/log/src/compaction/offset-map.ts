@@ -1,23 +1,23 @@
 /**
- * The newest offset of each key of a log that is being compacted: a hash table of fixed size outside of V8's heap, so that
- * millions of keys cost neither objects nor collections (Kafka's SkimpyOffsetMap).
+ * Maps each key to its latest offset during compaction (Kafka's SkimpyOffsetMap). It is a fixed-size hash table outside the V8
+ * heap, so millions of keys cause no object allocation or garbage collection.
  *
- * A key is known by 128 bits of its SHA-256: no two keys of a log share them, not even those that somebody chose to.
+ * A key is identified by 128 bits of its SHA-256, which makes collisions infeasible even for keys chosen by an attacker.
  */
 import { hash } from 'node:crypto';
 import type { Offset } from '@jackdaw/base';
 
 const wordsPerKey = 4;
-/** Share of the slots that is used at most: a search ends at the first free one. */
+/** The maximum fraction of slots in use. Linear probing needs free slots to terminate. */
 const loadFactor = 0.75;
-/** Memory of one key in a full map. */
+/** The memory used per key when the map is full. */
 export const bytesPerKey = (wordsPerKey * 4 + 8) / loadFactor;
 
 export class OffsetMap {
   readonly #maxKeys: number;
   readonly #slots: number;
   readonly #keys: Uint32Array;
-  /** One more than the offset; 0 in a free slot. */
+  /** Each slot holds its offset plus one, so that 0 marks a free slot. */
   readonly #offsets: Float64Array;
   #count = 0;
 
@@ -28,12 +28,12 @@ export class OffsetMap {
     this.#offsets = new Float64Array(this.#slots);
   }
 
-  /** The offset that was put last for this key, or −1. */
+  /** Returns the latest offset stored for this key, or −1. */
   get(key: Uint8Array): Offset {
     return (this.#offsets[this.#slotOf(digestOf(key))] as number) - 1;
   }
 
-  /** False when there is no room for another key. */
+  /** Stores the key's offset. Returns false if the key is new and the map is full. */
   put(key: Uint8Array, offset: Offset): boolean {
     const digest = digestOf(key);
     const slot = this.#slotOf(digest);
@@ -46,7 +46,7 @@ export class OffsetMap {
     return true;
   }
 
-  /** Where the key is, or the free slot where it would be. */
+  /** Returns the slot that holds the key, or the free slot where it would be inserted. */
   #slotOf(digest: Uint32Array): number {
     const slots = this.#slots;
     for (let slot = (digest[0] as number) % slots; ; slot = slot + 1 === slots ? 0 : slot + 1) {

@@ -1,8 +1,9 @@
 /**
- * Puts a compacted file in the place of the segments that it was made of, so that a crash at any moment leaves either them or it.
+ * Replaces segments with their compacted file, so that a crash at any point leaves either the old segments or the new one.
  *
- * Its data are on the disk. From the moment in which its name ends in `.swap`, durably, a start finishes the rest
- * (`recoverInterruptedSwaps`); only then do the old segments go, and only when they are gone does it get their name.
+ * The new file is already fsynced. Once its rename to `.swap` is durable, recovery can complete the swap
+ * (`recoverInterruptedSwaps`). Only then are the old segments deleted, and only after that does the new file get its final
+ * name.
  */
 import { sometimes, type Clock } from '@jackdaw/base';
 import type { CompactedFile } from './compacted-file.ts';
@@ -14,7 +15,7 @@ import type { TailCache } from '../reading/tail-cache.ts';
 import { Segment } from '../segment/segment.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 
-/** Who knows of the segments that go. */
+/** The parts of a log that must be updated when segments are replaced. */
 export interface SwappedLog {
   readonly clock: Clock;
   readonly config: LogConfig;
@@ -24,8 +25,8 @@ export interface SwappedLog {
 }
 
 /**
- * In one go, so that nobody finds the log in between. Throws StorageError: of kind `noSpace` when the log is as it was, else it
- * goes on after a restart only.
+ * Swaps the files synchronously, so that no reader sees an intermediate state. Throws StorageError: after `noSpace` the log is
+ * unchanged, and after any other kind it is unusable until a restart.
  */
 export function replaceSegments(log: SwappedLog, old: readonly Segment[], file: CompactedFile): void {
   const { segments, producers } = log;
@@ -40,7 +41,7 @@ export function replaceSegments(log: SwappedLog, old: readonly Segment[], file: 
     fs.rename(path + swapSuffix, path);
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    // Some of it may be done: the files are no longer what is known of them.
+    // The swap may be partly done, so the files no longer match the in-memory state.
     throw new StorageError('io', directory.path, 'compacted segments could not take the place of the old ones', error);
   }
   const { sizeBytes, baseOffset } = file;
@@ -51,7 +52,7 @@ export function replaceSegments(log: SwappedLog, old: readonly Segment[], file: 
   segments.replace(old.length, segment);
   const inner = new Set(old.slice(1).map((one) => one.baseOffset));
   producers.snapshots.delete((offset) => inner.has(offset));
-  // What has gone from the disk must not be read from memory.
+  // Evict the cached batches, so that readers do not see records that compaction removed.
   log.tail.forgetBelow(file.indexes.nextOffset);
   if (old.length > 1) sometimes('log: segments joined by a compaction');
 }

@@ -1,12 +1,12 @@
 /**
- * `.lock`: one process at a time may use a log directory.
+ * The `.lock` file, which restricts a log directory to one process at a time.
  *
- * The file names the process that holds it: its id, when that process started, and the boot it belongs to. So a lock
- * left by a killed process is recognised as stale even when its id has been given out again, and nobody has to remove
- * it by hand. Processes that cannot see each other (containers that share a volume) are not kept apart by this.
+ * The file identifies its holder by process id, start time and boot id. A lock left by a killed process is therefore recognized
+ * as stale even if the id has been reused, and never needs manual removal. It does not protect against processes that cannot
+ * see each other, such as containers that share a volume.
  *
- * Windows and macOS do not say when a process started, but lock files themselves: there a second file is held as well, and what
- * the first one says counts only when its writer did not hold one.
+ * Windows and macOS do not expose process start times but provide OS file locks. There the process also locks a second file,
+ * and the content of `.lock` matters only if its writer did not hold that OS lock.
  */
 
 import { utf8Decode, utf8Encode, sometimes } from '@jackdaw/base';
@@ -16,34 +16,33 @@ import { heldLockFile, lockFile } from '../files/file-names.ts';
 import { readSmallFile, StorageError, writeFully, type Fs } from '../disk/fs.ts';
 import { holdFile, type HeldFile } from '../system-files.ts';
 
-/** A process as a lock file names it. */
+/** Identifies a process in a lock file. */
 export interface ProcessIdentity {
   processId: number;
-  /** When the process started, in units of the platform; empty when unknown. */
+  /** The process start time in platform-specific units, or empty if unknown. */
   startTime: string;
-  /** Changes with each boot of the machine; empty when unknown. */
+  /** An id that changes at each boot, or empty if unknown. */
   bootId: string;
 }
 
 export interface Processes {
   readonly self: ProcessIdentity;
-  /** Whether that very process is running. */
+  /** Whether this exact process is still running, as opposed to another one with the same id. */
   isAlive(identity: ProcessIdentity): boolean;
-  /** Locks a file for this process, where the system does that. */
+  /** Takes an OS-level lock on a file, on platforms that support it. */
   readonly hold?: (path: string) => HeldFile | 'taken' | null;
 }
 
-/** A lock that is held. */
 export interface DirectoryLock {
   release(): void;
 }
 
 interface Holder extends ProcessIdentity {
-  /** It holds the second file, too. */
+  /** True if the process also holds the OS-level lock. */
   readonly isHolding?: boolean;
 }
 
-/** Takes the lock or throws StorageError `exists`, naming the holder. Each lock needs its own `token`. */
+/** Acquires the lock, or throws an `exists` StorageError that names the holder. `token` must be unique per lock. */
 export function lockDirectory(fs: Fs, directory: string, options: { processes: Processes; token: string }): DirectoryLock {
   const held = options.processes.hold?.(join(directory, heldLockFile)) ?? null;
   if (held === 'taken') throw inUse(directory, parseHolder(readText(fs, join(directory, lockFile)) ?? ''));
@@ -70,12 +69,12 @@ function takeLockFile(
 ): DirectoryLock {
   const path = join(directory, lockFile);
   const content = JSON.stringify({ ...processes.self, token, ...(isHolding ? { isHolding } : {}) });
-  // Twice: the first attempt may only find out that the holder is gone.
+  // The first attempt may only remove a stale lock, so try twice.
   for (let attempt = 0; attempt < 2; attempt++) {
     if (createExclusively(fs, path, content)) return { release: () => releaseIfOurs(fs, path, content) };
     const held = readText(fs, path);
     const holder = held === null ? null : parseHolder(held);
-    // Only one can hold the second file, and that is this process now.
+    // This process has the exclusive OS lock, so an earlier holder of that lock must have exited.
     const isGone = holder === null || (isHolding && holder.isHolding === true);
     if (!isGone && processes.isAlive(holder)) throw inUse(directory, holder);
     sometimes('log: lock of a dead process taken over');
@@ -105,14 +104,14 @@ function createExclusively(fs: Fs, path: string, content: string): boolean {
   }
 }
 
-/** Moves a dead holder's file aside; if that turns out to be a new holder's, it is put back. */
+/** Removes a stale lock file by renaming it. Restores the file if another process had just acquired the lock. */
 function removeStale(fs: Fs, path: string, stale: { held: string; token: string }): void {
   const aside = `${path}.${stale.token}`;
   try {
     fs.rename(path, aside);
     if (readText(fs, aside) !== stale.held) fs.link(aside, path);
   } catch (error) {
-    // Somebody else was faster; the next attempt sees who.
+    // Another process won the race. The next attempt identifies it.
     if (!(error instanceof StorageError) || (error.kind !== 'notFound' && error.kind !== 'exists')) throw error;
   } finally {
     fs.unlink(aside);
@@ -128,7 +127,7 @@ function readText(fs: Fs, path: string): string | null {
   return bytes === null ? null : utf8Decode(bytes);
 }
 
-/** Null for a file that was cut off while it was written, which nobody can hold. */
+/** Returns null for a partly written file, which is treated as having no holder. */
 function parseHolder(text: string): Holder | null {
   try {
     const value: unknown = JSON.parse(text);
@@ -143,19 +142,19 @@ function parseHolder(text: string): Holder | null {
 
 const killedProcessMs = 1_000;
 
-/** The processes of this machine. Start times come from /proc; without it only the id is compared. */
+/** Inspects this machine's processes. Start times come from /proc; without /proc, only process ids are compared. */
 export function systemProcesses(): Processes & { startTimeOf(processId: number): string } {
   const bootId = readProc('/proc/sys/kernel/random/boot_id');
   const self = { processId: process.pid, startTime: startTimeOf(process.pid), bootId };
   return {
     self,
     startTimeOf,
-    // A process that was killed may take a moment to let go.
+    // A killed process may take a moment to release its lock.
     hold: (path) => holdFile(path, killedProcessMs),
     isAlive(identity) {
       if (identity.bootId !== bootId || !exists(identity.processId)) return false;
       const { state, startTime } = statOf(identity.processId);
-      // A killed process keeps its id until its parent has asked for it; it runs no more and writes nothing.
+      // A zombie keeps its process id until its parent reaps it, but it can no longer write.
       return identity.startTime === startTime && !deadStates.includes(state);
     },
   };
@@ -166,19 +165,19 @@ function exists(processId: number): boolean {
     process.kill(processId, 0);
     return true;
   } catch (error) {
-    // The process is there, but somebody else's.
+    // EPERM means that the process exists but belongs to another user.
     return error instanceof Error && 'code' in error && error.code === 'EPERM';
   }
 }
 
-/** States of /proc/<pid>/stat in which a process has ended: zombie, dead. */
+/** The zombie and dead states in /proc/<pid>/stat. */
 const deadStates = ['Z', 'X', 'x'];
 
 function startTimeOf(processId: number): string {
   return statOf(processId).startTime;
 }
 
-/** Fields 3 and 22 of /proc/<pid>/stat; the name in field 2 may hold spaces, so counting starts behind it. */
+/** Reads fields 3 and 22 of /proc/<pid>/stat. The name in field 2 may contain spaces, so fields are counted from its end. */
 function statOf(processId: number): { state: string; startTime: string } {
   const stat = readProc(`/proc/${processId}/stat`);
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

@@ -1,7 +1,7 @@
 /**
- * One log directory: its lock, its identity, its checkpoints and the flusher of its logs.
+ * One log directory, with its lock, identity, checkpoints and flusher.
  *
- * It fails as a whole: the first I/O error takes it offline with all its logs, and nothing is written to it again (B9).
+ * A directory fails as a unit: the first I/O error takes it and all its logs offline, and nothing more is written to it (B9).
  */
 
 import { Slices, sometimes } from '@jackdaw/base';
@@ -42,29 +42,29 @@ export interface LogDirectoryOptions {
   fs: Fs;
   clock: Clock;
   path: string;
-  /** Null: take the one that the directory has. */
+  /** The expected cluster id, or null to accept the one stored in the directory. */
   clusterId: string | null;
   nodeId: number;
   processes: Processes;
-  /** A new random id in Kafka's text form. */
+  /** Generates a random UUID in Kafka's string format. */
   newUuid: () => string;
   maxParallelSyncs?: number;
-  /** Each of the journal's two files is no longer. Default: 32 MiB. */
+  /** The maximum size of each of the journal's two files. Default: 32 MiB. */
   maxJournalBytes?: number;
-  /** `jackdaw.log.min.free.bytes`. Default: records may fill the disk. */
+  /** Returns `jackdaw.log.min.free.bytes`. By default no space is reserved. */
   minFreeBytes?: () => number;
   /** Runs a callback after the current turn of the event loop. */
   defer: (callback: () => void) => void;
-  /** Where long work shares its turns with that of others. */
+  /** The event loop on which long tasks are time-sliced. */
   loop: EventLoop;
   onDurable: (log: PartitionLog) => void;
-  /** The same of a copy: its log, which calls durable only what both have, may be so further than it has said. */
+  /** Called when a move's copy has synced. The source log's durable offset is capped by the copy's, so it may have advanced. */
   onCopyDurable: (name: string) => void;
   onFailure: (directory: LogDirectory, error: StorageError) => void;
   onDamagedFile?: DamageListener | undefined;
 }
 
-/** What it costs to ignore a damaged checkpoint. */
+/** The consequence of ignoring each checkpoint file if it is corrupt. */
 const withoutCheckpoint = {
   [recoveryPointFile]: 'it is ignored, and every log is recovered from its first segment',
   [logStartOffsetFile]:
@@ -74,7 +74,7 @@ const withoutCheckpoint = {
   [dueOffsetFile]: 'it is ignored; the leaders supply the due offsets, and an only copy computes them from the current delay',
 } as const;
 
-/** Logs in a checkpoint. */
+/** A checkpoint with at least this many entries is serialized in a separate event-loop turn. */
 const longCheckpoint = 1_000;
 
 export class LogDirectory {
@@ -86,27 +86,27 @@ export class LogDirectory {
   readonly space: SpaceGuard;
   readonly wasCleanlyShutDown: boolean;
   readonly previousBrokerEpoch: number | null;
-  /** Names in it that differ by case only are one: so on Windows and macOS. */
+  /** True if the file system is case-insensitive, as is usual on Windows and macOS. */
   readonly ignoresCase: boolean;
-  /** It had never been used, and was formatted now. */
+  /** True if the directory was unused and has just been formatted. */
   readonly isNew: boolean;
-  /** The last process that used it saw it fail: see `rewriteUnsynced`. */
+  /** True if the directory failed during the previous run (see `rewriteUnsynced`). */
   readonly hadFailed: boolean;
-  /** As they were when the directory was opened. */
+  /** The checkpoints as read when the directory was opened. */
   readonly recoveryPoints: OffsetCheckpoint;
   readonly logStartOffsets: OffsetCheckpoint;
   readonly compactedOffsets: OffsetCheckpoint;
   readonly dueOffsets: OffsetCheckpoint;
-  /** What a crash has left in the journal; nothing once it is in the logs' files. */
+  /** The journal content left by a crash. Cleared once it has been replayed into the logs. */
   journaled: FoundJournal;
-  /** The same, without what was forgotten since. */
+  /** The high watermarks read at startup, except those of logs that have been recreated since. */
   readonly highWatermarks: OffsetCheckpoint;
-  /** File names of the checkpoints that were found damaged. */
+  /** The names of the checkpoint files that were found to be corrupt. */
   readonly damagedCheckpoints = new Set<string>();
   readonly logs = new Map<string, PartitionLog>();
-  /** Of logs in other directories that are to move here, by the names of those (`log-moves.ts`). */
+  /** The copies (Kafka's future logs) of logs that are moving here from other directories, keyed by log name. */
   readonly copies = new Map<string, PartitionLog>();
-  /** Logs that are being made in it. */
+  /** The number of logs that are being created in this directory. */
   upcoming = 0;
   readonly #options: LogDirectoryOptions;
   readonly #lock: DirectoryLock;
@@ -115,13 +115,16 @@ export class LogDirectory {
   readonly #highWatermarkWriter: CheckpointWriter;
   readonly #compactedWriter: CheckpointWriter;
   readonly #dueWriter: CheckpointWriter;
-  /** A write of the log starts is wanted and has not begun. */
+  /** True if a log start offset checkpoint has been requested but not yet started. */
   #isStartWanted = false;
-  /** Begun so far. */
+  /** The number of recovery point checkpoint writes started so far. */
   #recoveryPointWrites = 0;
   #failure: StorageError | null = null;
 
-  /** Locks, formats if it is new, checks whose it is, and takes the shutdown marker. Throws StorageError. */
+  /**
+   * Locks the directory, formats it if new, verifies its cluster and node ids, and consumes the clean shutdown marker. Throws
+   * StorageError.
+   */
   constructor(options: LogDirectoryOptions) {
     const { fs, path } = options;
     this.path = path;
@@ -176,7 +179,7 @@ export class LogDirectory {
     });
   }
 
-  /** Whether damage may have cost any of its logs records, or the knowledge of which records were deleted or are due. */
+  /** Whether corruption may have lost records, log start offsets or due offsets in this directory. */
   get hasLostState(): boolean {
     return (
       this.journaled.isDamaged || this.damagedCheckpoints.has(logStartOffsetFile) || this.damagedCheckpoints.has(dueOffsetFile)
@@ -219,13 +222,13 @@ export class LogDirectory {
     yield* this.copies.values();
   }
 
-  /** All that was in the journal is in the logs' files. Throws StorageError. */
+  /** Starts a new journal. The old journal must already have been replayed and flushed. Throws StorageError. */
   beginJournal(): void {
     this.journaled = { ...noJournal, isDamaged: this.journaled.isDamaged };
     this.journal.open();
   }
 
-  /** A log that was opened in it, or a copy of another directory's. */
+  /** Registers a log, or the copy of a log that is moving here. */
   add(log: PartitionLog, map: Map<string, PartitionLog> = this.logs): void {
     map.set(log.name, log);
     if (this.#failure !== null) this.#letGo(log, this.#failure);
@@ -235,7 +238,7 @@ export class LogDirectory {
     for (const map of [this.logs, this.copies]) if (map.get(log.name) === log) map.delete(log.name);
   }
 
-  /** Takes the directory and every log in it offline; only the first failure counts. */
+  /** Takes the directory and all its logs offline. Only the first failure has an effect. */
   goOffline(error: StorageError): void {
     if (this.#failure !== null) return;
     this.#failure = error;
@@ -246,15 +249,15 @@ export class LogDirectory {
   }
 
   /**
-   * Its files are closed, so that the disk can be taken out while the broker runs, but not before whoever is at work on the log
-   * has heard of the failure.
+   * Takes a log offline and closes its files, so that the disk can be removed while the broker runs. Closing is deferred so
+   * that operations in progress see the failure first.
    */
   #letGo(log: PartitionLog, error: StorageError): void {
     log.goOffline(error);
     this.#options.defer(() => void log.abandon().catch(() => undefined));
   }
 
-  /** In the page cache is enough: with it goes what the note warns of. */
+  /** Writes the failure marker. It needs no fsync, because it warns about page cache content and may be lost along with it. */
   #leaveNote(error: StorageError): void {
     const { fs } = this.#options;
     try {
@@ -265,18 +268,18 @@ export class LogDirectory {
         fs.close(file);
       }
     } catch {
-      // The file is there or the disk takes nothing any more.
+      // Best effort: the disk may no longer accept writes.
     }
   }
 
-  /** Everything that is in the logs now has been written again and synced. */
+  /** Removes the failure marker. Call this after all logs have been rewritten and synced. */
   async removeNote(): Promise<void> {
     const { fs } = this.#options;
     fs.unlink(join(this.path, failureNoteFile));
     await fs.syncDirectory(this.path);
   }
 
-  /** Writes the recovery points of all logs, after the epochs that lie below them. */
+  /** Checkpoints the recovery points of all logs, after first writing their leader epoch files. */
   async checkpointRecoveryPoints(): Promise<void> {
     await this.#guarded(async () => {
       const slices = this.#slices();
@@ -284,7 +287,7 @@ export class LogDirectory {
         if (slices.isOver) await new Promise<void>(slices.next);
         await log.upkeep.writeLeaderEpochs();
       }
-      // Not the logs themselves: one that moves meanwhile has another recovery point, in another directory.
+      // Keep the RecoveryPoint objects rather than the logs: a log that moves during the write gets a new recovery point.
       let written: { readonly point: RecoveryPoint; readonly offset: Offset }[] = [];
       let number = 0;
       await this.#recoveryPointWriter.write(() => {
@@ -293,13 +296,13 @@ export class LogDirectory {
         return this.#offsetsOf(this.#all(), (log) => {
           const { recoveryPoint: point } = log.current;
           const { offset } = point;
-          // From now on it may be on the disk at any moment: what is truncated and rolled meanwhile has to lower it.
+          // This value may reach the disk at any time from now on, so a concurrent truncation must lower it.
           point.onCheckpointBegun(offset);
           written.push({ point, offset });
           return offset;
         });
       });
-      // The next write may have begun, and say more.
+      // A newer write may have started with higher offsets.
       if (number !== this.#recoveryPointWrites) return;
       for (const { point, offset } of written) point.onCheckpointed(offset);
     });
@@ -309,30 +312,30 @@ export class LogDirectory {
     return new Slices('checkpoint', this.#options.loop);
   }
 
-  /** In slices: there may be ten thousand logs. Those for which `offsetOf` gives null are left out. */
+  /** Collects an offset per log, skipping nulls. Time-sliced, because a directory may have ten thousand logs. */
   async #offsetsOf(logs: Iterable<PartitionLog>, offsetOf: (log: PartitionLog) => Offset | null): Promise<OffsetCheckpoint> {
     const slices = this.#slices();
     const offsets: OffsetCheckpoint = new Map();
     for (const log of [...logs]) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      // Deleted meanwhile, or in another directory now.
+      // Skip logs that were deleted or moved while this task yielded.
       if (this.logs.get(log.name) !== log && this.copies.get(log.name) !== log) continue;
       const offset = offsetOf(log);
       if (offset !== null) offsets.set(log.name, offset);
     }
-    // The text of a long checkpoint is made in one go, and takes a turn for itself.
+    // Serializing a large checkpoint cannot be sliced, so start it in a new event-loop turn.
     if (offsets.size >= longCheckpoint) await new Promise<void>(slices.next);
     return offsets;
   }
 
-  /** Writes a lower recovery point for the log of this name before returning. */
+  /** Synchronously checkpoints a lower recovery point for one log. */
   persistRecoveryPoint(name: string, recoveryPoint: Offset): void {
     this.#recoveryPointWriter.writeOneNow(name, recoveryPoint);
   }
 
   /**
-   * Writes the start of every log that does not begin at 0. Where files have gone up to there, Kafka leaves it out; but a power
-   * loss may bring back files whose removal was not synced.
+   * Checkpoints every nonzero log start offset. Kafka omits a log whose earlier segments have been deleted, but a power loss
+   * can bring back segments whose deletion was not synced.
    */
   async checkpointLogStartOffsets(): Promise<void> {
     await this.#guarded(async () => {
@@ -358,19 +361,22 @@ export class LogDirectory {
     });
   }
 
-  /** The same, soon: one write serves all that ask before it begins. */
+  /** Schedules a log start offset checkpoint. Requests made before the write starts are coalesced. */
   requestStartCheckpoint(): void {
     if (this.#isStartWanted) return;
     this.#isStartWanted = true;
     this.#options.defer(() => void this.checkpointLogStartOffsets());
   }
 
-  /** Writes a lower start for the log of this name before returning. */
+  /** Synchronously checkpoints a lower log start offset for one log. */
   persistLogStart(name: string, startOffset: Offset): void {
     this.#logStartWriter.writeOneNow(name, startOffset);
   }
 
-  /** Recovery takes an entry as proof that the records below it were durable here. A follower may not have synced them yet. */
+  /**
+   * Checkpoints each high watermark, capped at the durable offset, because recovery assumes that the records below it were
+   * synced.
+   */
   async checkpointHighWatermarks(highWatermarkOf: (log: PartitionLog) => Offset): Promise<void> {
     const durableOf = (log: PartitionLog): Offset => Math.min(highWatermarkOf(log), log.durableOffset);
     await this.#guarded(() => this.#highWatermarkWriter.write(() => this.#offsetsOf(this.logs.values(), durableOf)));
@@ -394,7 +400,7 @@ export class LogDirectory {
     }
   }
 
-  /** Writes up to where logs are compacted; those that never were are left out. */
+  /** Checkpoints how far each log has been compacted. Logs that were never compacted are omitted. */
   async checkpointCompactedOffsets(): Promise<void> {
     await this.#guarded(() =>
       this.#compactedWriter.write(() =>
@@ -403,7 +409,7 @@ export class LogDirectory {
     );
   }
 
-  /** Whether the disk has taken them. */
+  /** Checkpoints the due offsets and returns whether the write succeeded. */
   async checkpointDueOffsets(offsets: OffsetCheckpoint): Promise<boolean> {
     let isWritten = false;
     await this.#guarded(async () => {
@@ -413,14 +419,14 @@ export class LogDirectory {
     return isWritten;
   }
 
-  /** Resolves when no write of due offsets is under way. */
+  /** Resolves once no due offset checkpoint is being written. */
   dueOffsetsSettled(): Promise<void> {
     return this.#dueWriter.settled();
   }
 
   /**
-   * Before a log is made: what the checkpoints say of a former one of that name would cut the new one's recovery short, or hide
-   * its records (B2). Rejects with StorageError; the log must not be used then.
+   * Removes a name from the checkpoints and the journal before a log is created. Stale entries of an earlier log with that name
+   * would make recovery skip or hide the new log's records (B2). If this rejects with StorageError, the log must not be used.
    */
   async forget(name: string): Promise<void> {
     await this.#recoveryPointWriter.forget(name);
@@ -428,13 +434,13 @@ export class LogDirectory {
     await this.#highWatermarkWriter.forget(name);
     await this.#compactedWriter.forget(name);
     await this.journal.forgetName(name);
-    // A partition that is opened begins with what was found at the start.
+    // A new partition would otherwise start with the high watermark read at startup.
     this.highWatermarks.delete(name);
   }
 
   /**
-   * On a full disk, or while another program reads the file, the old checkpoint stays, which is always safe; any other failure
-   * takes the directory offline.
+   * Runs a checkpoint write. If the disk is full or another program has the file open, the old checkpoint is kept, which is
+   * always safe. Any other failure takes the directory offline.
    */
   async #guarded(write: () => Promise<void>): Promise<void> {
     if (this.#failure !== null) return;
@@ -447,7 +453,7 @@ export class LogDirectory {
     }
   }
 
-  /** After every log has been closed: says that the directory was left in order. */
+  /** Writes the clean shutdown marker. Call this after every log has been closed. */
   markCleanShutdown(brokerEpoch: number): void {
     if (this.#failure !== null) return;
     try {
@@ -464,7 +470,7 @@ export class LogDirectory {
       this.journal.close();
       this.#lock.release();
     } catch (error) {
-      // On a disk that is dead. The next process sees that this one is gone.
+      // The disk has failed. The next process will find the lock stale.
       if (!(error instanceof StorageError)) throw error;
     }
   }

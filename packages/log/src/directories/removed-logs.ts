@@ -1,7 +1,6 @@
 /**
- * Logs that leave a log directory: renamed for deletion, whose files go after `file.delete.delay.ms`, or put aside for an
- * operator to look at (B16). In a directory that has failed nothing is touched any more: what is there is looked at again when a
- * start finds it.
+ * Removes logs from a log directory. A deleted log is renamed, and its files are removed after `file.delete.delay.ms`. A stray
+ * log is renamed and kept for an operator to inspect (B16). A failed log directory is left untouched until the next startup.
  */
 
 import { sometimes, type Clock } from '@jackdaw/base';
@@ -14,22 +13,22 @@ import type { PartitionLog } from '../partition/partition-log.ts';
 export interface RemovedLogsOptions {
   readonly fs: Fs;
   readonly clock: Clock;
-  /** A new random id in Kafka's text form. */
+  /** Generates a random UUID in Kafka's string format. */
   readonly newUuid: () => string;
-  /** Another program has a file of this directory open, so that it cannot be moved away: that waits. */
+  /** Called when a directory rename has to wait because another program has one of its files open. */
   readonly onDirectoryHeld?: (path: string) => void;
 }
 
 interface PendingDelete {
   readonly directory: LogDirectory;
   readonly path: string;
-  /** Wall-clock time from which it may go. */
+  /** The wall-clock time after which the directory may be deleted. */
   readonly dueMs: number;
 }
 
 export class RemovedLogs {
   readonly #options: RemovedLogsOptions;
-  /** Logs that are being moved away, by the names of their directories in lower case. */
+  /** The renames in progress, keyed by the lowercased directory name. */
   readonly #leaving = new Map<string, Promise<unknown>>();
   #pendingDeletes: PendingDelete[] = [];
 
@@ -37,22 +36,22 @@ export class RemovedLogs {
     this.#options = options;
   }
 
-  /** A directory that waited to be deleted when the last process ended. */
+  /** Schedules the immediate deletion of a `-delete` directory found at startup. */
   onFound(directory: LogDirectory, path: string): void {
     this.#pendingDeletes.push({ directory, path, dueMs: 0 });
   }
 
-  /** What was a log until now, and has its new name already. */
+  /** Schedules the deletion of a log directory that has already been renamed. */
   deleteLater(directory: LogDirectory, path: string, delayMs: number): void {
     this.#pendingDeletes.push({ directory, path, dueMs: this.#options.clock.wallMs() + delayMs });
   }
 
-  /** Resolves when no log of this name, in whatever case, is on its way out any more. */
+  /** Resolves once no log with this name, compared case-insensitively, is being removed. */
   async whenGone(name: string): Promise<void> {
     await this.#leaving.get(name.toLowerCase());
   }
 
-  /** Takes a log out of use; returns where it lies from now on, or null when its disk has failed. Rejects with StorageError. */
+  /** Closes a log and renames its directory. Returns the new path, or null if the disk has failed. Rejects with StorageError. */
   async moveAway(directory: LogDirectory, log: PartitionLog, kind: 'deleted' | 'stray'): Promise<string | null> {
     const { fs, onDirectoryHeld } = this.#options;
     directory.remove(log);
@@ -89,11 +88,11 @@ export class RemovedLogs {
     return nameOf(parsed.topicName, parsed.partition, uniqueSuffix(this.#options.newUuid));
   }
 
-  /** Removes what was renamed for deletion long enough ago. */
+  /** Deletes the renamed directories whose delay has expired. */
   async removeDue(nowMs: number): Promise<void> {
     const due = this.#pendingDeletes.filter((entry) => entry.dueMs <= nowMs && !entry.directory.isOffline);
     this.#pendingDeletes = this.#pendingDeletes.filter((entry) => entry.dueMs > nowMs && !entry.directory.isOffline);
-    // What leaves the disk while a checkpoint names it would be missed at the next start.
+    // Update the checkpoints first. Otherwise the next startup would report the deleted logs as missing.
     for (const directory of new Set(due.map((entry) => entry.directory))) await directory.checkpointRecoveryPoints();
     for (const { directory, path } of due) await directory.forgetHighWatermarkOf(path);
     for (const entry of due) {
@@ -102,7 +101,7 @@ export class RemovedLogs {
         await this.#removeDirectory(entry.path);
       } catch (error) {
         if (!(error instanceof StorageError) || error.kind !== 'held') throw error;
-        // Somebody looks at it: the next time, then.
+        // Another program has a file open. Retry in the next round.
         this.#pendingDeletes.push(entry);
       }
     }
@@ -115,7 +114,7 @@ export class RemovedLogs {
   }
 }
 
-/** Part of a directory's name; without the characters that mean something there. */
+/** Returns a random id for a directory name, without the characters that act as separators. */
 export function uniqueSuffix(newUuid: () => string): string {
   return newUuid().replaceAll(/[-_]/g, '');
 }

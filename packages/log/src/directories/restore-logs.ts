@@ -1,11 +1,10 @@
 /**
- * Appends to the logs of a directory what a crash has left in the journal only: records that were called durable and are not in
- * their logs' files.
+ * Replays the journal after a crash, restoring acknowledged records that had not reached their logs' segment files.
  *
- * Nothing is written over: a batch is appended where its log ends, unless it is of an older epoch than the log's end, and was
- * truncated before the crash. So frames that are out of date do no harm.
+ * Replay never overwrites data. A batch is appended only at the log end, and is skipped if its epoch is older than the log's
+ * latest, which means that it was truncated before the crash. Stale frames are therefore harmless.
  *
- * The journal is deleted afterwards. Batches that cannot be appended because their log is damaged or unreadable are first saved
+ * The journal is deleted afterwards. Batches that cannot be appended because their log is corrupt or unreadable are first saved
  * in that log's directory (`files/salvage-files.ts`).
  */
 import { sometimes } from '@jackdaw/base';
@@ -23,15 +22,15 @@ import type { LogDirectory } from './log-directory.ts';
 
 export interface RestoreOptions {
   readonly fs: Fs;
-  /** Records that had been on the disk are gone. Called before the journal is deleted. */
+  /** Called if durable records have been lost, before the journal is deleted. */
   readonly onDamage?: (() => void) | undefined;
   readonly onDamagedFile?: DamageListener | undefined;
 }
 
-/** Logs that are synced at the same time. */
+/** The number of logs that are flushed concurrently. */
 const logsAtOnce = 8;
 
-/** Puts back what the journal has and the logs lack, and syncs it. Rejects with StorageError. */
+/** Appends the journaled batches that the logs are missing, then flushes the logs. Rejects with StorageError. */
 export async function restoreLogs({ path, logs, journaled }: LogDirectory, options: RestoreOptions): Promise<void> {
   const { fs, onDamage, onDamagedFile } = options;
   const restored: PartitionLog[] = [];
@@ -65,7 +64,7 @@ function restore(log: PartitionLog, entries: readonly JournalEntry[]): JournalEn
     if (entry.topicId !== log.topicId) continue;
     const isWhole = entry.from <= log.logEndOffset && !followsDoubtfulEpoch(log, entry);
     if (isWhole) appendMissing(log, entry.batches);
-    // Where a later entry continues the log, this one was truncated before the crash.
+    // If this entry continues the log, the earlier unapplied entries were truncated before the crash.
     if (isWhole) left = [];
     else left.push(entry);
   }
@@ -88,7 +87,7 @@ function followsDoubtfulEpoch(log: PartitionLog, { batches, to }: JournalEntry):
 
 function appendMissing(log: PartitionLog, batches: Uint8Array): void {
   for (let start = 0; start < batches.length; start = endOfBatch(batches, start)) {
-    // After a truncation, a log's own files are synced before the journal has anything of it: what they have is never older.
+    // After a truncation a log syncs its segments before it uses the journal again, so the segments are never the stale copy.
     const isThere = batchBaseOffset(batches, start) < log.logEndOffset && log.logEndOffset > log.logStartOffset;
     const isOutdated = batchLeaderEpoch(batches, start) < (log.latestEpoch() ?? -1);
     const isDeleted = batchLastOffset(batches, start) < log.logStartOffset;

@@ -1,24 +1,23 @@
 /**
- * Keeps the last of a disk's space from records, so that what must go on does: metadata, checkpoints, deletion (B10).
+ * Reserves the last free space on a disk for metadata, checkpoints and deletion (B10).
  *
- * Producers are refused while less than the floor is free, with the error of a full disk, and served again as soon as
- * there is space, without a restart. Topics of the cluster's own, which hold the offsets of groups, may use half of what
- * is kept back, and so may compaction, which gives back more than it takes. The file system is asked once for every few MiB
- * that are appended.
+ * While free space is below the reserve, produce requests fail with a disk-full error. They succeed again as soon as space is
+ * freed, without a restart. Internal topics, which hold group offsets, may use half of the reserve. So may compaction, which
+ * frees more than it uses. Free space is queried once per few MiB appended.
  */
 
 import { StorageError, type DiskSpace, type Fs } from '../disk/fs.ts';
 
-/** The floor is never more than this share of the disk. */
+/** The reserve never exceeds this fraction of the disk. */
 const maxShareOfDisk = 0.05;
-/** Appended at most before the file system is asked again: others write to the disk too. */
+/** The most that may be appended between two free-space checks, since other processes also write to the disk. */
 const maxCreditBytes = 16 << 20;
 
 export class SpaceGuard {
   readonly #fs: Fs;
   readonly #path: string;
   readonly #minFreeBytes: () => number;
-  /** May be appended before the next look. */
+  /** The number of bytes that may be appended before the next free-space check. */
   #creditBytes = 0;
 
   constructor(options: { fs: Fs; path: string; minFreeBytes: () => number }) {
@@ -27,7 +26,7 @@ export class SpaceGuard {
     this.#minFreeBytes = options.minFreeBytes;
   }
 
-  /** Throws StorageError of kind `noSpace` when `bytes` more must not be appended. */
+  /** Throws a `noSpace` StorageError if appending `bytes` would use reserved space. */
   expectRoom(bytes: number, isInternal: boolean): void {
     if (this.#creditBytes >= bytes) {
       this.#creditBytes -= bytes;
@@ -46,7 +45,7 @@ export class SpaceGuard {
     if (!isInternal) this.#creditBytes = Math.min(maxCreditBytes, roomBytes / 4);
   }
 
-  /** Others have filled the disk: what it has next is for metadata first, so that every append asks again. */
+  /** Called when the disk turns out to be full. Forces a new free-space check, so that freed space goes to metadata first. */
   onFull(): void {
     this.#creditBytes = 0;
   }

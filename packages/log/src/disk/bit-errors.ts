@@ -1,9 +1,8 @@
 /**
- * Tells damage to the medium from a write that a power cut interrupted. Both fail their checksum, but only a torn write is
- * certain never to have been acknowledged.
+ * Distinguishes media corruption from a write torn by a power loss. Both fail their checksum, but only a torn write is certain
+ * never to have been acknowledged.
  *
- * A torn append leaves the file short, or leaves sectors that read as zeros. A single flipped bit is recognized by the CRC
- * itself.
+ * A torn append leaves the file short, or leaves sectors that read as zeros. A single flipped bit can be located from the CRC.
  */
 import type { BytePosition } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';

@@ -1,9 +1,9 @@
 /**
- * The size of a file system from what `statfs` says of it.
+ * Computes a file system's size and free space from `statfs`.
  *
- * Blocks are counted in units of `f_frsize`, which only new versions of Node tell. `f_bsize`, which all of them tell, is the
- * best size of a transfer: the same on local disks, but 1 MiB on network file systems and on the directories that Docker
- * Desktop shares with its containers, where the disk would look 256 times larger than it is.
+ * Blocks are counted in units of `f_frsize`, which only recent Node versions report. All versions report `f_bsize`, the optimal
+ * transfer size. The two are equal on local disks, but `f_bsize` is 1 MiB on network file systems and Docker Desktop's shared
+ * directories, where it would make the disk appear 256 times larger.
  */
 import type { DiskSpace } from './fs.ts';
 
@@ -14,9 +14,9 @@ export interface FileSystemStats {
   readonly bavail: number;
 }
 
-/** No file system has larger blocks. */
+/** A larger `bsize` must be a transfer size rather than a block size. */
 const maxBlockBytes = 65_536;
-/** What file systems count in that name a larger one. */
+/** The block size to assume when `bsize` is a transfer size. */
 const usualBlockBytes = 4_096;
 
 export function diskSpaceOf({ bsize, frsize, blocks, bavail }: FileSystemStats): DiskSpace {

@@ -1,28 +1,28 @@
 /**
- * The disk as an injected dependency: every byte that this package reads or writes goes through an `Fs`.
+ * The file system abstraction through which this package does all its I/O.
  *
- * Two implementations pass the same conformance suite: `NodeFs`, the real one, and `MemoryFs`,
- * which can lose power, run out of space and fail a sync. Synchronous calls end in the page cache and are short;
- * what may wait for the disk (large reads, syncs) returns a Promise. Errors are thrown as `StorageError`.
+ * Two implementations pass the same conformance suite: `NodeFs` for real disks, and `MemoryFs`, which simulates power loss,
+ * full disks and failed syncs. Synchronous calls normally touch only the page cache. Calls that may wait for the disk, such as
+ * large reads and syncs, return a Promise. Failures are reported as `StorageError`.
  */
 import { dirname } from 'node:path';
 
-/** An open file. Opaque: only the `Fs` that gave it out understands it. */
+/** An opaque handle to an open file, valid only for the `Fs` that returned it. */
 export type FileHandle = number & { readonly __file?: 'FileHandle' };
 
-/** `read` must exist; `write` is created when absent; `exclusive` must not exist. All but `read` can be written. */
+/** `read` opens an existing file read-only. `write` creates the file if needed. `exclusive` creates it and fails if it exists. */
 export type OpenMode = 'read' | 'write' | 'exclusive';
 
 export interface FileStat {
   sizeBytes: number;
-  /** Wall-clock milliseconds of the last change of content. */
+  /** The wall-clock time of the last content change. */
   modifiedMs: number;
   isDirectory: boolean;
 }
 
-/** Of the file system that holds a path. */
+/** The capacity and free space of a file system. */
 export interface DiskSpace {
-  /** What an ordinary process may still use. */
+  /** The space available to an unprivileged process. */
   freeBytes: number;
   totalBytes: number;
 }
@@ -30,50 +30,49 @@ export interface DiskSpace {
 export interface Fs {
   open(path: string, mode: OpenMode): FileHandle;
   close(file: FileHandle): void;
-  /** Current size in bytes. */
   size(file: FileHandle): number;
   /**
-   * Writes `buffers` one after the other at `position` into the page cache. Returns the bytes written, which may be
-   * fewer than asked (statement B12); `writeFully` loops.
+   * Writes `buffers` consecutively at `position`, without syncing. Returns the number of bytes written, which may be fewer than
+   * requested (B12). Use `writeFully` to retry short writes.
    */
   write(file: FileHandle, buffers: readonly Uint8Array[], position: number): number;
-  /** Reads up to `target.length` bytes; fewer only at the end of the file or when interrupted. For small reads. */
+  /** Synchronously reads up to `target.length` bytes, or fewer at end of file or if interrupted. Use only for small reads. */
   readSmall(file: FileHandle, target: Uint8Array, position: number): number;
-  /** As `readSmall`, off the event loop. */
+  /** Like `readSmall`, but does not block the event loop. */
   read(file: FileHandle, target: Uint8Array, position: number): Promise<number>;
   truncate(file: FileHandle, sizeBytes: number): void;
   /**
-   * Makes the content and size of a file that can be written durable; Windows refuses others. Does not make its name durable:
-   * see `syncDirectory`.
+   * Makes a file's content and size durable, but not its directory entry (see `syncDirectory`). The file must be open for
+   * writing, as Windows requires.
    */
   dataSync(file: FileHandle): Promise<void>;
-  /** As `dataSync`, but waits on the event loop: only where an order must hold before the next call (B7). */
+  /** Like `dataSync`, but blocks the event loop. Use only where the sync must complete before the next operation (B7). */
   dataSyncNow(file: FileHandle): void;
   /** Makes creations, renames and removals inside `path` durable (B8). */
   syncDirectory(path: string): Promise<void>;
   syncDirectoryNow(path: string): void;
 
-  /** Null when there is nothing at `path`. */
+  /** Returns null if `path` does not exist. */
   stat(path: string): FileStat | null;
   space(path: string): DiskSpace;
-  /** Names inside a directory, in no order. */
+  /** Returns the names of a directory's entries, in no particular order. */
   list(path: string): string[];
-  /** Creates the directory and its missing parents; an existing one is fine. */
+  /** Creates a directory and any missing parents. Succeeds if it already exists. */
   makeDirectory(path: string): void;
-  /** Replaces `to` atomically when it exists. Neither Windows nor `MemoryFs` replaces a file that is open. */
+  /** Renames a file, atomically replacing `to`. On Windows and in `MemoryFs`, this fails if `to` is open. */
   rename(from: string, to: string): void;
   /**
-   * As `rename`, of a directory. Where the system moves none with an open file in it, this waits until they are closed, and
-   * calls `onHeld` when that takes long: then somebody else has one open.
+   * Renames a directory. On platforms where open files prevent that, waits until they are closed. Calls `onHeld` if the wait is
+   * long, which suggests that another program has a file open.
    */
   moveDirectory(from: string, to: string, onHeld?: () => void): Promise<void>;
-  /** Gives the file at `from` a second name; fails when `to` exists. */
+  /** Creates a hard link. Fails if `to` exists. */
   link(from: string, to: string): void;
-  /** Removes a file; one that is absent is fine. */
+  /** Removes a file. Succeeds if it does not exist. */
   unlink(path: string): void;
-  /** As `unlink`, off the event loop: freeing a large file takes a while. */
+  /** Like `unlink`, but does not block the event loop. Deleting a large file can be slow. */
   remove(path: string): Promise<void>;
-  /** Removes an empty directory; one that is absent is fine. */
+  /** Removes an empty directory. Succeeds if it does not exist. */
   removeDirectory(path: string): void;
 }
 
@@ -83,15 +82,15 @@ export type StorageErrorKind =
   | 'noSpace'
   /** The device failed. The log directory goes offline and the operation is never retried (B9). */
   | 'io'
-  /** Another program has the file open, and the system (Windows) leaves it alone until then. Passes by itself. */
+  /** Another program has the file open, which blocks the operation on Windows. The error is transient. */
   | 'held'
-  /** A file or directory that was expected is not there. */
+  /** The file or directory does not exist. */
   | 'notFound'
-  /** A file or directory is there that should not be. */
+  /** The file or directory already exists. */
   | 'exists'
   /** The directory was taken offline by an earlier failure. */
   | 'offline'
-  /** Content on disk is not what it must be (foreign directory, unreadable metadata file). */
+  /** The content on disk is invalid, for example an unreadable metadata file or another cluster's directory. */
   | 'corrupt';
 
 /** A failed disk operation; `cause` is the platform's error. */
@@ -107,12 +106,12 @@ export class StorageError extends Error {
   }
 }
 
-/** Whether the disk was full or somebody else had the file: what only makes a start shorter can wait for the next time. */
+/** Whether the error is transient (disk full, or file in use), so that a write that only speeds up recovery can be postponed. */
 export function canWait(error: unknown): boolean {
   return error instanceof StorageError && (error.kind === 'noSpace' || error.kind === 'held');
 }
 
-/** Writes all of `buffers` at `position`, going on after short writes. Returns the bytes written. */
+/** Writes all of `buffers` at `position`, retrying short writes. Returns the number of bytes written. */
 export function writeFully(fs: Fs, file: FileHandle, buffers: readonly Uint8Array[], position: number): number {
   let totalBytes = 0;
   for (const buffer of buffers) totalBytes += buffer.length;
@@ -152,8 +151,8 @@ export async function readFully(fs: Fs, file: FileHandle, target: Uint8Array, po
 }
 
 /**
- * Creates a directory and its missing parents so that no crash takes them back (B8): each name is synced into its parent.
- * Without that, everything that is written below could vanish with the name of the directory.
+ * Creates a directory and any missing parents, and syncs each new entry (B8). Otherwise a crash could lose the directory along
+ * with everything written inside it.
  */
 export function makeDirectoryDurable(fs: Fs, path: string): void {
   if (fs.stat(path) !== null) return;
@@ -163,7 +162,7 @@ export function makeDirectoryDurable(fs: Fs, path: string): void {
   fs.syncDirectoryNow(parent);
 }
 
-/** The whole of a small file, or null when it is absent. */
+/** Reads a whole small file. Returns null if it does not exist. */
 export function readSmallFile(fs: Fs, path: string): Uint8Array | null {
   if (fs.stat(path) === null) return null;
   const file = fs.open(path, 'read');

@@ -1,18 +1,18 @@
 /**
- * One file of a disk in memory: what the page cache holds, what the device holds for sure, and what lies between.
+ * One file of the simulated disk. It models the page cache, the durable content and the unsynced changes between them.
  *
- * Changes that no sync has covered are kept in order. A sync brings those up to its start to the device; a crash lets
- * each of them happen, not happen, or happen in part at the grain of a sector, in any order. A sync that fails does
- * what Linux does: the pages count as clean afterwards, whether or not they reached the device, so that a later sync
- * that succeeds says nothing about them (B9). Costs grow with what is written, not with the size of the file.
+ * A sync makes durable the changes made before it started. In a crash, each unsynced change is independently kept, lost or torn
+ * at sector granularity. A failed sync behaves as on Linux: the pages are marked clean whether or not they reached the device,
+ * so a later successful sync does not cover them (B9). The cost of an operation depends on the bytes written, not on the file
+ * size.
  */
 
 import type { Prng } from '@jackdaw/base';
 
-/** Grain at which a torn write lands (statement B2). */
+/** The granularity of a torn write (B2). */
 export const sectorBytes = 512;
 
-/** Bytes behind `sizeBytes` are zero. */
+/** A growable buffer. All bytes beyond `sizeBytes` are zero. */
 interface Content {
   bytes: Uint8Array;
   sizeBytes: number;
@@ -24,13 +24,13 @@ type Change = { sequence: number } & (
 );
 
 export class MemoryFile {
-  /** What programs see. */
+  /** The content in the page cache, which reads return. */
   readonly #cached: Content = { bytes: noBytes, sizeBytes: 0 };
   readonly #durable: Content = { bytes: noBytes, sizeBytes: 0 };
-  /** Since the last sync, in order. */
+  /** The changes since the last sync, in order. */
   #changes: Change[] = [];
   #nextSequence = 0;
-  /** Names that the file has. */
+  /** The number of hard links to this file. */
   links = 0;
   modifiedMs: number;
 
@@ -42,7 +42,7 @@ export class MemoryFile {
     return this.#cached.sizeBytes;
   }
 
-  /** What programs see; a view that the next change may alter. */
+  /** A view of the cached content. Later writes may modify it. */
   get content(): Uint8Array {
     return this.#cached.bytes.subarray(0, this.#cached.sizeBytes);
   }
@@ -51,12 +51,12 @@ export class MemoryFile {
     return this.#durable.bytes.subarray(0, this.#durable.sizeBytes);
   }
 
-  /** Everything that was changed so far has a lower number. */
+  /** The sequence number that the next change will get. */
   get sequence(): number {
     return this.#nextSequence;
   }
 
-  /** Takes `bytes` as its own. */
+  /** Writes to the page cache, taking ownership of `bytes`. */
   write(position: number, bytes: Uint8Array): void {
     this.#change({ kind: 'write', position, bytes, sequence: this.#nextSequence });
   }
@@ -77,15 +77,18 @@ export class MemoryFile {
     return count;
   }
 
-  /** A sync that began when `sequence` was as given has succeeded. */
+  /** Completes a successful sync, making the changes before `sequence` durable. */
   sync(sequence: number): void {
     for (const change of this.#takeBefore(sequence)) apply(this.#durable, change);
   }
 
-  /** It has failed: of each change the device has all, nothing, or some sectors, and nobody will try again. */
+  /**
+   * Completes a failed sync. Each change before `sequence` reaches the device fully, partly or not at all, and is never
+   * retried.
+   */
   failSync(sequence: number, prng: Prng | null): void {
     for (const change of this.#takeBefore(sequence)) {
-      // A new length is in the file system's journal, which is retried for as long as it is mounted.
+      // A truncation goes through the file system's journal, which is retried as long as the disk is mounted.
       if (change.kind === 'truncate') apply(this.#durable, change);
       else if (prng !== null) keepDropOrTear(this.#durable, change, prng);
     }
@@ -98,7 +101,7 @@ export class MemoryFile {
     return taken;
   }
 
-  /** Power is lost: what no sync covered is lost too, or settled change by change when there is a generator. */
+  /** Simulates a power loss. Unsynced changes are lost or, if `prng` is given, randomly kept, lost or torn. */
   crash(prng: Prng | null): void {
     if (prng !== null) for (const change of this.#changes) keepDropOrTear(this.#durable, change, prng);
     this.#changes = [];
@@ -106,7 +109,7 @@ export class MemoryFile {
     this.#cached.sizeBytes = this.#durable.sizeBytes;
   }
 
-  /** A file of its own with what is durable of this one. */
+  /** Returns an independent file with this file's durable content. */
   cloneDurable(): MemoryFile {
     const clone = new MemoryFile(this.modifiedMs);
     clone.#durable.bytes = this.durableBytes.slice();
@@ -115,7 +118,7 @@ export class MemoryFile {
     return clone;
   }
 
-  /** The medium has lost a bit; false when the file is not that long. */
+  /** Flips one bit to simulate media corruption. Returns false if the bit is beyond the end of the file. */
   flipBit(bit: number): boolean {
     const position = Math.floor(bit / 8);
     for (const content of [this.#cached, this.#durable]) {
@@ -158,7 +161,7 @@ function applyTruncate(content: Content, sizeBytes: number): void {
   content.sizeBytes = sizeBytes;
 }
 
-/** By doubling, so that many small appends cost what one large write costs. */
+/** Grows the buffer by doubling, so that appends take amortized constant time per byte. */
 function growTo(content: Content, capacityBytes: number): void {
   if (capacityBytes <= content.bytes.length) return;
   const grown = new Uint8Array(Math.max(capacityBytes, content.bytes.length * 2, 256));

@@ -1,12 +1,14 @@
 /**
- * A disk in memory that can fail like a real one: for tests and for the simulator.
+ * An in-memory file system with fault injection, for tests and the simulator.
  *
- * It keeps what is durable apart from what is only written (`MemoryFile`), and the names likewise: `crash` loses what
- * no sync covered, wholly or in any part, and unsynced creations, renames and removals from some point on (a journal
- * keeps their order). Faults: the n-th or every write, read or sync fails, all below some path fails, writes are short,
- * space is limited, syncs are held, bits flip. Strict where POSIX is vague: syncing a file does not sync its name.
- * Strict as Windows, too: what was opened for reading cannot be synced, and no name is replaced whose file is open.
- * With a scheduler, what a real disk does off the event loop takes time; without one it ends in the next microtask.
+ * It tracks durable and unsynced state separately, for both file content (`MemoryFile`) and directory entries. `crash` loses
+ * any part of the unsynced content, and a suffix of the unsynced creations, renames and removals (a journaling file system
+ * preserves their order). Faults include failing the n-th or every write, read or sync, failing everything under a path, short
+ * writes, limited space, hanging syncs and bit flips.
+ *
+ * It is strict where POSIX is vague: syncing a file does not sync its directory entry. It also has Windows' restrictions: a
+ * read-only handle cannot be synced, and an open file cannot be replaced. With a scheduler, asynchronous operations take
+ * simulated time. Without one, they complete in the next microtask.
  */
 
 import { buggify, type Prng, type Scheduler } from '@jackdaw/base';
@@ -15,36 +17,36 @@ import { MemoryFile } from './memory-file.ts';
 import { MemoryMount } from './memory-mount.ts';
 import { NameTable, parentOf } from './memory-names.ts';
 
-/** What takes time on a disk; all else ends in the page cache. */
+/** The operations that have simulated latency. All others touch only the page cache. */
 export type DiskOperation = 'read' | 'sync' | 'syncDirectory' | 'remove';
 
 export interface MemoryFsOptions {
   /** Wall clock for modification times. Default: a constant. */
   nowMs?: () => number;
-  /** Bytes that all files together may hold. Default: no limit. */
+  /** The total capacity of the disk. Default: unlimited. */
   capacityBytes?: number;
-  /** The event loop that slow operations end on. */
+  /** The scheduler on which asynchronous operations complete. */
   scheduler?: Scheduler;
-  /** How long the next such operation takes; asked in the order of the calls. Default: no time. */
+  /** Returns the latency of an operation. Called once per operation, in call order. Default: 0. */
   latencyMs?: (operation: DiskOperation) => number;
-  /** Says what of a failed sync reached the device all the same. Default: nothing. */
+  /** Decides which parts of a failed sync still reach the device. By default none do. */
   prng?: Prng;
 }
 
 export type CrashMode =
-  /** Power is lost, and with it every unsynced write and name. */
+  /** A power loss that discards all unsynced writes and directory changes. */
   | 'loseUnsynced'
-  /** Power is lost; each unsynced change may survive, vanish or be torn, as the generator says. */
+  /** A power loss in which each unsynced change is randomly kept, lost or torn. */
   | 'random'
-  /** Only the process is gone: everything that was written is there, synced or not. */
+  /** A process crash. Everything that was written survives, whether or not it was synced. */
   | 'processOnly';
 
-/** A change of names inside one directory that no `syncDirectory` has covered yet. */
+/** A change to a directory's entries that has not been synced yet. */
 interface NameChange {
   directory: string;
   readonly sequence: number;
   apply: (names: NameTable<MemoryFile>) => void;
-  /** Of a name that may be a directory's. */
+  /** The old and new paths if this change is a rename, which may move a whole directory. */
   readonly renamed: { readonly from: string; readonly to: string } | null;
 }
 
@@ -54,33 +56,33 @@ export class MemoryFs implements Fs {
   #durableNames = new NameTable<MemoryFile>();
   #nameChanges: NameChange[] = [];
   #nextNameSequence = 0;
-  /** Handles are never used twice, so one from before a crash is unknown for ever. */
+  /** The open files. Handles are never reused, so a handle from before a crash stays invalid. */
   readonly #open = new Map<FileHandle, { file: MemoryFile; path: string; isWritable: boolean }>();
   #nextHandle = 1;
   #usedBytes = 0;
-  /** Crashes so far: what began before one has no effect after it. */
+  /** The number of crashes so far. An operation started before a crash has no effect after it. */
   #crashes = 0;
   #heldSyncs: (() => void)[] = [];
-  /** Directories that wait to be moved until a file is closed. */
+  /** Callbacks that resume the directory renames waiting for a file to be closed. */
   #heldMoves: (() => void)[] = [];
 
-  /** Bytes that all files together may hold; set it to open or close an ENOSPC window. */
+  /** The total capacity of the disk. Change it to start or end a period of ENOSPC errors. */
   capacityBytes: number;
-  /** The largest number of bytes that one `write` takes (B12). */
+  /** The most that one `write` call accepts, to simulate short writes (B12). */
   maxWriteBytes = Number.POSITIVE_INFINITY;
-  /** Writes, reads or syncs to let through before one fails with EIO; null: none fails. */
+  /** The number of writes, reads or syncs that succeed before one fails with EIO. Null disables the fault. */
   failWriteAfter: number | null = null;
   failReadAfter: number | null = null;
   failSyncAfter: number | null = null;
   /** Makes the next `truncate` fail. */
   failTruncate = false;
-  /** What fails with EIO as long as it is in here: a window. */
+  /** Operations fail with EIO for as long as they are in this set. */
   readonly failing = new Set<'read' | 'write' | 'sync'>();
-  /** Whatever is called for a path in one of these fails with EIO: the disk that is mounted there is dead. */
+  /** Every operation under one of these paths fails with EIO, as if the disk mounted there had died. */
   readonly deadPaths = new Set<string>();
-  /** Held syncs do not finish until `releaseSyncs`: a disk that hangs. */
+  /** If true, syncs hang until `releaseSyncs` is called. */
   holdSyncs = false;
-  /** A directory is not moved while a file in it is open, as on Windows. */
+  /** If true, a directory cannot be renamed while one of its files is open, as on Windows. */
   holdsDirectories = false;
   /** Files whose sync has failed, in order. */
   readonly failedSyncs: string[] = [];
@@ -137,7 +139,7 @@ export class MemoryFs implements Fs {
     const growth = Math.max(0, position + askedBytes - file.sizeBytes);
     const freeBytes = Math.max(0, this.capacityBytes - this.#usedBytes);
     if (growth > 0 && freeBytes === 0) throw new StorageError('noSpace', '', 'ENOSPC: simulated full disk');
-    // A disk that fills up takes what fits and reports a short write; only the next one fails.
+    // A nearly full disk accepts what fits and reports a short write. Only the next write fails.
     const length = Math.min(askedBytes, this.maxWriteBytes, askedBytes - Math.max(0, growth - freeBytes));
     const sizeBefore = file.sizeBytes;
     file.write(position, joinedStart(buffers, length));
@@ -186,7 +188,7 @@ export class MemoryFs implements Fs {
   async dataSync(handle: FileHandle): Promise<void> {
     const file = this.#writable(handle);
     const path = this.#open.get(handle)?.path ?? '';
-    // What is written while the sync is under way is not covered by it.
+    // The sync does not cover writes made while it is in progress.
     const { sequence } = file;
     await this.#delay('sync');
     this.#syncFile(file, sequence, path);
@@ -230,7 +232,7 @@ export class MemoryFs implements Fs {
     });
   }
 
-  /** What was changed inside a directory before that got its new name happens there, now that the disk has the new name. */
+  /** After a directory rename becomes durable, redirects the earlier unsynced changes inside it to the new path. */
   #follow(sequence: number, { from, to }: { readonly from: string; readonly to: string }): void {
     for (const change of this.#nameChanges) {
       const isInside = change.directory === from || change.directory.startsWith(`${from}/`);
@@ -238,7 +240,7 @@ export class MemoryFs implements Fs {
       const { apply } = change;
       change.directory = to + change.directory.slice(from.length);
       change.apply = (names) => {
-        // The directory itself may be gone by then.
+        // The directory may have been removed by the time this change is applied.
         if (!names.has(to)) return;
         const current = names.take(from);
         names.rename(to, from);
@@ -260,7 +262,7 @@ export class MemoryFs implements Fs {
     if (after === 0 || this.failing.has(operation)) throw new StorageError('io', '', `EIO: simulated ${operation} failure`);
   }
 
-  /** Ends when the disk would be done; throws when it crashed meanwhile. */
+  /** Waits for the operation's simulated latency. Throws if the disk crashed during the wait. */
   async #delay(operation: DiskOperation): Promise<void> {
     const crashes = this.#crashes;
     const { scheduler, latencyMs } = this.#options;
@@ -409,7 +411,7 @@ export class MemoryFs implements Fs {
     return this.#options.nowMs?.() ?? 1_700_000_000_000;
   }
 
-  /** The disk as the process sees that starts now: everything on it fails after the next crash. */
+  /** Returns a view of the disk for a newly started process. All its operations fail after the next crash. */
   mount(): Fs {
     const crashes = this.#crashes;
     return new MemoryMount(this, () => crashes === this.#crashes);
@@ -424,7 +426,7 @@ export class MemoryFs implements Fs {
     for (const release of held) release();
   }
 
-  /** Ends the process, and power too unless the mode says otherwise; every file is closed and holds what survived. */
+  /** Simulates a process crash or a power loss, depending on `mode`. Closes all files and keeps only the surviving data. */
   crash(mode: CrashMode, prng: Prng): void {
     this.#crashes++;
     this.#open.clear();
@@ -433,13 +435,13 @@ export class MemoryFs implements Fs {
     if (mode === 'processOnly') return;
     const kept = mode === 'random' ? prng.below(this.#nameChanges.length + 1) : 0;
     for (const change of this.#nameChanges.slice(0, kept)) change.apply(this.#durableNames);
-    // A directory whose own name is lost takes what was in it along.
+    // If a directory's entry is lost, so is its content.
     this.#startFrom(this.#durableNames.prune());
     for (const file of this.#names.files()) file.crash(mode === 'random' ? prng : null);
     this.#recount();
   }
 
-  /** Both tables are now `durableNames`. */
+  /** Resets both the visible and the durable directory tree to `durableNames`. */
   #startFrom(durableNames: NameTable<MemoryFile>): void {
     this.#nameChanges = [];
     this.#durableNames = durableNames;
@@ -455,7 +457,7 @@ export class MemoryFs implements Fs {
     for (const [, file] of this.#names.entries()) if (file !== null) file.links++;
   }
 
-  /** Damages the medium: bit `bit` of the file, counted from its start, is the other one from now on. */
+  /** Simulates media corruption by flipping one bit, counted from the start of the file. */
   flipBit(path: string, bit: number): void {
     const file = this.#names.get(path);
     if (file === undefined || file === null || !file.flipBit(bit)) {
@@ -463,7 +465,7 @@ export class MemoryFs implements Fs {
     }
   }
 
-  /** A disk with what is durable now and no faults: an image to start again from later. */
+  /** Returns a fault-free copy of the disk's durable state, for use as a snapshot to restart from. */
   cloneDurable(options: MemoryFsOptions = this.#options): MemoryFs {
     const clone = new MemoryFs(options);
     const copies = new Map<MemoryFile, MemoryFile>();
@@ -478,7 +480,7 @@ export class MemoryFs implements Fs {
     return clone;
   }
 
-  /** A new disk in the place of the old one. */
+  /** Replaces the disk with an empty one. */
   wipe(): void {
     this.#crashes++;
     this.#open.clear();
@@ -488,12 +490,12 @@ export class MemoryFs implements Fs {
     this.#recount();
   }
 
-  /** Whether the name would be there after a crash. */
+  /** Whether the path's directory entry would survive a power loss. */
   isNameDurable(path: string): boolean {
     return this.#durableNames.get(path) !== undefined;
   }
 
-  /** What programs would read at `path`, without reading it: no fault is counted. A view; null when there is no file. */
+  /** Returns a view of a file's cached content, bypassing fault injection. Returns null if the file does not exist. */
   contentOf(path: string): Uint8Array | null {
     return this.#names.get(path)?.content ?? null;
   }
@@ -510,12 +512,12 @@ function notOpen(handle: FileHandle): StorageError {
   return new StorageError('io', '', `EBADF: file ${handle} is not open`);
 }
 
-/** One operation later; null once the one that fails has been let through to its fate. */
+/** Decrements a fault countdown. Returns null once the fault has fired. */
 function countedDown(after: number | null): number | null {
   return after === null || after === 0 ? null : after - 1;
 }
 
-/** The first `length` bytes of `buffers`, as a copy. */
+/** Copies the first `length` bytes of `buffers` into one array. */
 function joinedStart(buffers: readonly Uint8Array[], length: number): Uint8Array {
   const joined = new Uint8Array(length);
   let position = 0;

@@ -1,9 +1,8 @@
 /**
- * A disk in memory as one run of a process sees it.
+ * One process's view of a simulated disk.
  *
- * After a crash the code of the process that died may still have promises to run down, and it opens files by their
- * names. What it holds is a mount of its own time, on which everything fails from the crash on; so a dead process
- * writes nothing into the disk of its successor.
+ * After a simulated crash, the dead process may still have pending promises that open files by path. Every operation on its
+ * mount fails from the crash onward, so it cannot write to the disk that its successor is using.
  */
 
 import { StorageError, type DiskSpace, type FileHandle, type FileStat, type Fs, type OpenMode } from './fs.ts';

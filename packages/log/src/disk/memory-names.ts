@@ -1,9 +1,8 @@
 /**
- * The names of a disk in memory: a tree of directories, from paths to files.
+ * The directory tree of a simulated disk, mapping paths to files.
  *
- * `MemoryFs` keeps two, one of what programs see and one of what the device holds for sure. Changes are applied to the
- * second by themselves and in any subset, so a name may be there whose directory is not; `prune` takes it away after a
- * crash, as it was never reachable.
+ * `MemoryFs` keeps two trees: the visible one and the durable one. Any subset of changes can be applied to the durable tree, so
+ * it may contain an entry whose parent directory is missing. `prune` removes such unreachable entries after a crash.
  */
 
 /** A file, or null for a directory. */
@@ -11,10 +10,10 @@ type Entry<File> = File | null;
 
 export class NameTable<File extends object> {
   readonly #entries = new Map<string, Entry<File>>([['/', null]]);
-  /** Names inside each directory, in the order of their creation. */
+  /** The paths in each directory, in creation order. */
   readonly #children = new Map<string, Set<string>>();
 
-  /** Undefined when there is nothing at `path`, null for a directory. */
+  /** Returns the file at `path`, null for a directory, or undefined if the path does not exist. */
   get(path: string): Entry<File> | undefined {
     return this.#entries.get(path);
   }
@@ -38,7 +37,7 @@ export class NameTable<File extends object> {
     if (siblings?.size === 0) this.#children.delete(parentOf(path));
   }
 
-  /** Moves a name and what lies below it; nothing happens when it is not there. */
+  /** Moves an entry and its descendants. Does nothing if `from` does not exist. */
   rename(from: string, to: string): void {
     const entry = this.#entries.get(from);
     if (entry === undefined) return;
@@ -47,7 +46,7 @@ export class NameTable<File extends object> {
     this.set(to, entry);
   }
 
-  /** Puts a name aside with all that lies below it; `putBack` undoes that. */
+  /** Moves an entry and its descendants to a temporary path, which it returns. `putBack` reverses this. */
   take(path: string): string | null {
     if (!this.has(path)) return null;
     const aside = `${path}\0`;
@@ -59,7 +58,7 @@ export class NameTable<File extends object> {
     if (aside !== null) this.rename(aside, path);
   }
 
-  /** Paths of what lies directly in a directory. */
+  /** Returns the paths of a directory's direct children. */
   childrenOf(path: string): string[] {
     return [...(this.#children.get(path) ?? [])];
   }
@@ -68,14 +67,14 @@ export class NameTable<File extends object> {
     return this.#entries.entries();
   }
 
-  /** Each file once, however many names it has. */
+  /** Returns each file once, even if it has several hard links. */
   files(): Set<File> {
     const files = new Set<File>();
     for (const entry of this.#entries.values()) if (entry !== null) files.add(entry);
     return files;
   }
 
-  /** A table with only those names that can be reached from the root. */
+  /** Returns a copy with only the entries that are reachable from the root. */
   prune(): NameTable<File> {
     const pruned = new NameTable<File>();
     const visit = (directory: string): void => {

@@ -1,10 +1,10 @@
 /**
- * The real disk: `Fs` over node:fs.
+ * The `Fs` implementation for real disks, based on node:fs.
  *
- * Appends are synchronous on purpose: into the page cache a synchronous write costs 3–10 times less CPU than one that
- * goes through the thread pool (libraries part 3). Syncs and large reads do go there, because they may wait.
+ * Appends are deliberately synchronous: a synchronous write to the page cache uses 3–10 times less CPU than one through the
+ * thread pool. Syncs and large reads do use the thread pool, because they may block.
  *
- * Windows guards names while their files are open, and syncs a directory only for whoever may write to it.
+ * Windows differs in two ways: an open file may block renames and deletions, and syncing a directory requires write access.
  */
 
 import * as nodeFs from 'node:fs';
@@ -23,7 +23,7 @@ import { insist, insistForLong, isRefusal, removeFile } from '../system-files.ts
 
 const isWindows = process.platform === 'win32';
 
-/** POSIX guarantees at least 16 and Linux has 1024 buffers for one `pwritev`; more are left for the next call. */
+/** The most buffers passed to one `pwritev`. POSIX guarantees at least 16, and Linux allows 1024. */
 const maxBuffersPerWrite = 512;
 
 const openFlags: Record<OpenMode, number> = {
@@ -45,7 +45,7 @@ export class NodeFs implements Fs {
     return attempt('', () => nodeFs.fstatSync(file).size);
   }
 
-  /** Without `attempt`: it is called for each batch. */
+  /** Does not use `attempt`, to avoid allocating a closure for every batch. */
   write(file: FileHandle, buffers: readonly Uint8Array[], position: number): number {
     try {
       const first = buffers[0];
@@ -171,7 +171,7 @@ function attempt<T>(path: string, operation: () => T): T {
   }
 }
 
-/** As `attempt`, for what concerns a name: Windows refuses that while somebody else has the file open. */
+/** Like `attempt`, but retries on Windows, which rejects renames and deletions while another program has the file open. */
 function attemptOnName<T>(path: string, operation: () => T): T {
   if (!isWindows) return attempt(path, operation);
   try {
@@ -182,15 +182,15 @@ function attemptOnName<T>(path: string, operation: () => T): T {
 }
 
 function heldOr(path: string, error: unknown): StorageError {
-  // A file that was removed while it is open keeps its name until it is closed.
+  // On Windows, a deleted file stays in its directory until it is closed.
   const isHeld = isRefusal(error) || codeOf(error) === 'ENOTEMPTY';
   if (!isHeld) return toStorageError(path, error);
   return new StorageError('held', path, `${messageOf(error)}: another program has it open, or it may not be written`, error);
 }
 
 /**
- * To be synced. Windows does that for whoever may write to the directory, and null says that it lets nobody: names are then as
- * durable as the journal of its file system makes them, which has them in their order.
+ * Opens a directory for syncing. Returns null if Windows denies the write access that this needs. Durability then depends on
+ * the file system's journal, which preserves the order of directory changes.
  */
 function openDirectory(path: string): FileHandle | null {
   if (!isWindows) return attempt(path, () => nodeFs.openSync(path, nodeFs.constants.O_RDONLY));

@@ -1,9 +1,8 @@
 /**
- * Which leader epoch began at which offset, and the questions that truncation asks of it (KIP-101, KIP-279).
+ * Maps each leader epoch to its start offset, for log truncation (KIP-101, KIP-279; Kafka's LeaderEpochFileCache).
  *
- * Behaves as Kafka's LeaderEpochFileCache, in memory; `leader-epoch-checkpoint` is written before the recovery point on the disk
- * passes an epoch's start, and before retention takes records. Recovery finds every later epoch again in the batches themselves,
- * so no change here needs a sync of its own.
+ * The cache is in memory. `leader-epoch-checkpoint` is written before the checkpointed recovery point passes an epoch's start,
+ * and before retention deletes records. Recovery rebuilds later epochs from the batches, so individual changes need no fsync.
  */
 
 import { assert, floorIndex, type LeaderEpoch, type Offset, sometimes } from '@jackdaw/base';
@@ -13,28 +12,28 @@ export interface EpochEntry {
   startOffset: Offset;
 }
 
-/** −1/−1 when the epoch is not known (A4). */
+/** An epoch and its end offset. Both are −1 if the epoch is unknown (A4). */
 export interface EpochEndOffset {
   leaderEpoch: LeaderEpoch;
   endOffset: Offset;
 }
 
-/** The answer to a question about an epoch that this log does not know (A4). */
+/** The result for an epoch that this log does not know (A4). */
 const unknown: EpochEndOffset = { leaderEpoch: -1, endOffset: -1 };
 
 export class LeaderEpochCache {
-  /** Ascends strictly in both epoch and start offset. */
+  /** Strictly increasing in both epoch and start offset. */
   #entries: EpochEntry[] = [];
-  /** True while the file on disk does not show `#entries`. */
+  /** True if the entries have changed since the checkpoint file was last written. */
   isDirty = false;
-  /** The write of the file that is under way, if any; never rejects. */
+  /** The checkpoint write in progress, if any. Never rejects. */
   writing: Promise<void> | null = null;
 
-  /** Changes of what begins where, so far; and those of them that the file on disk shows for sure. */
+  /** The number of changes so far, and the number that the checkpoint file is known to include. */
   #changes = 0;
   #changesInFile = 0;
 
-  /** Whether the file says of every record under which epoch it was written; it may say so of deleted ones as well. */
+  /** Whether the checkpoint file has the epoch of every record in the log. It may also cover deleted records. */
   get isInFile(): boolean {
     return this.#changesInFile === this.#changes;
   }
@@ -43,12 +42,12 @@ export class LeaderEpochCache {
     return this.#changes;
   }
 
-  /** The file, with all that was there after so many changes, is on the disk. */
+  /** Records that the checkpoint file durably includes the first `changes` changes. */
   onWritten(changes: number): void {
     this.#changesInFile = Math.max(this.#changesInFile, changes);
   }
 
-  /** Whatever the file says, it may not be on the disk. */
+  /** Forces a rewrite of the checkpoint file, because its content may not be durable. */
   distrustFile(): void {
     this.#change();
   }
@@ -67,8 +66,8 @@ export class LeaderEpochCache {
   }
 
   /**
-   * Says that `epoch` begins at `startOffset`. Entries that contradict it, of this or a later epoch or at this or a
-   * later offset, go away. The latest epoch again at a later offset changes nothing.
+   * Records that `epoch` starts at `startOffset`, and removes conflicting entries: those whose epoch or start offset is not
+   * lower. Assigning the latest epoch again at a later offset has no effect.
    */
   assign(epoch: LeaderEpoch, startOffset: Offset): void {
     assert(epoch >= 0 && startOffset >= 0, 'a leader epoch and its start are not negative', epoch);
@@ -80,8 +79,9 @@ export class LeaderEpochCache {
   }
 
   /**
-   * The largest epoch ≤ the requested one, and the offset at which the next one begins (the log end for the latest).
-   * Older than all: the requested epoch and the start of the first. Newer than all, or −1: unknown.
+   * Returns the largest epoch ≤ `requested` and its end offset, which is the next epoch's start or the log end offset. If
+   * `requested` precedes all entries, returns it with the first entry's start offset. If it is −1 or above all entries, returns
+   * −1 for both.
    */
   endOffsetFor(requested: LeaderEpoch, logEndOffset: Offset): EpochEndOffset {
     if (requested < 0) return unknown;
@@ -92,18 +92,18 @@ export class LeaderEpochCache {
     return { leaderEpoch: this.#entries[floor]?.epoch ?? requested, endOffset: higher.startOffset };
   }
 
-  /** The epoch under which `offset` was or would be written; null below the first entry. */
+  /** Returns the epoch that covers `offset`, or null if the offset precedes the first entry. */
   epochForOffset(offset: Offset): LeaderEpoch | null {
     return this.#entries[floorIndex(this.#entries, offset, (entry) => entry.startOffset)]?.epoch ?? null;
   }
 
-  /** Forgets epochs that begin at or after `endOffset`. */
+  /** Removes the epochs that start at or after `endOffset`. */
   truncateFromEnd(endOffset: Offset): void {
     if ((this.#entries.at(-1)?.startOffset ?? -1) >= endOffset) sometimes('log: leader epoch forgotten at the end');
     this.#removeFromEndWhile((entry) => entry.startOffset >= endOffset);
   }
 
-  /** Forgets epochs that end before `startOffset`; the one that spans it now begins there. */
+  /** Removes the epochs that end before `startOffset`, and moves the start of the epoch that contains it to `startOffset`. */
   truncateFromStart(startOffset: Offset): void {
     const floor = floorIndex(this.#entries, startOffset, (entry) => entry.startOffset);
     const spanning = this.#entries[floor];
@@ -119,13 +119,13 @@ export class LeaderEpochCache {
     this.#change();
   }
 
-  /** Those of a log with the same records, which knows of epochs without any as well. The file does not show them yet. */
+  /** Copies the entries of a log with the same records, including epochs that have no records. Marks the file as out of date. */
   adopt(entries: readonly EpochEntry[]): void {
     this.load(entries.map((entry) => ({ ...entry })));
     this.distrustFile();
   }
 
-  /** Takes over what a file held; entries that do not ascend make the file worthless. Returns whether it was used. */
+  /** Loads entries from the checkpoint file. Returns false and loads nothing if they are invalid or not strictly increasing. */
   load(entries: readonly EpochEntry[]): boolean {
     for (const [index, entry] of entries.entries()) {
       const previous = entries[index - 1];

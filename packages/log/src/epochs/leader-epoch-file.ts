@@ -1,5 +1,5 @@
 /**
- * `leader-epoch-checkpoint`, in Kafka's format. It may be lost without harm: recovery reads the epochs from the batches.
+ * Reads and writes `leader-epoch-checkpoint` in Kafka's format. If the file is lost, recovery rebuilds it from the batches.
  */
 import { join } from 'node:path';
 import type { Fs } from '../disk/fs.ts';
@@ -19,8 +19,8 @@ function encodeLeaderEpochs(entries: readonly EpochEntry[]): Uint8Array {
 }
 
 /**
- * Writes the file when it is out of date. One at a time: two would take each other's temporary file away, and whoever finds
- * the epochs clean while they are still being written must not believe that the file shows them. Rejects with StorageError.
+ * Writes the checkpoint if it is out of date. Writes are serialized because they share a temporary file, and so that a caller
+ * does not return while an earlier write is still in progress. Rejects with StorageError.
  */
 export async function writeLeaderEpochs(epochs: LeaderEpochCache, directory: PartitionDirectory): Promise<void> {
   while (epochs.writing !== null) await epochs.writing;
@@ -34,7 +34,7 @@ export async function writeLeaderEpochs(epochs: LeaderEpochCache, directory: Par
 }
 
 async function replaceLeaderEpochs(epochs: LeaderEpochCache, { fs, path }: PartitionDirectory): Promise<void> {
-  // Cleared first: an epoch that begins during the write sets it again.
+  // Clear the flag first, so that an epoch added during the write sets it again.
   epochs.isDirty = false;
   const { changes } = epochs;
   try {

@@ -1,9 +1,9 @@
 /**
- * Kafka's text checkpoints: a version, a count, one entry a line (CheckpointFile), and their atomic replacement.
+ * Reads and atomically replaces Kafka's text checkpoints (CheckpointFile): a version, a count, and one entry per line.
  *
- * A new content goes to `<name>.tmp`, is synced, renamed over the old one, and the directory is synced: after a crash
- * there is the old file or the new one, never half of one (B8). A file that cannot be parsed counts as absent;
- * the reader of it can always do without, at the price of more recovery.
+ * New content is written to `<name>.tmp`, synced and renamed over the old file, and then the directory is synced. A crash
+ * therefore leaves either the old or the new file (B8). An unparsable file is treated as missing, at the cost of a longer
+ * recovery.
  *
  * The last entry of an offset checkpoint is `#crc32c 0 -<checksum>`. Kafka reads it as a partition that it does not host, and
  * older Jackdaw releases skip negative offsets. Both drop the entry when they rewrite the file, so the checksum is never stale.
@@ -15,7 +15,7 @@ import { dirname } from 'node:path';
 import { readSmallFile, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
 
 const currentVersion = 0;
-/** No topic can have this name. */
+/** The topic field of the checksum entry. It is not a legal topic name. */
 const checksumName = '#crc32c';
 
 /** Replaces the file's content durably, off the event loop. */
@@ -32,8 +32,8 @@ export async function replaceFile(fs: Fs, path: string, content: Uint8Array): Pr
 }
 
 /**
- * As `replaceFile`, before returning: only where the next operation must not come first. By another name than that, which may
- * have its file open meanwhile: Windows then replaces neither.
+ * Like `replaceFile`, but synchronous, for writes that must precede the next operation. It uses a different temporary file,
+ * because a concurrent `replaceFile` may have its own open, which blocks a rename on Windows.
  */
 export function replaceFileNow(fs: Fs, path: string, content: Uint8Array): void {
   const temporary = `${path}.now.tmp`;
@@ -64,24 +64,24 @@ export function encodeCheckpoint(lines: readonly string[]): Uint8Array {
 }
 
 /**
- * The entries' fields, or null when the file is absent or not a whole checkpoint of `fieldsPerLine` fields. An empty file is not
- * a checkpoint: every release writes the header, and syncs it before the file gets its name.
+ * Returns each entry's fields, or null if the file is missing or malformed. An empty file is malformed, because every release
+ * syncs the header before it renames the file into place.
  */
 export function readCheckpoint(fs: Fs, path: string, fieldsPerLine: number): string[][] | null {
   const bytes = readSmallFile(fs, path);
   if (bytes === null) return null;
   const lines = utf8Decode(bytes).split('\n');
   if (lines.at(-1) === '') lines.pop();
-  // An empty line is a number to the language.
+  // Compare as strings, because Number('') is 0.
   if (lines[0]?.trim() !== String(currentVersion) || lines[1]?.trim() !== String(lines.length - 2)) return null;
   const entries = lines.slice(2).map((line) => line.trim().split(/\s+/));
   return entries.every((fields) => fields.length === fieldsPerLine) ? entries : null;
 }
 
-/** `<topic> <partition> <offset>` lines by `<topic>-<partition>`. */
+/** Maps `<topic>-<partition>` to an offset. */
 export type OffsetCheckpoint = Map<string, number>;
 
-/** Kafka's OffsetCheckpointFile. A damaged file reads as empty, after a call to `onDamage`. */
+/** Reads Kafka's OffsetCheckpointFile format. If the file is corrupt, calls `onDamage` and returns an empty map. */
 export function readOffsetCheckpoint(fs: Fs, path: string, onDamage?: (problem: string) => void): OffsetCheckpoint {
   const offsets: OffsetCheckpoint = new Map();
   const entries = readCheckpoint(fs, path, 3);
@@ -97,7 +97,7 @@ export function readOffsetCheckpoint(fs: Fs, path: string, onDamage?: (problem: 
   return offsets;
 }
 
-/** Also true for a file without a checksum, as Kafka and older releases write it. */
+/** Verifies the checksum entry. A file without one, as written by Kafka and older releases, is accepted. */
 function hasValidChecksum(entries: readonly (readonly string[])[]): boolean {
   const [name, , offset] = entries.at(-1) ?? [];
   if (name !== checksumName && !/^-\d{10}$/.test(offset ?? '')) return true;
@@ -106,7 +106,7 @@ function hasValidChecksum(entries: readonly (readonly string[])[]): boolean {
 }
 
 function checksumLine(lines: readonly string[]): string {
-  // Plus one, because −0 would pass for an offset.
+  // Add one so that the value is never −0, which would be read as a valid offset.
   return `${checksumName} 0 -${String(crc32c(utf8Encode(lines.join('\n'))) + 1).padStart(10, '0')}`;
 }
 

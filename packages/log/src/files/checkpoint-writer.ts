@@ -1,12 +1,12 @@
 /**
- * Replaces one checkpoint file again and again, off the event loop or, when an order demands it, at once.
+ * Rewrites one checkpoint file, asynchronously or, where ordering requires it, synchronously.
  *
- * What the disk has already is not written again: checkpoints go by the clock, and mostly nothing has changed.
- * A write at once may come while the other kind is waiting for the disk; then the waiting one must not put its older
- * content on top. It notices by the generation and starts over with fresh content.
+ * Checkpoints are periodic and usually unchanged, so identical content is not written again. A synchronous write may happen
+ * while an asynchronous one is waiting for the disk. The asynchronous write detects this from the generation counter and
+ * restarts with fresh content, so that it never overwrites newer data.
  *
- * Entries go by the names of logs, and a topic that is deleted may be made again under its name: what the file says of the
- * old log must have left the disk before the new one is used (`forget`).
+ * Entries are keyed by log name, and a deleted topic may be recreated with the same name. The old log's entry must be durably
+ * removed before the new log is used (`forget`).
  */
 
 import type { Offset } from '@jackdaw/base';
@@ -14,44 +14,44 @@ import { dirname } from 'node:path';
 import { encodeOffsetCheckpoint, replaceFileNow, type OffsetCheckpoint } from './checkpoint-file.ts';
 import { writeFully, type Fs } from '../disk/fs.ts';
 
-/** One that takes its time is asked again when a write at once has come meanwhile. */
+/** Produces the content to write. Called again if a synchronous write happens before the content is in place. */
 type Content = () => OffsetCheckpoint | Promise<OffsetCheckpoint>;
 
 export class CheckpointWriter {
   readonly #fs: Fs;
   readonly #path: string;
   #generation = 0;
-  /** The file is known to hold `#entries`, durably: not before the first write, nor while or after one that may have failed. */
+  /** True if the file is known to durably hold the current entries. False before the first write and after a failed one. */
   #isOnDisk = false;
-  /** What the file holds at least, or will when the write under way is done. */
+  /** The entries in the file, or those that it will have once the current write completes. */
   #entries: ReadonlyMap<string, Offset>;
   #previous: Promise<void> = Promise.resolve();
 
-  /** `found` is what the file held when it was read. */
+  /** `found` is the content that was read from the file at startup. */
   constructor(fs: Fs, path: string, found: OffsetCheckpoint) {
     this.#fs = fs;
     this.#path = path;
     this.#entries = found;
   }
 
-  /** Writes what `content` returns at the moment of writing; one at a time. */
+  /** Queues a write. `content` is evaluated when the write starts, and writes run one at a time. */
   write(content: Content): Promise<void> {
     const next = this.#previous.catch(() => {}).then(() => this.#replace(content));
     this.#previous = next;
     return next;
   }
 
-  /** Resolves when the writes that were asked for are over, whatever became of them. */
+  /** Resolves when all queued writes have finished, successfully or not. */
   settled(): Promise<void> {
     return this.#previous.catch(() => {});
   }
 
-  /** Changes one entry before returning. What the file says of others is true still, if perhaps less than could be said. */
+  /** Synchronously updates one entry. The other entries keep their last written values, which are still safe. */
   writeOneNow(name: string, offset: Offset): void {
     this.#writeNow(new Map(this.#entries).set(name, offset));
   }
 
-  /** Lowers one entry to `limit` before returning, if it is higher. A write that is under way starts over. */
+  /** Synchronously lowers one entry to `limit` if it is higher. Any write in progress restarts. */
   lowerOneNow(name: string, limit: Offset): void {
     if ((this.#entries.get(name) ?? 0) > limit) this.writeOneNow(name, limit);
     else this.#generation++;
@@ -65,9 +65,9 @@ export class CheckpointWriter {
     this.#isOnDisk = true;
   }
 
-  /** Resolves when the file says no more of this name than 0, durably. Rejects when the disk does not take it. */
+  /** Durably removes the entry for `name`, unless it is absent or 0. Rejects if the write fails. */
   async forget(name: string): Promise<void> {
-    // A write that is under way may have the name, though what was there before it had not.
+    // Wait first, because a write in progress may add the entry.
     await this.#previous.catch(() => {});
     if ((this.#entries.get(name) ?? 0) === 0) return;
     await this.write(() => {

@@ -1,6 +1,6 @@
 /**
- * The report of a file whose content is not what the broker wrote. The broker logs each report and counts it in a metric.
- * `docs/internals/stored-files.md` lists what protects each file.
+ * A report of a corrupt file. The broker logs each report and counts it in a metric. `docs/internals/stored-files.md` lists how
+ * each file is protected.
  */
 
 export interface DamagedFile {

@@ -1,8 +1,8 @@
 /**
- * Names of files and directories inside a log directory, exactly Kafka's (LogFileUtils, LocalLog).
+ * The names of the files and directories in a log directory, which match Kafka's (LogFileUtils, LocalLog).
  *
- * A segment's files share its base offset in 20 digits; a partition's directory is `<topic>-<partition>`, with
- * `.<unique>-delete` behind it while it waits to be removed and `.<unique>-stray` when nobody knows it any more.
+ * A segment's files are named after its base offset, padded to 20 digits. A partition's directory is `<topic>-<partition>`,
+ * with the suffix `.<unique>-delete` while it awaits deletion, or `.<unique>-stray` if the metadata does not list it.
  */
 
 import type { Offset } from '@jackdaw/base';
@@ -11,24 +11,24 @@ export const logSuffix = '.log';
 export const offsetIndexSuffix = '.index';
 export const timeIndexSuffix = '.timeindex';
 export const transactionIndexSuffix = '.txnindex';
-/** Jackdaw's own: the CRC of the transaction index. */
+/** Jackdaw-specific: holds the CRC of the transaction index. */
 export const transactionChecksumSuffix = '.txnindex.crc';
-/** Jackdaw's own: an empty file that says that the segment has a transaction index. */
+/** Jackdaw-specific: an empty marker file that indicates that the segment has a transaction index. */
 export const hasAbortsSuffix = '.hasaborts';
-/** Jackdaw's own: the bytes of batches that were lost to damage, kept for an operator. */
+/** Jackdaw-specific: holds the bytes of corrupt batches, for an operator to inspect. */
 export const damagedSuffix = '.damaged';
-/** Jackdaw's own: bytes that recovery cut off a damaged log, until the broker knows whether another replica has them. */
+/** Jackdaw-specific: holds data truncated from a corrupt log, until the broker knows whether another replica has it. */
 export const salvageSuffix = '.salvage';
 export const snapshotSuffix = '.snapshot';
-/** Waits to be removed after `file.delete.delay.ms`. */
+/** Marks a file that will be removed after `file.delete.delay.ms`. */
 export const deletedSuffix = '.deleted';
-/** Left behind by a cleaner that did not finish. */
+/** Marks the output of a compaction that has not finished. */
 export const cleanedSuffix = '.cleaned';
-/** A finished cleaning that was about to replace its originals. */
+/** Marks the finished output of a compaction that is about to replace the original segments. */
 export const swapSuffix = '.swap';
 
 export const partitionMetadataFile = 'partition.metadata';
-/** Jackdaw's own: an empty file whose name repeats the topic id. */
+/** Jackdaw-specific: an empty file whose name holds a backup copy of the topic id. */
 export const topicIdCopyPrefix = '.jackdaw-topic-id.';
 export const journalSalvageFile = `journal${salvageSuffix}`;
 export const leaderEpochFile = 'leader-epoch-checkpoint';
@@ -36,19 +36,19 @@ export const recoveryPointFile = 'recovery-point-offset-checkpoint';
 export const logStartOffsetFile = 'log-start-offset-checkpoint';
 export const highWatermarkFile = 'replication-offset-checkpoint';
 export const compactedOffsetFile = 'cleaner-offset-checkpoint';
-/** Jackdaw's own, and only where there are topics with a delay. */
+/** Jackdaw-specific: exists only if some topic has a delivery delay. */
 export const dueOffsetFile = '.jackdaw-due-offsets';
 export const cleanShutdownFile = '.kafka_cleanshutdown';
 export const metaPropertiesFile = 'meta.properties';
 export const lockFile = '.lock';
-/** What is durable here and not yet in the logs' own files; there only while a process runs, or after a crash. */
+/** The journal holds durable records that may not be synced in their segments yet. A clean shutdown removes it. */
 export const journalFiles = ['.jackdaw-journal-0', '.jackdaw-journal-1'] as const;
-/** Open in the process that holds the lock, where the system has locks of its own. */
+/** The file on which the lock holder takes an OS-level lock, on platforms that support one. */
 export const heldLockFile = '.lock-held';
-/** The directory failed while it was in use: what its files seem to hold may not be on the disk. */
+/** Marks a directory that failed while in use, so that data in the page cache may not be on disk. */
 export const failureNoteFile = '.jackdaw-failed';
 
-/** Every suffix that a segment's files can have, the log itself last so that it is renamed or removed last. */
+/** All suffixes of a segment's files. `.log` comes last, so that it is renamed or removed last. */
 export const segmentSuffixes = [
   hasAbortsSuffix,
   offsetIndexSuffix,
@@ -69,7 +69,7 @@ export function segmentFileName(baseOffset: Offset, suffix: string): string {
   return String(baseOffset).padStart(20, '0') + suffix;
 }
 
-/** The base offset in a file name with one of the known suffixes, or null. */
+/** Parses the base offset from a file name with the given suffix. Returns null if the name does not match. */
 export function offsetOfFileName(name: string, suffix: string): Offset | null {
   if (!name.endsWith(suffix)) return null;
   const digits = name.slice(0, -suffix.length);
@@ -86,12 +86,12 @@ export interface PartitionDirectoryName {
   kind: PartitionDirectoryKind;
 }
 
-/** What a directory's name says, or null when it is no partition's. */
+/** Parses a partition directory's name. Returns null for any other name. */
 export function parsePartitionDirectory(name: string): PartitionDirectoryName | null {
   const kind = directoryKind(name);
   if (kind !== 'live' && !/^\S+-\S+\.\S+$/.test(name)) return null;
   const base = kind === 'live' ? name : name.slice(0, name.lastIndexOf('.'));
-  // Only what a topic can be called: another's name, such as `copy of orders-0`, would break the lines of the checkpoints.
+  // Accept only legal topic names. A name such as `copy of orders-0` would break the checkpoint format.
   const match = /^([\w.-]{1,249})-(0|[1-9]\d{0,9})$/.exec(base);
   const partition = Number(match?.[2]);
   if (match === null || partition > maxPartition) return null;
@@ -108,22 +108,22 @@ export function partitionDirectoryName(topicName: string, partition: number): st
   return `${topicName}-${partition}`;
 }
 
-/** The name under which a directory waits to be deleted; the topic is cut so that the whole fits a file name. */
+/** Returns the name of a directory that awaits deletion. The topic name is shortened if needed to fit the length limit. */
 export function deletedDirectoryName(topicName: string, partition: number, uniqueId: string): string {
   return suffixedDirectoryName(topicName, `-${partition}.${uniqueId}${deleteDirectorySuffix}`);
 }
 
-/** The name under which a directory that no metadata knows is kept. */
+/** Returns the name for a stray directory, whose partition is not in the metadata. */
 export function strayDirectoryName(topicName: string, partition: number, uniqueId: string): string {
   return suffixedDirectoryName(topicName, `-${partition}.${uniqueId}${strayDirectorySuffix}`);
 }
 
-/** The name under which a log lies in another log directory until it has caught up. */
+/** Returns the name of a log's copy in the destination log directory during a move. */
 export function futureDirectoryName(topicName: string, partition: number, uniqueId: string): string {
   return `${partitionDirectoryName(topicName, partition)}.${uniqueId}${futureDirectorySuffix}`;
 }
 
-/** Whether a log of that name can lie there. Kafka's unique part has 32 characters. */
+/** Whether the name of the partition's `-future` directory fits the length limit, given Kafka's 32-character unique id. */
 export function hasRoomForFuture(topicName: string, partition: number): boolean {
   return futureDirectoryName(topicName, partition, '0'.repeat(32)).length <= maxNameLength;
 }

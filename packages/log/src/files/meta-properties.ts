@@ -1,6 +1,6 @@
 /**
- * `meta.properties` and `.kafka_cleanshutdown`: whose log directory this is, and how it was left (Kafka's
- * MetaProperties version 1 and CleanShutdownFileHandler).
+ * Reads and writes `meta.properties`, which identifies a log directory's cluster and node, and the `.kafka_cleanshutdown`
+ * marker (Kafka's MetaProperties version 1 and CleanShutdownFileHandler).
  */
 
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
@@ -17,7 +17,7 @@ export interface MetaProperties {
   directoryId: string;
 }
 
-/** Null when the directory has never been used. Throws StorageError `corrupt` when the file cannot be understood. */
+/** Returns null if the directory has not been formatted. Throws a `corrupt` StorageError if the file is invalid. */
 export function readMetaProperties(fs: Fs, directory: string): MetaProperties | null {
   const path = join(directory, metaPropertiesFile);
   const bytes = readSmallFile(fs, path);
@@ -34,12 +34,12 @@ export function readMetaProperties(fs: Fs, directory: string): MetaProperties | 
   return { clusterId, nodeId, directoryId };
 }
 
-/** The id is sent to other nodes in a header of gRPC, which takes no more than this. */
+/** The cluster id is sent in a gRPC header, which allows only printable ASCII. */
 function isPlainText(text: string): boolean {
   return /^[\x20-\x7e]+$/.test(text);
 }
 
-/** Formats a directory: durable before this returns. */
+/** Formats a directory by durably writing its `meta.properties`. */
 export function writeMetaProperties(fs: Fs, directory: string, meta: MetaProperties): void {
   const text = [
     '#',
@@ -69,7 +69,7 @@ export function expectSameOwner(
   }
 }
 
-/** `key=value` lines of a Java properties file; comments and the escapes that Java writes into values are understood. */
+/** Parses the `key=value` lines of a Java properties file, handling comments and backslash escapes in values. */
 function parseProperties(text: string): Map<string, string> {
   const values = new Map<string, string>();
   for (const line of text.split(/\r?\n/)) {
@@ -83,14 +83,14 @@ function escapeValue(value: string): string {
   return value.replaceAll(/[\\:=#!]/g, '\\$&');
 }
 
-/** How the directory was left. */
+/** Describes the previous shutdown of a log directory. */
 export interface ShutdownMarker {
   isClean: boolean;
-  /** Broker epoch inside the marker; null when there is none (A18). */
+  /** The broker epoch stored in the marker, or null if there is none (A18). */
   brokerEpoch: number | null;
 }
 
-/** Reads the marker and removes it, durably: before anything in the directory is changed (B7). */
+/** Reads and durably removes the clean shutdown marker. Must be called before the directory is modified (B7). */
 export function takeShutdownMarker(fs: Fs, directory: string): ShutdownMarker {
   const path = join(directory, cleanShutdownFile);
   const bytes = readSmallFile(fs, path);

@@ -1,8 +1,8 @@
 /**
- * The directory of one log: where it lies, which changes when the log moves, and what is still to be done in it.
+ * The directory of one log: its path, which changes if the log moves, and its pending syncs and deletions.
  *
- * A name that has changed is not durable before the directory is synced (B8), and files that are no longer part of the log stay
- * for `file.delete.delay.ms`, for those who are reading them.
+ * A created or renamed file is not durable until the directory is synced (B8). Files removed from the log are kept for
+ * `file.delete.delay.ms`, so that reads in progress can finish.
  */
 
 import { dirname } from 'node:path';
@@ -12,11 +12,11 @@ import { deletedSuffix } from './file-names.ts';
 export class PartitionDirectory {
   readonly fs: Fs;
   #path: string;
-  /** Names in it have changed since it was synced last. */
+  /** True if files have been created or renamed since the directory was last synced. */
   #hasNewNames = true;
-  /** It was made just now, and its own name has not been synced yet. */
+  /** True if the directory was just created and its entry in the parent has not been synced. */
   #isNew: boolean;
-  /** Files that wait to be removed, with the wall-clock time from which they may go. */
+  /** The files that await deletion, each with the wall-clock time at which it is due. */
   readonly #removals = new Map<string, number>();
 
   constructor(fs: Fs, path: string, isNew = false) {
@@ -35,15 +35,15 @@ export class PartitionDirectory {
     return this.#hasNewNames || this.#isNew;
   }
 
-  /** A file was made or renamed in it: the next `syncNames` makes that durable. */
+  /** Records that a file was created or renamed, so that the next `syncNames` syncs the directory. */
   onNamesChanged(): void {
     this.#hasNewNames = true;
   }
 
-  /** Makes the names in it durable, and its own. Rejects with StorageError. */
+  /** Syncs the directory and, if it is new, its parent. Rejects with StorageError. */
   async syncNames(): Promise<void> {
     if (this.#hasNewNames) {
-      // Cleared first: a roll during the sync sets it again.
+      // Clear the flag first, so that a segment roll during the sync sets it again.
       this.#hasNewNames = false;
       await this.fs.syncDirectory(this.#path);
     }
@@ -52,12 +52,12 @@ export class PartitionDirectory {
     await this.fs.syncDirectory(dirname(this.#path));
   }
 
-  /** Where an order must hold before the next call. Throws StorageError. */
+  /** Syncs the directory synchronously, for changes that must be durable before the next operation. Throws StorageError. */
   syncNow(): void {
     this.fs.syncDirectoryNow(this.#path);
   }
 
-  /** Gives the directory another name, which is not durable yet. No file in it may be open. Throws StorageError. */
+  /** Renames the directory without syncing. None of its files may be open. Throws StorageError. */
   rename(path: string): void {
     const former = this.#path;
     this.fs.rename(former, path);
@@ -71,8 +71,8 @@ export class PartitionDirectory {
   // Files that are no longer part of the log --------------------------------------------------------------------
 
   /**
-   * Renames a file, if it is there, so that no start takes it for a part of the log. `removal` is another number each time: a
-   * reader may have open what was removed from the same place before, and Windows replaces no open file. Throws StorageError.
+   * Renames a file, if it exists, so that recovery ignores it, and schedules its deletion. `removal` must be unique: a reader
+   * may still have an earlier deleted file of the same name open, and Windows cannot replace an open file. Throws StorageError.
    */
   removeLater(path: string, { dueMs, removal }: { dueMs: number; removal: number }): void {
     if (this.fs.stat(path) === null) return;
@@ -83,9 +83,9 @@ export class PartitionDirectory {
     this.#hasNewNames = true;
   }
 
-  /** Removes the files that are due; a large one may take the disk a while. Rejects with StorageError. */
+  /** Asynchronously deletes the files whose delay has expired. Rejects with StorageError. */
   async removeDue(nowMs: number): Promise<void> {
-    // Until all renames are durable, a `.deleted` file is what tells a deleted segment from a lost one.
+    // Until all renames are durable, recovery needs the `.deleted` file to distinguish a deleted segment from a lost one.
     if (this.#hasNewNames && [...this.#removals.values()].some((dueMs) => dueMs <= nowMs))
       await this.fs.syncDirectory(this.#path);
     for (const [path, dueMs] of this.#removals) {
@@ -93,7 +93,7 @@ export class PartitionDirectory {
       try {
         await this.fs.remove(path);
       } catch (error) {
-        // Of no use to the log any more: it goes when whoever reads it is done.
+        // The file is still open elsewhere. Retry in a later round.
         if (error instanceof StorageError && error.kind === 'held') continue;
         this.#removals.delete(path);
         throw error;

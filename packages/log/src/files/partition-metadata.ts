@@ -1,10 +1,10 @@
 /**
- * `partition.metadata`, in Kafka's format: ties the directory of a partition to a topic id, so that a directory of a
- * deleted topic is never taken for its successor's (A25).
+ * Reads and writes Kafka's `partition.metadata`, which binds a partition directory to a topic id. This keeps a deleted topic's
+ * directory from being used for a new topic with the same name (A25).
  *
  * The format has no checksum, and a wrong id would make the broker replace the log with an empty one. So the id is stored a
- * second time, with its CRC, in the name of an empty file. That costs no sync, and never goes stale: a directory keeps its id for
- * life.
+ * second time, with its CRC, in the name of an empty file. That needs no sync and never goes stale, because a directory's id
+ * never changes.
  */
 
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
@@ -15,7 +15,7 @@ import { replaceFileNow } from './checkpoint-file.ts';
 import type { DamageListener } from './damaged-file.ts';
 import { partitionMetadataFile, topicIdCopyPrefix } from './file-names.ts';
 
-/** One sync; the name becomes durable with the log's first flush. Rejects with StorageError. */
+/** Writes and fsyncs the file. Its directory entry becomes durable with the log's first flush. Rejects with StorageError. */
 export async function writeTopicId(fs: Fs, directory: string, topicId: string): Promise<void> {
   const temporary = join(directory, `${partitionMetadataFile}.tmp`);
   const file = fs.open(temporary, 'write');
@@ -49,7 +49,7 @@ export function loadTopicId(fs: Fs, directory: string, onDamagedFile?: DamageLis
       replaceFileNow(fs, path, encodePartitionMetadata(copy));
     }
   } catch (error) {
-    // The next start tries again.
+    // The next startup retries the write.
     if (!canWait(error)) throw error;
   }
   return copy ?? stored;

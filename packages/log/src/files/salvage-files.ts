@@ -1,8 +1,8 @@
 /**
- * Keeps the bytes that recovery cuts off a damaged log, and the journal's batches that no longer continue it.
+ * Stores the bytes that recovery truncates from a corrupt log, and the journaled batches that can no longer be appended to it.
  *
- * Recovery runs before the broker has its metadata, so it cannot know whether another replica has those records. They wait in the
- * partition's directory until the broker either appends them again (`partition/log-salvage.ts`) or discards them.
+ * Recovery runs before the broker has its metadata, so it cannot know whether another replica has those records. They stay in
+ * the partition's directory until the broker either appends them again (`partition/log-salvage.ts`) or discards them.
  */
 import type { BytePosition, Offset } from '@jackdaw/base';
 import { join } from 'node:path';
@@ -10,11 +10,11 @@ import { readFully, readSmallFile, writeFully, type FileHandle, type Fs } from '
 import { replaceFile } from './checkpoint-file.ts';
 import { journalSalvageFile, offsetOfFileName, salvageSuffix, segmentFileName } from './file-names.ts';
 
-/** A segment, or the end of one. */
+/** Identifies where salvaged bytes came from: a whole segment or its tail. */
 export interface SalvageOrigin {
   /** The offset at which the first batch should start. */
   readonly baseOffset: Offset;
-  /** Where the first byte was in the segment. */
+  /** The position of the first salvaged byte in the original segment. */
   readonly originalPosition: BytePosition;
 }
 
@@ -25,7 +25,7 @@ export function salvagePath(directory: string, { baseOffset, originalPosition }:
   return join(directory, segmentFileName(baseOffset, `.${originalPosition}${salvageSuffix}`));
 }
 
-/** In offset order. */
+/** Lists the salvage files in offset order. */
 export function listSalvagedSegments(fs: Fs, directory: string): SalvageOrigin[] {
   return fs
     .list(directory)
@@ -37,7 +37,7 @@ export function listSalvagedSegments(fs: Fs, directory: string): SalvageOrigin[]
     .sort((a, b) => a.baseOffset - b.baseOffset || b.originalPosition - a.originalPosition);
 }
 
-/** Copies the end of a segment durably. Rejects with StorageError, and then leaves no file. */
+/** Durably copies a segment's tail to a salvage file. On failure, removes the file and rejects with StorageError. */
 export async function saveSegmentEnd(
   fs: Fs,
   directory: string,
@@ -62,20 +62,20 @@ export async function saveSegmentEnd(
 }
 
 /**
- * Notes in the name of an empty file that everything below `offset` was synced. The recovery point no longer shows that if the
- * broker restarts before the salvage. Throws StorageError.
+ * Records, in the name of an empty file, that everything below `offset` was synced. The recovery point no longer shows that if
+ * the broker restarts before the salvage. Throws StorageError.
  */
 export function saveSyncedOffset(fs: Fs, directory: string, offset: Offset): void {
   fs.close(fs.open(join(directory, segmentFileName(offset, syncedSuffix)), 'write'));
   fs.syncDirectoryNow(directory);
 }
 
-/** 0 if none was saved. */
+/** Returns the offset stored by `saveSyncedOffset`, or 0 if there is none. */
 export function readSyncedOffset(fs: Fs, directory: string): Offset {
   return fs.list(directory).reduce((highest, name) => Math.max(highest, offsetOfFileName(name, syncedSuffix) ?? 0), 0);
 }
 
-/** Adds batches from the journal durably. Rejects with StorageError. */
+/** Durably appends journaled batches to the partition's journal salvage file. Rejects with StorageError. */
 export async function saveJournalBatches(fs: Fs, directory: string, batches: readonly Uint8Array[]): Promise<void> {
   const path = join(directory, journalSalvageFile);
   await replaceFile(fs, path, Buffer.concat([readSmallFile(fs, path) ?? new Uint8Array(0), ...batches]));

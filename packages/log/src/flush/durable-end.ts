@@ -1,9 +1,8 @@
 /**
- * How far a log would survive a power loss: what its segments' files have for certain, and behind that what the journal has.
+ * Tracks how much of a log would survive a power loss: the synced part of its segments, plus what the journal holds.
  *
- * Only what lies behind that end has to be written to the journal. For this the end's place in the active segment must be
- * known, and the segment's name be on the disk: a sync of the log's own files sees to both, and a truncation makes them
- * uncertain again.
+ * Only data beyond the durable end needs to be journaled. That requires the end's position in the active segment to be known,
+ * and the segment's directory entry to be durable. Syncing the log's files establishes both, and a truncation invalidates them.
  */
 import type { BytePosition, Offset } from '@jackdaw/base';
 import { StorageError } from '../disk/fs.ts';
@@ -13,7 +12,7 @@ import type { Segment } from '../segment/segment.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import { RecentAppends } from './recent-appends.ts';
 
-/** The end of the log at some moment, which is about to be made durable. */
+/** A snapshot of the log end, taken when a sync starts. */
 export interface LogEnd {
   readonly offset: Offset;
   readonly segment: Segment;
@@ -23,15 +22,15 @@ export interface LogEnd {
 
 export class DurableEnd {
   readonly #segments: SegmentList;
-  /** Everything below is synced in the segments' files; ≤ the log end. Recovery starts here. */
+  /** Everything below this offset is synced in the segment files. Never above the log end offset. Recovery starts here. */
   #syncedOffset: Offset;
-  /** Where an ongoing sync may raise that to; a truncation lowers it. */
+  /** The synced offset that the sync in progress will establish. A truncation lowers it. */
   #syncTarget: Offset;
-  /** Everything below is in the files or in the journal. */
+  /** Everything below this offset is durable, in either the segment files or the journal. */
   #safeOffset: Offset;
-  /** Where that is; null when it has to be found out by a sync. */
+  /** The file position of the durable end, or null if it is unknown until the next sync. */
   #place: { readonly segment: Segment; readonly position: BytePosition } | null = null;
-  /** Counts what was truncated or changed in place: nothing may be said then of an end that was seen before. */
+  /** Counts truncations and in-place changes. Each one invalidates the `LogEnd` snapshots taken before it. */
   #changes = 0;
   readonly #recent = new RecentAppends(maxTailBytes);
 
@@ -46,7 +45,7 @@ export class DurableEnd {
     return this.#syncedOffset;
   }
 
-  /** Records below survive a power loss. */
+  /** The durable offset. Records below it survive a power loss. */
   get offset(): Offset {
     return Math.max(this.#syncedOffset, this.#safeOffset);
   }
@@ -56,7 +55,7 @@ export class DurableEnd {
     return this.#safeOffset > this.#syncedOffset;
   }
 
-  /** The batches have been written at this place of the active segment. They are kept for the journal while they are few. */
+  /** Records an append at `position` in the active segment. Small appends are kept in memory for the journal. */
   onAppended(batches: Uint8Array, position: BytePosition): void {
     this.#recent.add(batches, position);
   }
@@ -65,7 +64,7 @@ export class DurableEnd {
     this.#recent.clear();
   }
 
-  /** The log has been truncated there, or changed behind it. */
+  /** Lowers the durable end after the log has been truncated to `offset`, or modified from there on. */
   lowerTo(offset: Offset): void {
     this.#changes++;
     this.#recent.clear();
@@ -75,16 +74,16 @@ export class DurableEnd {
     this.#syncTarget = Math.min(this.#syncTarget, offset);
   }
 
-  /** The log goes on, empty, at `offset`, and its directory has been synced. */
+  /** Resets the durable end for a log that restarts empty at `offset`. The directory must already be synced. */
   startAt(offset: Offset): void {
     this.#syncedOffset = offset;
     this.#safeOffset = offset;
     this.#place = null;
   }
 
-  // Syncs of the segments' files --------------------------------------------------------------------------------
+  // Segment syncs -----------------------------------------------------------------------------------------------
 
-  /** To be called before the files are synced; the result when they are. */
+  /** Call this before syncing the files, and pass the result to `onSynced` afterwards. */
   beginSync(): LogEnd {
     this.#syncTarget = this.#segments.endOffset;
     return this.#logEnd();
@@ -100,7 +99,7 @@ export class DurableEnd {
     return { offset: endOffset, segment: active, position: active.sizeBytes, changes: this.#changes };
   }
 
-  /** All up to there is on the disk. False when the log was truncated meanwhile, so that nothing can be said. */
+  /** Advances the durable end to a snapshot that is now on disk. Returns false if a truncation invalidated the snapshot. */
   #raise({ offset, segment, position, changes }: LogEnd): boolean {
     if (changes !== this.#changes) return false;
     if (offset < this.#safeOffset) return true;
@@ -112,7 +111,10 @@ export class DurableEnd {
 
   // The journal -------------------------------------------------------------------------------------------------
 
-  /** What lies behind the durable end; null when it is more than `maxBytes`, or the journal alone does not make it durable. */
+  /**
+   * Returns the data beyond the durable end. Returns null if it is empty, exceeds `maxBytes`, or needs a sync of the log's
+   * files.
+   */
   unsyncedTail(maxBytes: number): Omit<JournalTail, 'name' | 'topicId'> | null {
     const { active } = this.#segments;
     if (this.#place?.segment !== active) return null;
@@ -132,7 +134,7 @@ export class DurableEnd {
   }
 }
 
-/** Written a moment ago, and so in the page cache. */
+/** Reads synchronously, which is cheap because the data was just written and is in the page cache. */
 function readNow(segment: Segment, target: Uint8Array, start: BytePosition): void {
   const file = segment.file();
   for (let at = 0; at < target.length;) {

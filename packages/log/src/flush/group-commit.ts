@@ -1,7 +1,7 @@
 /**
- * One log's syncs: each makes durable all that was written before it began, whoever waits for it.
+ * Runs one log's syncs. Each sync covers everything written before it started, so concurrent callers share it.
  *
- * Syncs of a log run one at a time. A sync that fails is never tried again (B9): the log goes offline.
+ * A log's syncs run one at a time. A failed sync is never retried; the log goes offline instead (B9).
  */
 import type { Clock, Offset } from '@jackdaw/base';
 import { StorageError } from '../disk/fs.ts';
@@ -10,7 +10,7 @@ import type { DurableEnd } from './durable-end.ts';
 import type { LogStatus } from './log-status.ts';
 import { syncFiles, type StoredLog } from './log-sync.ts';
 
-/** What a sync works on, and what it says of it afterwards. */
+/** The parts of a log that a sync reads and updates. */
 export interface SyncedLog extends StoredLog {
   readonly clock: Clock;
   readonly config: LogConfig;
@@ -22,12 +22,12 @@ export class GroupCommit {
   readonly #log: SyncedLog;
   readonly #onSynced: ((durationMs: number) => void) | undefined;
   #syncing: Promise<boolean> | null = null;
-  /** Syncs that would begin now wait for this. */
+  /** Set while syncs are paused. New syncs wait for its promise. */
   #hold: { readonly isOver: Promise<void>; readonly end: () => void } | null = null;
-  /** Kafka's flush.ms counts from here in page-cache mode. */
+  /** The time of the last sync, from which `flush.ms` is measured in page-cache mode. */
   #lastSyncMs: number;
 
-  /** `onSynced` is told how long a sync took. */
+  /** `onSynced` receives the duration of each successful sync. */
   constructor(log: SyncedLog, onSynced: ((durationMs: number) => void) | undefined) {
     this.#log = log;
     this.#onSynced = onSynced;
@@ -39,12 +39,12 @@ export class GroupCommit {
     return !status.isOffline && durable.syncedOffset < segments.endOffset;
   }
 
-  /** Whether `flush.ms` is over. */
+  /** Whether the log has unsynced data and `flush.ms` has elapsed. */
   isDue(monotonicMs: number): boolean {
     return this.isNeeded && monotonicMs - this.#lastSyncMs >= this.#log.config.flushMs;
   }
 
-  /** Makes all that is written now durable, unless the log is closed meanwhile. Rejects with StorageError. */
+  /** Makes everything written so far durable, unless the log is closed first. Rejects with StorageError. */
   async flush(): Promise<void> {
     const { segments, durable, status } = this.#log;
     const target: Offset = segments.endOffset;
@@ -52,24 +52,24 @@ export class GroupCommit {
     status.expectOnline();
   }
 
-  /** False when a truncation came in between. Never rejects: a failure takes the log offline. */
+  /** Runs one sync. Returns false if a truncation interrupted it. Never rejects: a failure takes the log offline. */
   async syncOnce(): Promise<boolean> {
     while (this.#syncing !== null || this.#hold !== null) await (this.#hold?.isOver ?? this.#syncing);
     this.#syncing = this.#sync().finally(() => (this.#syncing = null));
     return await this.#syncing;
   }
 
-  /** The files may be moved at any moment. */
+  /** True while syncs are paused, during which the log's files may be moved. */
   get isPaused(): boolean {
     return this.#hold !== null;
   }
 
-  /** Resolves when no sync is under way. */
+  /** Resolves once no sync is in progress. */
   async settled(): Promise<void> {
     while (this.#syncing !== null) await this.#syncing;
   }
 
-  /** Resolves when no sync is under way, and lets none begin before `goOn`. */
+  /** Waits for the current sync to finish, and blocks new ones until `resume` is called. */
   async pause(): Promise<void> {
     if (this.#hold === null) {
       let end = (): void => undefined;
@@ -93,13 +93,13 @@ export class GroupCommit {
     const startedMs = clock.monotonicMs();
     try {
       await syncFiles(this.#log, durable.syncedOffset);
-      // Closed meanwhile: segments that were closed have been passed over, so nothing may be said of what is durable.
+      // If the log was closed during the sync, its closed segments were skipped, so the durable offset must not advance.
       if (status.isClosed) return true;
       durable.onSynced(end);
       this.#lastSyncMs = clock.monotonicMs();
       this.#onSynced?.(this.#lastSyncMs - startedMs);
     } catch (error) {
-      // A segment that was deleted under the sync is no failure of the disk.
+      // A segment deleted during the sync does not indicate a disk failure.
       if (error instanceof StorageError && error.kind === 'notFound' && truncations !== segments.truncations) return false;
       status.goOffline(error);
     }

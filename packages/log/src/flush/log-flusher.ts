@@ -1,28 +1,28 @@
 /**
- * Group commit: syncs the logs of one directory that have unsynced bytes, and says so when their bytes are durable.
+ * Schedules group commits for the logs of one directory, and reports when their data is durable.
  *
- * A log has one sync in flight; what is appended meanwhile shares the next one. So under load one `fdatasync` serves
- * every append that waited, and an idle log's append is synced at once. The number of syncs in parallel is bounded,
- * because each occupies a thread of libuv's pool. Where many logs wait with little each, one sync of the journal serves
- * them all (`sync-journal.ts`).
+ * Each log has at most one sync in flight, and appends that arrive during it share the next one. Under load, one `fdatasync`
+ * therefore covers many appends, while an idle log's append is synced immediately. The number of parallel syncs is limited,
+ * because each occupies a libuv thread. When many logs each have a little unsynced data, one journal sync covers them all
+ * (`sync-journal.ts`).
  */
 import { buggify, sometimes, type Offset } from '@jackdaw/base';
 import type { JournalRound } from '../journal/sync-journal.ts';
 
-/** A log as the flusher sees it. */
+/** The part of a log that the flusher uses. */
 export interface Flushable {
   /**
-   * Makes what is written now durable, in the log's own files. False when a truncation came in between: then another has to
-   * follow. Does not throw: a log that fails goes offline by itself.
+   * Syncs the log's segment files. Returns false if a truncation interrupted the sync and it must be repeated. Never rejects: a
+   * log that fails takes itself offline.
    */
   syncOnce(): Promise<boolean>;
-  /** True while there is something written that is not durable. */
+  /** True if the log has unsynced data. */
   readonly needsSync: boolean;
   readonly name: string;
   readonly logEndOffset: Offset;
 }
 
-/** As `SyncJournal` is used here. */
+/** The part of `SyncJournal` that the flusher uses. */
 export interface FlusherJournal<Log> {
   begin(logs: Iterable<Log>): JournalRound<Log> | null;
   takeUnsettled(): readonly Log[];
@@ -35,25 +35,25 @@ export interface FlusherJournal<Log> {
 
 export interface LogFlusherOptions<Log extends Flushable> {
   maxParallelSyncs?: number;
-  /** Called after a log's durable offset has risen. */
+  /** Called after a log's durable offset has advanced. */
   onDurable: (log: Log) => void;
-  /** Runs `start` after the current turn, so that one sync covers all that the turn brought. */
+  /** Runs `start` after the current event-loop turn, so that one sync covers all of the turn's appends. */
   defer: (start: () => void) => void;
-  /** Default: every log is synced by itself. */
+  /** Without a journal, each log is synced individually. */
   journal?: FlusherJournal<Log>;
 }
 
-/** More at a time cost CPU and bring nothing, also with a thousand logs. */
+/** More parallel syncs use more CPU without improving throughput, even with a thousand logs. */
 export const defaultMaxParallelSyncs = 4;
 
 export class LogFlusher<Log extends Flushable> {
   readonly #options: LogFlusherOptions<Log>;
   readonly #maxParallelSyncs: number;
-  /** Waiting for a sync, oldest first. */
+  /** The logs with new unsynced data, oldest first. */
   readonly #dirty = new Set<Log>();
-  /** Among them, or no more: those that only a sync of their own helps. */
+  /** The logs that the journal did not cover and that are waiting for an individual sync. */
   readonly #queue = new Set<Log>();
-  /** Durable in the journal, which needs the room. Nobody waits for these. */
+  /** The logs that are durable in the journal, but must be synced to free journal space. No request waits for them. */
   readonly #settling = new Set<Log>();
   readonly #inFlight = new Set<Log>();
   #isJournaling = false;
@@ -65,15 +65,15 @@ export class LogFlusher<Log extends Flushable> {
     this.#maxParallelSyncs = options.maxParallelSyncs ?? defaultMaxParallelSyncs;
   }
 
-  /** Logs that wait for a sync because as many as may be are under way. */
+  /** The number of logs waiting for a sync to start. */
   get waiting(): number {
     return this.#dirty.size + this.#queue.size;
   }
 
-  /** The log has unsynced bytes. */
+  /** Schedules a sync for a log that has unsynced data. */
   markDirty(log: Log): void {
     this.#dirty.add(log);
-    // A sync that ends looks for more work by itself.
+    // A sync in progress checks for more work when it completes.
     if (this.#isScheduled || this.#isJournaling || this.#inFlight.has(log)) return;
     this.#isScheduled = true;
     this.#options.defer(() => {
@@ -82,7 +82,7 @@ export class LogFlusher<Log extends Flushable> {
     });
   }
 
-  /** The log has lost its end. */
+  /** Records a log's truncation in the journal. */
   onTruncated({ name, logEndOffset }: Log): void {
     const { journal, defer } = this.#options;
     journal?.noteTruncation(name, logEndOffset);
@@ -95,13 +95,13 @@ export class LogFlusher<Log extends Flushable> {
     this.#options.journal?.forget(log);
   }
 
-  /** The files of `former` are those of another log from now on, and so is what waits for them. */
+  /** Transfers the pending syncs of `former` to `log`, which has taken over its files. */
   replace(former: Log, log: Log): void {
     for (const logs of [this.#dirty, this.#queue, this.#settling]) if (logs.delete(former)) logs.add(log);
     this.#options.journal?.replace(former, log);
   }
 
-  /** Resolves once no sync is wanted or under way. */
+  /** Resolves once no sync is queued or in progress. */
   async whenIdle(): Promise<void> {
     while (this.#isBusy) await new Promise<void>((resolve) => this.#idleWaiters.push(resolve));
   }
@@ -125,7 +125,7 @@ export class LogFlusher<Log extends Flushable> {
     }
   }
 
-  /** Those that the journal takes are synced by that; all others wait for a sync of their own. */
+  /** Journals the dirty logs if that is worthwhile, and queues the rest for individual syncs. */
   #startRound(): void {
     const { journal } = this.#options;
     const isWorthIt = this.#dirty.size > this.#maxParallelSyncs || buggify('log: journal for a few logs');

@@ -1,6 +1,6 @@
 /**
- * Whether a log is in use: until it is closed or given up, or its disk fails. A failure is final until the next start, and
- * nothing that has failed is tried again (B9).
+ * Tracks whether a log is open, closed or offline. A disk failure is permanent until the next restart, and the failed operation
+ * is never retried (B9).
  */
 import { assert, sometimes } from '@jackdaw/base';
 import { StorageError } from '../disk/fs.ts';
@@ -10,9 +10,9 @@ export interface LogStatusOptions {
   /** `<topic>-<partition>`. */
   readonly name: string;
   readonly directory: PartitionDirectory;
-  /** The disk has failed; the whole log directory is to go offline. Called once. */
+  /** Called once if the disk fails, to take the whole log directory offline. */
   readonly onFailure: (error: StorageError) => void;
-  /** The disk has refused a write for lack of space. */
+  /** Called when a write fails because the disk is full. */
   readonly onFull: () => void;
 }
 
@@ -26,7 +26,7 @@ export class LogStatus {
     this.#options = options;
   }
 
-  /** Closed or given up: what happens to its files says nothing any more. */
+  /** True once the log is closed or abandoned. Later I/O errors are ignored. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
@@ -43,7 +43,7 @@ export class LogStatus {
     return this.#isClosed || this.#failure !== null;
   }
 
-  /** Nothing new is begun any more. */
+  /** True once the log has started to close. No new work may start. */
   get isClosing(): boolean {
     return this.#isClosing;
   }
@@ -56,12 +56,12 @@ export class LogStatus {
     this.#isClosed = true;
   }
 
-  /** The log's directory has failed elsewhere. */
+  /** Marks the log as offline because of a failure elsewhere in its log directory. */
   onDirectoryFailed(error: StorageError): void {
     this.#failure ??= error;
   }
 
-  /** Something has failed that leaves no way on: the directory goes offline. */
+  /** Takes the log directory offline after an unrecoverable error. */
   goOffline(error: unknown): void {
     if (this.isOver) return;
     const { directory, onFailure } = this.#options;
@@ -71,7 +71,9 @@ export class LogStatus {
     onFailure(failure);
   }
 
-  /** Makes a change that a full disk refuses and that any other failure leaves half done. Throws StorageError. */
+  /**
+   * Runs a modification. A full disk must leave the log unchanged; any other disk error takes it offline. Throws StorageError.
+   */
   change(change: () => void): void {
     this.expectOpen();
     try {
@@ -98,7 +100,7 @@ export class LogStatus {
     return new StorageError('offline', directory.path, `the log directory of ${name} is offline`, this.#failure);
   }
 
-  /** A full disk leaves the log as it was; any other failure of the disk takes the directory offline. Throws all else. */
+  /** Handles and returns a StorageError, taking the directory offline unless the disk is merely full. Rethrows other errors. */
   expectStorageError(error: unknown): StorageError {
     if (!(error instanceof StorageError)) throw error;
     if (error.kind === 'noSpace') {

@@ -1,9 +1,9 @@
 /**
- * Making a log durable: what one group commit does on the disk, and what closing saves.
+ * The disk operations of a group commit and of closing a log.
  *
- * The order matters. Index and epoch files are written before the recovery point may pass what they describe, data
- * before the offset that acknowledges it, and names, of the files and of the directory itself, together with the first
- * data that depends on them (B8).
+ * The order matters. Index and epoch files are written before the recovery point passes the data that they describe. Data is
+ * synced before it is acknowledged. Directory entries, including that of the partition directory, are synced together with the
+ * first data that depends on them (B8).
  */
 
 import { canWait } from '../disk/fs.ts';
@@ -13,28 +13,30 @@ import type { ProducerState } from '../producers/producer-state.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 
-/** What of a log has files. */
+/** The parts of a log that are stored in files. */
 export interface StoredLog {
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochCache;
   readonly producers: ProducerState;
 }
 
-/** Syncs everything that was written before the call; of the segments, those that may have something behind `syncedOffset`. */
+/** Syncs everything written before the call. Skips unchanged segments that lie entirely below `syncedOffset`. */
 export async function syncFiles({ segments, epochs, producers }: StoredLog, syncedOffset: number): Promise<void> {
   const { directory } = segments.context;
-  // A copy: the log may roll or be truncated while this waits for the disk.
+  // Copy the list, because the log may roll or be truncated during the sync.
   const firstUnsynced = segments.indexFor(syncedOffset);
   const unsynced = segments.all.filter((segment, index) => index >= firstUnsynced || segment.hasUnsyncedTruncation);
   for (const segment of [...segments.all]) if (!segment.isActive) await saveIndexes(segment);
-  // The epochs of a segment that will not be walked again must be in the file.
+  // Recovery will not scan the rolled segments again, so their epochs must be checkpointed.
   if (unsynced.length > 1) await writeEpochsIfRoom(epochs, segments);
   if (producers.snapshots.hasUnsynced) await producers.snapshots.syncNew();
   for (const segment of unsynced) await syncSegment(segment);
   if (directory.hasUnsyncedNames) await directory.syncNames();
 }
 
-/** A full disk leaves the epochs for later, and until then the recovery point where it is; records are synced all the same. */
+/**
+ * Writes the epoch checkpoint unless the disk is full. In that case records are still synced, but the recovery point stays put.
+ */
 async function writeEpochsIfRoom(epochs: LeaderEpochCache, { context }: SegmentList): Promise<void> {
   try {
     await writeLeaderEpochs(epochs, context.directory);
@@ -64,11 +66,11 @@ async function saveIndexes(segment: Segment): Promise<void> {
   }
 }
 
-/** After the last flush: saves what lets the next open read no more than the end of the log. */
+/** Saves indexes, epochs and producer state after the final flush, so that the next open reads only the end of the log. */
 export async function saveForClose({ segments, epochs, producers }: StoredLog): Promise<void> {
   const { fs, directory } = segments.context;
   await writeLeaderEpochs(epochs, directory);
-  // Of thousands of logs most are empty, or as they were at the start: their index files need no writing and no syncs.
+  // Most of a broker's logs are empty or unchanged since startup, and their indexes need no write or sync.
   if (segments.active.hasUnsavedIndexes) segments.active.indexes.complete();
   for (const segment of [...segments.all]) await saveIndexes(segment);
   if (segments.endOffset > 0) producers.takeSnapshot();

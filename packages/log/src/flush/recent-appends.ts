@@ -1,12 +1,12 @@
 /**
- * What was appended last and is not on the disk yet, by reference, while it is little: the journal takes it from here and does
- * not read it from the file again.
+ * Holds references to a small amount of recently appended, unsynced data, so that the journal need not read it back from the
+ * file.
  */
 import type { BytePosition } from '@jackdaw/base';
 
 export class RecentAppends {
   readonly #maxBytes: number;
-  /** They follow each other in the active segment. */
+  /** The appended buffers, which are contiguous in the active segment. */
   #pieces: Uint8Array[] = [];
   #startPosition: BytePosition = 0;
   #endPosition: BytePosition = 0;
@@ -25,7 +25,7 @@ export class RecentAppends {
     this.#endPosition = position + bytes.length;
   }
 
-  /** Fills `target` with what lies from `position` on. False when some of it is not here. */
+  /** Fills `target` with the bytes starting at `position`. Returns false if any of them are not held here. */
   copyTo(target: Uint8Array, position: BytePosition): boolean {
     const endPosition = position + target.length;
     if (position < this.#startPosition || endPosition > this.#endPosition) return false;
@@ -42,7 +42,7 @@ export class RecentAppends {
     return true;
   }
 
-  /** Everything below is on the disk. */
+  /** Releases the buffers that end at or before `position`, which are now durable. */
   forgetBelow(position: BytePosition): void {
     if (position >= this.#endPosition) {
       this.clear();

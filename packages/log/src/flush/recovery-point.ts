@@ -1,9 +1,9 @@
 /**
- * From where recovery would have to look after a crash, and what the checkpoint on disk says of it.
+ * Tracks the offset at which crash recovery would start, and its checkpointed value.
  *
- * A truncation may leave the checkpoint too high: it says that everything below R is synced while the log was truncated below
- * R and written again. Recovery walks the whole segment that holds R, so this only matters once that is no longer the segment
- * of the truncation: before a roll, and when whole segments go. Then the checkpoint is lowered first (B7).
+ * A truncation can leave the checkpoint too high: it claims that everything below R is synced, although the log was truncated
+ * below R and appended to again. Recovery scans the whole segment that contains R, so this matters only once R is no longer in
+ * the truncated segment. The checkpoint is therefore lowered before a roll, and before whole segments are truncated (B7).
  */
 import { sometimes, type Offset } from '@jackdaw/base';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
@@ -14,15 +14,15 @@ export interface RecoveryPointOptions {
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochCache;
   readonly durable: DurableEnd;
-  /** As the checkpoint on disk has it. */
+  /** The value in the checkpoint file. */
   readonly checkpointed: Offset;
-  /** Writes it to disk before returning. Throws StorageError. */
+  /** Synchronously checkpoints a new value. Throws StorageError. */
   readonly persist: (recoveryPoint: Offset) => void;
 }
 
 export class RecoveryPoint {
   readonly #options: RecoveryPointOptions;
-  /** In the checkpoint on disk, as far as known. */
+  /** The highest value that the checkpoint file may hold. */
   #checkpointed: Offset;
 
   constructor(options: RecoveryPointOptions) {
@@ -31,9 +31,9 @@ export class RecoveryPoint {
   }
 
   /**
-   * Everything below is synced, and no file that lies wholly below was shortened without a sync since, for a crash may bring
-   * its old end back. Epochs that are not in their file are found in the batches again, but only in those that recovery walks:
-   * while there are such, the recovery point stays where it is on the disk (B6).
+   * The current recovery point. Everything below it is synced. It never passes a segment with an unsynced truncation, because a
+   * crash could restore that segment's old tail. It also does not advance while some epochs are missing from the epoch
+   * checkpoint, because recovery rebuilds epochs only from the batches that it scans (B6).
    */
   get offset(): Offset {
     const { segments, epochs, durable } = this.#options;
@@ -46,8 +46,8 @@ export class RecoveryPoint {
   }
 
   /**
-   * Lowers the checkpoint where it says more than is true, or will be after a truncation to `limit` that is about to be made.
-   * Throws StorageError, and then nothing has changed: on a full disk the log is as it was.
+   * Lowers the checkpoint if it is too high now, or would be after a truncation to `limit`. If this throws StorageError, for
+   * example on a full disk, nothing has changed.
    */
   lower(limit: Offset = Number.POSITIVE_INFINITY): void {
     const recoveryPoint = Math.min(this.offset, limit);
@@ -57,12 +57,12 @@ export class RecoveryPoint {
     this.#checkpointed = recoveryPoint;
   }
 
-  /** The checkpoint that is being written says this; until it is known to be on the disk, the old one or it may be there. */
+  /** Called when a checkpoint write starts. Until it completes, the disk may hold either the old or the new value. */
   onCheckpointBegun(recoveryPoint: Offset): void {
     this.#checkpointed = Math.max(this.#checkpointed, recoveryPoint);
   }
 
-  /** The checkpoint on disk now says this. */
+  /** Called when the checkpoint durably holds `recoveryPoint`. */
   onCheckpointed(recoveryPoint: Offset): void {
     this.#checkpointed = recoveryPoint;
   }

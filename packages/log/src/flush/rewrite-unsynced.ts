@@ -1,10 +1,10 @@
 /**
- * After a failed sync the kernel calls the pages clean: what they hold is read back as if it were on the disk, and every
- * later sync succeeds without writing it (B9). A process that starts again on such pages must not trust them.
+ * Rewrites data that a failed fsync may have left only in the page cache.
  *
- * So a directory that fails leaves a note, which lives and dies with the same page cache; whoever finds it writes
- * everything above the recovery points once more, byte for byte. That makes the pages dirty again, and the sync that
- * follows means what it says.
+ * After a failed fsync the kernel marks the pages clean. Reads still return their content, and later syncs succeed without
+ * writing it (B9). A failed directory therefore leaves a marker file, which lasts at least as long as the page cache. A process
+ * that finds the marker rewrites everything above the recovery points, so that the pages become dirty and the next sync writes
+ * them.
  */
 
 import type { BytePosition, Offset } from '@jackdaw/base';
@@ -15,7 +15,7 @@ import type { SegmentList } from '../segment/segment-list.ts';
 
 const chunkBytes = 1 << 20;
 
-/** Writes again what is not known to be durable; the caller syncs. Rejects with StorageError. */
+/** Rewrites all data that is not known to be durable. The caller must sync afterwards. Rejects with StorageError. */
 export async function rewriteUnsynced(
   { segments, epochs }: { readonly segments: SegmentList; readonly epochs: LeaderEpochCache },
   syncedOffset: Offset,

@@ -1,5 +1,5 @@
 /**
- * Where a log begins after a crash: what the checkpoint of log starts says, which follows the start that readers see.
+ * Tracks the checkpointed log start offset, which lags behind the in-memory one and applies after a crash.
  */
 import type { Offset } from '@jackdaw/base';
 import type { SegmentList } from '../segment/segment-list.ts';
@@ -8,18 +8,18 @@ import type { DurableEnd } from './durable-end.ts';
 export interface StartCheckpointOptions {
   readonly segments: SegmentList;
   readonly durable: DurableEnd;
-  /** As the checkpoint on disk has it. */
+  /** The value in the checkpoint file. */
   readonly checkpointed: Offset;
-  /** Writes it to disk before returning. Throws StorageError. */
+  /** Synchronously checkpoints a new value. Throws StorageError. */
   readonly persist: (startOffset: Offset) => void;
-  /** Has the log starts of the directory written to disk soon. */
+  /** Schedules a checkpoint of all log start offsets in the directory. */
   readonly request: () => void;
 }
 
 export class StartCheckpoint {
   readonly #options: StartCheckpointOptions;
   #offset: Offset;
-  /** The checkpoint on disk may say as much, by a write that has begun. */
+  /** The value of the latest checkpoint write that has started, which may already be on disk. */
   #begun: Offset = 0;
 
   constructor(options: StartCheckpointOptions) {
@@ -27,26 +27,29 @@ export class StartCheckpoint {
     this.#offset = Math.min(options.checkpointed, options.segments.startOffset);
   }
 
-  /** The log begins no earlier after a crash: the checkpoint on disk says so. ≤ the log start. */
+  /** The durable log start offset: after a crash, the log starts no earlier. Never above the current log start offset. */
   get offset(): Offset {
     return this.#offset;
   }
 
-  /** What may be written: a start behind the end of the files would hide from recovery that the journal has what lies between. */
+  /**
+   * The value to checkpoint next. While the journal is needed it is capped at the synced offset, because a start beyond the end
+   * of the segments would hide the journaled records from recovery.
+   */
   get next(): Offset {
     const { segments, durable } = this.#options;
     if (!durable.needsJournal) return segments.startOffset;
     return Math.max(this.#offset, Math.min(segments.startOffset, durable.syncedOffset));
   }
 
-  /** Asks for a write when the log start has been raised to `offset`. */
+  /** Schedules a checkpoint after the log start offset has advanced to `offset`. */
   requestFor(offset: Offset): void {
     if (offset > this.#offset) this.#options.request();
   }
 
   /**
-   * Before a log is truncated below the start that the checkpoint names: after a crash that start would hide the records that
-   * have been appended there since. Throws StorageError, and then nothing has changed.
+   * Lowers the checkpoint before a truncation below it. Otherwise, after a crash, the old start offset would hide the records
+   * appended since. If this throws StorageError, nothing has changed.
    */
   lower(limit: Offset): void {
     if (Math.max(this.#offset, this.#begun) <= limit) return;
@@ -55,12 +58,12 @@ export class StartCheckpoint {
     this.#begun = limit;
   }
 
-  /** From now on the disk may have it at any moment. */
+  /** Called when a checkpoint write starts. The value may reach the disk at any time afterwards. */
   onCheckpointBegun(startOffset: Offset): void {
     this.#begun = startOffset;
   }
 
-  /** The checkpoint on disk now says this; returns whether the durable start has risen. */
+  /** Called when the checkpoint durably holds `startOffset`. Returns whether the durable start offset advanced. */
   onCheckpointed(startOffset: Offset): boolean {
     const before = this.#offset;
     this.#offset = Math.min(startOffset, this.#options.segments.startOffset);

@@ -12,7 +12,7 @@ import { entryHeaderBytes, frameHeaderBytes, idBytes, mark, readEntry, type Jour
 
 const batchHeaderBytes = 61;
 
-/** Corrects the frame at `start` in `file`, if one flipped bit is all that is wrong with it. Returns whether it did. */
+/** Repairs the frame at `start` in place if its only defect is one flipped bit. Returns whether it was repaired. */
 export function correctFrame(file: Buffer, start: BytePosition, secret: string): boolean {
   if (start + frameHeaderBytes > file.length) return false;
   const found = file.toString('latin1', start + 12, start + 12 + idBytes);
@@ -22,7 +22,7 @@ export function correctFrame(file: Buffer, start: BytePosition, secret: string):
   const sizes = [sizeBytes, ...singleBitVariants(sizeBytes, 32)];
   const trueSize = sizes.find((size) => fits(size) && crc32c(file, start + 12, start + size) === crc);
   if (trueSize !== undefined) {
-    // A torn write can leave the mark zero, and then the frame was never acknowledged.
+    // A torn write can leave the magic number zero. Such a frame was never acknowledged.
     if (trueSize === sizeBytes && !singleBitVariants(mark, 32).includes(file.readUInt32BE(start))) return false;
     file.writeUInt32BE(mark, start);
     file.writeUInt32BE(trueSize, start + 4);
@@ -36,7 +36,10 @@ export function correctFrame(file: Buffer, start: BytePosition, secret: string):
   return bit !== null;
 }
 
-/** One entry for each valid batch in a damaged frame. Notes are left out, because nothing confirms them. */
+/**
+ * Returns one entry per valid batch in a corrupt frame. Control entries are skipped, because they have no checksum of their
+ * own.
+ */
 export function intactEntries(frame: Buffer): JournalEntry[] {
   const entries: JournalEntry[] = [];
   for (let at = frameHeaderBytes; at + 2 <= frame.length && at + entryHeaderBytes + frame.readUInt16BE(at) <= frame.length;) {

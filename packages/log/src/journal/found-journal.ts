@@ -1,6 +1,5 @@
 /**
- * Reads the journal that a crash has left: what it has of each log, in the order in which it was written.
- * `restore-logs.ts` appends to the logs what their own files lack.
+ * Reads the journal left by a crash, and groups its entries by log in write order. `restore-logs.ts` then replays them.
  */
 import { sometimes, type Offset } from '@jackdaw/base';
 import { join } from 'node:path';
@@ -10,16 +9,16 @@ import type { DamageListener } from '../files/damaged-file.ts';
 import { readJournalFile, type JournalFileContent } from './journal-file.ts';
 import { everyLog, secretOf, settledMark, truncatedMark, type JournalEntry, type JournalFrame } from './journal-frames.ts';
 
-/** What a journal has of one log without a gap, up to its end there. */
+/** The last contiguous offset range that the journal holds for one log. */
 export interface JournaledRange {
   readonly from: Offset;
   readonly to: Offset;
 }
 
 export interface FoundJournal {
-  /** By the names of the logs, in the order in which they were written. */
+  /** The entries of each log in write order, keyed by log name. */
   readonly entries: ReadonlyMap<string, readonly JournalEntry[]>;
-  /** Frames that were synced are damaged or missing: records of any log may be gone. */
+  /** True if synced frames are corrupt or missing, so that any log may have lost records. */
   readonly isDamaged: boolean;
 }
 
@@ -60,7 +59,10 @@ interface UsableFrames {
   readonly hasGap: boolean;
 }
 
-/** Older releases overwrite a file without a note. The header of the first new frame usually shows it. */
+/**
+ * Detects that an older release, which writes no release entry, had started to overwrite the file. The first header usually
+ * shows it.
+ */
 function isOverwritten({ partialFrames, firstGeneration }: JournalFileContent, newer: JournalFileContent): boolean {
   return partialFrames.length > 0 && firstGeneration === newer.generation + 1;
 }
@@ -107,7 +109,7 @@ function byLog(frames: readonly JournalFrame[]): Map<string, JournalEntry[]> {
   return new Map([...found].map(([name, all]) => [name, all.map(({ entry }) => entry)]));
 }
 
-/** Undefined when it has nothing of the log. */
+/** Returns the log's last contiguous range in the journal, or undefined if it has no entries. */
 export function rangeOf(
   { entries }: FoundJournal,
   { name, topicId }: Pick<JournalEntry, 'name' | 'topicId'>,

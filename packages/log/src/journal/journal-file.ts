@@ -12,15 +12,15 @@ export interface JournalFileContent {
   readonly path: string;
   /** The valid frames of the last generation. */
   readonly frames: readonly JournalFrame[];
-  /** −1 if there is no valid frame. */
+  /** The file's latest generation, or −1 if it has no valid frame. */
   readonly generation: number;
-  /** What the header at the start of the file claims, whether or not its frame is valid. */
+  /** The generation in the first frame's header, whether or not that frame is valid. */
   readonly firstGeneration: number | null;
-  /** What is left of frames that fail their CRC although a later frame in this file shows that they were synced. */
+  /** The recoverable parts of frames that fail their CRC, although a later frame shows that they were synced. */
   readonly partialFrames: readonly JournalFrame[];
-  /** What is left of an invalid frame after the last valid one. Usually the crash interrupted its write. */
+  /** The recoverable part of an invalid frame after the last valid one. Usually the crash interrupted its write. */
   readonly lastInvalid: (JournalFrame & { readonly mayBeTorn: boolean }) | null;
-  /** It has content, but neither its header nor anything else gives the secret that identifies frames. */
+  /** True if the file has content, but the secret that identifies its frames cannot be recovered. */
   readonly isUnreadable: boolean;
 }
 
@@ -48,7 +48,7 @@ export function readJournalFile(source: JournalFileSource): JournalFileContent {
     position = endOf(bytes, frame);
   }
   const lastInvalid = secret === null ? null : invalidFrameAt(bytes, position, secret);
-  // Nothing is written after a header that is not on the disk.
+  // Frames are written only after the header is durable, so any further content means that the header is corrupt.
   const isUnreadable = secret === null && bytes.length > firstFramePosition;
   const firstGeneration = readFrameHeader(bytes, firstFramePosition)?.generation ?? null;
   return { path, frames, generation, firstGeneration, partialFrames, lastInvalid, isUnreadable };

@@ -1,60 +1,61 @@
 /**
- * The bytes of the sync journal: a header that names the file's secret, and frames behind it, each with the ends of many logs.
+ * The file format of the sync journal: a header with the file's secret, followed by frames that each hold the tails of many
+ * logs.
  *
  *     header: "jackdaw journal 1\n" | secret (22)
- *     frame:  mark (4) | length (4) | CRC-32C of the rest (4) | secret (22) | generation (4) | number (8) | entries
+ *     frame:  magic (4) | length (4) | CRC-32C of the rest (4) | secret (22) | generation (4) | number (8) | entries
  *     entry:  length of the name (2) | name | topic id (22) | from (8) | to (8) | length (4) | batches
  *
- * A file is written from its beginning again and again, so that old frames lie behind the new ones, and a search for the next
- * frame behind a damaged one goes through records. Clients choose what is in those, but do not know the secret.
+ * Files are reused from the start, so old frames follow the new ones. The search for the next frame after a corrupt one passes
+ * through record data, which clients control. The secret prevents clients from forging a frame there.
  */
 import { utf8Decode, utf8Encode, type BytePosition, type Offset } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
 
 const signature = utf8Encode('jackdaw journal 1\n');
-/** Of a random id in Kafka's text form, and of topic ids. */
+/** The length of a UUID in Kafka's string format, as used for the secret and for topic ids. */
 export const idBytes = 22;
 export const mark = 0x4a4b_4452;
 export const frameHeaderBytes = 12 + idBytes + 12;
 export const entryHeaderBytes = 2 + idBytes + 8 + 8 + 4;
 
-/** Where the first frame begins: the header is never written again, not even its sector. */
+/** The header has a page to itself, so that writing frames never touches its sectors. */
 export const firstFramePosition = 4096;
 
-/** In the place of `from`: the log needs nothing of the frames before the number `to`. */
+/** A `from` value for a control entry: the log no longer needs the frames numbered below `to`. */
 export const settledMark = -1;
-/** In the place of `from`: the log was truncated to the offset `to`. */
+/** A `from` value for a control entry: the log was truncated to offset `to`. */
 export const truncatedMark = -2;
 
 /**
- * In the place of a log's name, with `settledMark`: no log needs the other file any more, so it may be overwritten. Older
- * releases read this as a note about a log that does not exist.
+ * The log name of a control entry that releases the other file: no log needs it, so it may be overwritten. Older releases treat
+ * this as an entry for a nonexistent log.
  */
 export const everyLog = '';
 
-/** The end of one log: whole batches. */
+/** The journaled tail of one log, consisting of whole batches. */
 export interface JournalEntry {
   /** `<topic>-<partition>`. */
   readonly name: string;
   readonly topicId: string;
-  /** What lies below was on the disk already, in the log's files or in frames before this one. */
+  /** The first offset. Earlier offsets were already durable, in the segments or in earlier frames. */
   readonly from: Offset;
   readonly to: Offset;
   readonly batches: Uint8Array;
 }
 
-/** The same, before its bytes are there. */
+/** A journal entry whose batches have yet to be copied into the frame. */
 export interface EntryToWrite extends Omit<JournalEntry, 'batches'> {
   readonly sizeBytes: number;
   readonly copyTo: (target: Uint8Array) => void;
 }
 
 export interface JournalFrame {
-  /** In its file. */
+  /** The frame's byte position in its file. */
   readonly position: BytePosition;
-  /** Grows each time a file is begun again. */
+  /** Incremented each time the journal switches files. */
   readonly generation: number;
-  /** Consecutive over both files. */
+  /** The frame's sequence number, consecutive across both files. */
   readonly number: number;
   readonly entries: readonly JournalEntry[];
 }
@@ -66,7 +67,7 @@ export function encodeHeader(secret: string): Uint8Array {
   return bytes;
 }
 
-/** Null when it is none. */
+/** Returns the secret from a journal file's header, or null if the header is invalid. */
 export function secretOf(file: Uint8Array): string | null {
   if (!signature.every((byte, i) => file[i] === byte)) return null;
   const secret = utf8Decode(file.subarray(signature.length, signature.length + idBytes));
@@ -107,7 +108,7 @@ function writeEntry(bytes: Buffer, start: number, { name, topicId, from, to, siz
   return at + sizeBytes;
 }
 
-/** All frames of a file that are whole, in the order in which they lie there: those of earlier generations, too. */
+/** Returns all valid frames in file order, including those of earlier generations. */
 export function readFrames(file: Buffer, secret: string): JournalFrame[] {
   const frames: JournalFrame[] = [];
   const search = Buffer.alloc(4);
@@ -123,7 +124,7 @@ export function readFrames(file: Buffer, secret: string): JournalFrame[] {
   return frames;
 }
 
-/** The fields of a frame's header as they are, without a look at its CRC. Null if no frame starts there. */
+/** Parses a frame header without verifying the CRC. Returns null if no frame starts at this position. */
 export function readFrameHeader(
   file: Buffer,
   start: BytePosition,

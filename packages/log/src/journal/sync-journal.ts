@@ -1,10 +1,9 @@
 /**
- * One sync for the ends of many logs, in the place of one for each: what is on the disk here is durable, though the logs' own
- * files are synced later.
+ * A shared write-ahead journal that makes the tails of many logs durable with one fsync. The segments are synced later.
  *
- * Two files take turns. While one is written, the logs that have something in the other are synced by themselves; when all are,
- * that one is begun again from its start. After any stop but a clean one, a start appends what is here to the logs that lack it
- * (`restore-logs.ts`). A clean stop leaves no journal: then the logs' files alone are complete.
+ * The journal alternates between two files. While one is written, the logs with data in the other are synced individually
+ * ("settled"), after which that file can be reused. After an unclean shutdown, startup replays the journal into the logs
+ * (`restore-logs.ts`). A clean shutdown syncs all logs and removes the journal.
  */
 import { buggify, sometimes, type BytePosition, type Offset } from '@jackdaw/base';
 import { join } from 'node:path';
@@ -21,17 +20,15 @@ import {
   type EntryToWrite,
 } from './journal-frames.ts';
 
-/** The end of a log that is about to be written here. */
+/** The unsynced tail of a log, about to be journaled. */
 export interface JournalTail extends EntryToWrite {
-  /** It is on the disk. False when the log was truncated meanwhile: then nothing may be said of it. */
+  /** Marks the tail as durable. Returns false, with no effect, if the log was truncated in the meantime. */
   readonly confirm: () => boolean;
 }
 
 export interface Journaled {
   readonly name: string;
-  /**
-   * What of this log is not on the disk; null when that is more than `maxBytes`, or only a sync of its own files makes it safe.
-   */
+  /** Returns the log's unsynced tail, or null if it exceeds `maxBytes` or the log's own files must be synced. */
   journalTail(maxBytes: number): JournalTail | null;
 }
 
@@ -39,9 +36,9 @@ export interface SyncJournalOptions {
   readonly fs: Fs;
   /** The log directory. */
   readonly directory: string;
-  /** A random id in Kafka's text form, which no client knows. */
+  /** A random UUID in Kafka's string format, unknown to clients. */
   readonly secret: string;
-  /** Throws StorageError of kind `noSpace` when so many bytes more must not be written now. */
+  /** Throws a `noSpace` StorageError if the disk lacks room for `bytes`. */
   readonly expectRoom: (bytes: number) => void;
   readonly onFailure: (error: StorageError) => void;
   readonly maxFileBytes?: number | undefined;
@@ -49,7 +46,7 @@ export interface SyncJournalOptions {
 
 export interface JournalRound<Log> {
   readonly logs: ReadonlySet<Log>;
-  /** Those of which everything that they had when the round began is durable now; none when the disk has failed. */
+  /** Resolves to the logs whose journaled tails are now durable. The set is empty if the disk failed. */
   readonly done: Promise<ReadonlySet<Log>>;
 }
 
@@ -58,22 +55,22 @@ interface JournalFile<Log> {
   handle: FileHandle | null;
   generation: number;
   endPosition: BytePosition;
-  /** How long the file is: behind the end are old frames. */
+  /** The file's size. Bytes beyond `endPosition` are stale frames. */
   sizeBytes: BytePosition;
-  /** The number of its first frame. */
+  /** The sequence number of the first frame in this generation. */
   firstNumber: number;
-  /** Logs with something in it that is not in their own files for certain. */
+  /** The logs with data in this file that may not be synced in their segments yet. */
   readonly pending: Set<Log>;
 }
 
-/** A start after a crash reads both files into memory. */
+/** The default size limit per file. Crash recovery reads both files into memory. */
 const usualFileBytes = 32 << 20;
-/** A longer end is written faster than the sync that this saves, and would be written twice. */
+/** Larger tails are synced directly, because writing them twice is not worth the saved fsync. */
 export const maxTailBytes = 64 << 10;
 const maxFrameBytes = 8 << 20;
-/** More than the header of a frame and the note that releases the other file. */
+/** An upper bound on the size of a frame header plus the entry that releases the other file. */
 const frameMarginBytes = 100;
-/** Rounds to wait after the disk was too full for the journal. */
+/** The number of rounds for which the journal is skipped after a disk-full error. */
 const pauseAfterFull = 1_000;
 
 export class SyncJournal<Log extends Journaled> {
@@ -85,14 +82,14 @@ export class SyncJournal<Log extends Journaled> {
   #isBusy = false;
   #pause = 0;
   #nextNumber = 1;
-  /** The other file is empty, or a frame in the current one says that no log needs it. Only then may it be overwritten. */
+  /** True if the other file may be overwritten, because it is empty or a frame in the current file has released it. */
   #isOtherReleased = true;
-  /** The last frame that has something of a log, by the log's name; gone once it is noted that the log does not need it. */
+  /** The number of the last frame with data for each log name. Removed once the log has settled past that frame. */
   readonly #lastNumbers = new Map<string, number>();
-  /** What the next frame says of logs that have something in those before it. */
+  /** The pending control entries (settled or truncated) for the next frame, keyed by log name. */
   readonly #notes = new Map<string, Note>();
   readonly #idleWaiters: (() => void)[] = [];
-  /** Logs to be synced, so that the file that is full can be begun again. */
+  /** The logs that must be synced before the full file can be reused. */
   #unsettled: Log[] = [];
 
   constructor(options: SyncJournalOptions) {
@@ -107,7 +104,7 @@ export class SyncJournal<Log extends Journaled> {
     this.#current = first;
   }
 
-  /** May be used from now on: what the last process left is in the logs' files. Throws StorageError. */
+  /** Deletes the previous run's journal, which must have been replayed, and enables journaling. Throws StorageError. */
   open(): void {
     const { fs, directory } = this.#options;
     const left = this.#files.filter(({ path }) => fs.stat(path) !== null);
@@ -116,7 +113,7 @@ export class SyncJournal<Log extends Journaled> {
     this.#state = 'new';
   }
 
-  /** Writes what little these logs have to sync. Null when each has to be synced by itself. */
+  /** Journals the unsynced tails of these logs and starts a sync. Returns null if all of them must be synced individually. */
   begin(logs: Iterable<Log>): JournalRound<Log> | null {
     if (this.#state === 'closed' || this.#isBusy) return null;
     const entries: JournalTail[] = [];
@@ -137,7 +134,7 @@ export class SyncJournal<Log extends Journaled> {
     return { logs: taken, done: this.#sync(file).then((isSynced) => confirmed(taken, isSynced ? entries : [])) };
   }
 
-  /** Logs that a sync of their own has to be found for, since the last time this was asked. */
+  /** Returns and clears the list of logs that must be synced to free a journal file. */
   takeUnsettled(): readonly Log[] {
     if (this.#unsettled.length === 0) return this.#unsettled;
     const logs = this.#unsettled;
@@ -145,19 +142,19 @@ export class SyncJournal<Log extends Journaled> {
     return logs;
   }
 
-  /** To be called when a log's files are about to be synced; the result once they are. */
+  /** Call this before syncing a log's segments, and call the returned function once the sync has succeeded. */
   beginSettling(log: Log): () => void {
     const full = this.#otherFile();
     const { generation } = full;
     const number = this.#nextNumber;
     return () => {
-      // Of the file that is being written, more may have come meanwhile.
+      // Only the full file is settled. The current file may have received more of this log's data during the sync.
       if (full.generation === generation) full.pending.delete(log);
       this.#note(log.name, number);
     };
   }
 
-  /** The log ends there now. */
+  /** Queues a control entry stating that the log was truncated to `offset`. */
   noteTruncation(name: string, offset: Offset): void {
     if (!this.#lastNumbers.has(name)) return;
     const { settled = null, truncatedTo = null } = this.#notes.get(name) ?? {};
@@ -165,7 +162,8 @@ export class SyncJournal<Log extends Journaled> {
   }
 
   /**
-   * Says what logs do not need any more, which else waits for the next round. Null when there is nothing to say, or no way to.
+   * Writes the pending control entries without waiting for the next round. Returns null if there are none or the write cannot
+   * start.
    */
   writeNotes(): Promise<boolean> | null {
     if (this.#notes.size === 0 || this.#state !== 'ready' || this.#isBusy) return null;
@@ -180,17 +178,17 @@ export class SyncJournal<Log extends Journaled> {
     if (last < number) this.#lastNumbers.delete(name);
   }
 
-  /** The log was closed: its files are complete, or gone. */
+  /** Stops tracking a log that was closed or deleted. */
   forget(log: Log): void {
     for (const { pending } of this.#files) pending.delete(log);
   }
 
-  /** The log goes on as another object. */
+  /** Transfers tracking from `former` to the log object that replaces it. */
   replace(former: Log, log: Log): void {
     for (const { pending } of this.#files) if (pending.delete(former)) pending.add(log);
   }
 
-  /** Before a log is made where there was one of the same name: what is here belongs to that. Rejects with StorageError. */
+  /** Durably invalidates the entries for `name` before a new log with that name is created. Rejects with StorageError. */
   async forgetName(name: string): Promise<void> {
     this.#note(name, this.#nextNumber);
     while (this.#notes.has(name) && this.#state === 'ready') {
@@ -201,7 +199,7 @@ export class SyncJournal<Log extends Journaled> {
     }
   }
 
-  /** After a clean stop of all logs. Throws StorageError. */
+  /** Deletes the journal after all logs have been closed cleanly. Throws StorageError. */
   remove(): void {
     this.close();
     for (const { path } of this.#files) this.#options.fs.unlink(path);
@@ -215,7 +213,7 @@ export class SyncJournal<Log extends Journaled> {
       try {
         if (handle !== null) this.#options.fs.close(handle);
       } catch (error) {
-        // The disk is dead.
+        // Ignore errors from a failed disk.
         if (!(error instanceof StorageError)) throw error;
       }
     }
@@ -257,14 +255,14 @@ export class SyncJournal<Log extends Journaled> {
     else this.#options.onFailure(error);
   }
 
-  /** Into the page cache; null when there is no room for it. */
+  /** Writes a frame without syncing it. Returns the file, or null if there is no room or the write fails. */
   #write(tails: readonly EntryToWrite[]): JournalFile<Log> | null {
     const { fs, secret, expectRoom } = this.#options;
     if (this.#pause > 0 && --this.#pause > 0) return null;
     const entries = [...[...this.#notes].flatMap(entriesOf), ...tails];
     let sizeBytes = frameMarginBytes;
     for (const entry of entries) sizeBytes += sizeOfEntry(entry);
-    // What only says something of other frames is little, and somebody may wait for it.
+    // A frame with only control entries may exceed the size limit: it is small, and a caller may be waiting for it.
     if (!this.#makeRoom(sizeBytes) && tails.length > 0) return null;
     const file = this.#current;
     const isReleasing = !this.#isOtherReleased && this.#otherFile().pending.size === 0;
@@ -287,14 +285,15 @@ export class SyncJournal<Log extends Journaled> {
     }
   }
 
-  /** Goes on in the other file when this one is full. False when that still has what is nowhere else. */
+  /** Switches to the other file if the current one is full. Returns false if the other file still has unsettled data. */
   #makeRoom(sizeBytes: number): boolean {
     const former = this.#current;
     const isFull = former.endPosition + sizeBytes > this.#maxFileBytes || buggify('log: journal full early');
     if (!isFull) return true;
     const next = this.#otherFile();
     if (next.pending.size > 0) return false;
-    // One more frame goes into the full file, to release the other. Recovery would otherwise take a torn overwrite for damage.
+    // Write one more frame to the full file, to release the other. Otherwise recovery would mistake a torn overwrite for
+    // corruption.
     if (!this.#isOtherReleased) return true;
     this.#isOtherReleased = false;
     sometimes('log: journal goes on in its other file');
@@ -327,7 +326,7 @@ export class SyncJournal<Log extends Journaled> {
 }
 
 interface Note {
-  /** It needs nothing of the frames before this number. */
+  /** The log no longer needs the frames numbered below this. */
   readonly settled: number | null;
   readonly truncatedTo: Offset | null;
 }

@@ -1,5 +1,6 @@
 /**
- * One round of compaction over all logs of a broker (Kafka's LogCleaner): those for which it pays, one after the other.
+ * One compaction round over all of a broker's logs (Kafka's LogCleaner). Eligible logs are compacted one at a time, dirtiest
+ * first.
  */
 import { Slices, type EventLoop, type Offset } from '@jackdaw/base';
 import type { CompactionOptions, CompactionResult } from '../compaction/compaction.ts';
@@ -9,12 +10,12 @@ import type { PartitionLog } from '../partition/partition-log.ts';
 
 export interface CompactionRun extends Omit<CompactionOptions, 'nowMs'> {
   readonly highWatermarkOf: (log: PartitionLog) => Offset;
-  /** False for logs that are kept small in another way. */
+  /** Returns false for logs whose size is bounded by another mechanism. */
   readonly mayCompact: (log: PartitionLog) => boolean;
   readonly onResult: (log: PartitionLog, result: CompactionResult) => void;
 }
 
-/** Returns whether anything was compacted. A log that could not be is looked at again in the next round. */
+/** Returns whether any log was compacted. A log whose compaction fails is retried in the next round. */
 export async function runCompactions(
   logs: readonly PartitionLog[],
   run: CompactionRun & { readonly nowMs: number; readonly loop: EventLoop },
@@ -30,7 +31,7 @@ export async function runCompactions(
   due.sort((a, b) => b.dirtyShare - a.dirtyShare);
   let hasCompacted = false;
   for (const { log } of due) {
-    // The log has gone on while others had their turn.
+    // Recompute the range, because the log may have changed while others were compacted.
     const range = run.isWanted() ? rangeOf(log) : null;
     if (range === null) continue;
     try {
@@ -38,7 +39,7 @@ export async function runCompactions(
       run.onResult(log, result);
       hasCompacted ||= result.kind === 'compacted';
     } catch (error) {
-      // A full disk has no room for the new files now; a broken one has gone offline by itself.
+      // A full disk is retried in the next round, and a failed disk has already gone offline.
       if (!(error instanceof StorageError)) throw error;
     }
   }

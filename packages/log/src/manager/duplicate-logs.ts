@@ -1,10 +1,11 @@
 /**
- * One partition, two logs: found at a start, in different log directories. A crash leaves that while a log changes over from one
- * directory to another (`log-move.ts`); then each has all that was acknowledged. And a disk that was away comes back with a log
- * that has been made anew elsewhere since.
+ * Resolves the case where startup finds the same partition in two log directories. This happens after a crash during the final
+ * step of a move (`log-move.ts`), when both logs have every acknowledged record. It also happens when a disk returns after its
+ * log was recreated elsewhere.
  *
- * The one that is further stays: of a later epoch, or longer in the same one, which then has everything that the other may have
- * committed (as in Raft's rule for votes). The other goes when all of it is in the first, and is put aside otherwise (B16).
+ * The more up-to-date log is kept: the one with the later epoch, or the longer one if the epochs are equal. As with Raft's
+ * voting rule, it has everything that the other may have committed. The other log is deleted if the kept one contains all of
+ * it, and is otherwise renamed as a stray (B16).
  */
 import { sometimes } from '@jackdaw/base';
 import type { LogDirectory } from '../directories/log-directory.ts';
@@ -16,7 +17,7 @@ interface Placed {
   readonly log: PartitionLog;
 }
 
-/** Rejects with StorageError when a disk fails at it. */
+/** Keeps one log per partition. Rejects with StorageError if a disk fails. */
 export async function settleDuplicates(directories: readonly LogDirectory[], removed: RemovedLogs): Promise<void> {
   const best = new Map<string, Placed>();
   for (const directory of directories) {
@@ -34,7 +35,7 @@ export async function settleDuplicates(directories: readonly LogDirectory[], rem
 }
 
 function isFurther(a: PartitionLog, b: PartitionLog): boolean {
-  // All that the one has, the other has deleted.
+  // The offset ranges do not overlap, so the log with the higher offsets is newer.
   if (a.logStartOffset >= b.logEndOffset || b.logStartOffset >= a.logEndOffset) return a.logEndOffset > b.logEndOffset;
   const [epochA, epochB] = [a, b].map((log) => log.epochForOffset(log.logEndOffset - 1) ?? -1) as [number, number];
   if (epochA !== epochB) return epochA > epochB;

@@ -1,5 +1,5 @@
 /**
- * What a start finds in the log directories: opens the logs that are there, and brings them to where the last process left them.
+ * Opens and recovers the logs that exist in the log directories at startup.
  */
 import { sometimes } from '@jackdaw/base';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { defaultConcurrency, type ManagerParts } from './log-opener.ts';
 
 export class FoundLogs {
   readonly unreadable: UnreadablePartition[] = [];
-  /** Directories of partitions that a checkpoint knows and the disk has lost. */
+  /** The partition directories that are listed in a checkpoint but missing from the disk. */
   readonly missing: string[] = [];
   readonly #options: LogManagerOptions;
   readonly #parts: ManagerParts;
@@ -26,7 +26,7 @@ export class FoundLogs {
     this.#atOnce = options.maxConcurrency ?? defaultConcurrency;
   }
 
-  /** Opens every log in a directory. One whose disk fails goes offline. */
+  /** Opens every log in a directory. An I/O error takes the directory offline. */
   async open(directory: LogDirectory): Promise<void> {
     try {
       const names = this.#options.fs.list(directory.path);
@@ -66,7 +66,10 @@ export class FoundLogs {
     }
   }
 
-  /** A process that was killed may have made a partition and not have synced its name; its log would never do so again (B8). */
+  /**
+   * Syncs the log directory. A killed process may have created a partition without syncing its entry, and the log would not do
+   * so later (B8).
+   */
   async #makeNamesDurable(directory: LogDirectory): Promise<void> {
     try {
       await this.#options.fs.syncDirectory(directory.path);
@@ -76,7 +79,7 @@ export class FoundLogs {
     }
   }
 
-  /** What was removed on purpose has left the checkpoint before it left the disk. */
+  /** Finds lost partitions. A deliberately deleted log is removed from the checkpoints first, so it is not reported. */
   #noteMissing(directory: LogDirectory, names: readonly string[]): void {
     const found = new Set<string>();
     for (const name of names) {
@@ -88,7 +91,7 @@ export class FoundLogs {
     for (const name of hadRecords) if (!found.has(name)) this.missing.push(join(directory.path, name));
   }
 
-  /** What a crash has left in the journal goes into the logs' own files. */
+  /** Replays the journal left by a crash into the directory's logs. */
   async restore(directory: LogDirectory): Promise<void> {
     try {
       if (directory.hasLostState) this.#options.onDamage?.();
@@ -103,8 +106,9 @@ export class FoundLogs {
   }
 
   /**
-   * A crash can shorten a log, but not below its high watermark. That is saved more often than the recovery point, so it reveals
-   * losses that the recovery point does not. It may cover records that only the journal had, so those must be restored first.
+   * Reports logs that end below their checkpointed high watermark, which a crash alone cannot cause. The high watermark is
+   * saved more often than the recovery point, so it reveals more losses. It may cover journaled records, so the journal must be
+   * replayed first.
    */
   #checkHighWatermarks({ logs, highWatermarks }: LogDirectory): void {
     for (const { name, current, recovery, logEndOffset } of logs.values()) {
@@ -122,7 +126,7 @@ export class FoundLogs {
     }
   }
 
-  /** The last process here saw the disk fail, so what it left in the page cache may not be on the disk (B9). */
+  /** Rewrites unsynced data after a disk failure in the previous run, since it may exist only in the page cache (B9). */
   async rewrite(directory: LogDirectory): Promise<void> {
     try {
       await visitAll(directory.logs.values(), this.#atOnce, (log) => log.upkeep.rewriteAndFlush());

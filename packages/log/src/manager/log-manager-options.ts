@@ -1,5 +1,5 @@
 /**
- * What the log manager is opened with, and what it says of directories and partitions that it cannot use.
+ * The log manager's options, and the types that describe unusable directories and partitions.
  */
 import type { Clock, EventLoop } from '@jackdaw/base';
 import type { Codecs } from '@jackdaw/protocol';
@@ -22,10 +22,10 @@ export interface LogManagerOptions {
   clock: Clock;
   /** `log.dirs`. */
   directories: readonly string[];
-  /** Null: the one in the directories, or a new one. */
+  /** The expected cluster id. If null, the id stored in the directories is used, or a new one is generated. */
   clusterId: string | null;
   nodeId: number;
-  /** Configuration of a log that is found at start; `updateConfig` corrects it once metadata is there. */
+  /** Returns the initial config of a log found at startup. `updateConfig` replaces it once the metadata is loaded. */
   configOf: (topicName: string) => LogConfig;
   /** `producer.id.expiration.ms`. */
   maxProducerIdExpirationMs: () => number;
@@ -33,46 +33,46 @@ export interface LogManagerOptions {
   openSegments?: OpenSegmentsLimits;
   codecs?: Codecs;
   processes: Processes;
-  /** A new random id in Kafka's text form. */
+  /** Generates a random UUID in Kafka's string format. */
   newUuid: () => string;
   onDurable: (log: PartitionLog) => void;
-  /** A group commit of a log has succeeded and took so long. */
+  /** Called with the duration of each successful group commit. */
   onSynced?: (durationMs: number) => void;
-  /** Another program has a file of this directory open, so that it cannot be moved away: that waits. */
+  /** Called when a directory rename has to wait because another program has one of its files open. */
   onDirectoryHeld?: (path: string) => void;
-  /** A log directory has failed; all its logs are offline. */
+  /** Called when a log directory fails and all its logs go offline. */
   onDirectoryOffline: (directory: LogDirectory, error: StorageError) => void;
-  /** New logs are made in other directories, as long as there are some. Default: none is. */
+  /** New logs avoid a cordoned directory unless all online directories are cordoned. By default none is cordoned. */
   isCordoned?: (path: string) => boolean;
-  /** The node does not run without this one of the directories: `open` rejects when it cannot be used. Default: any will do. */
+  /** A directory that the node cannot run without. `open` rejects if it is unusable. By default any one directory suffices. */
   indispensable?: string;
   maxParallelSyncs?: number;
-  /** Each file of the journal is no longer. Default: 32 MiB. */
+  /** The maximum size of each journal file. Default: 32 MiB. */
   maxJournalBytes?: number;
   /**
-   * A log that is being opened was found damaged (B3). Called before it is cut: after that the next start would find nothing,
-   * and whoever must know of the damage has to be told by what this leaves behind. May throw StorageError.
+   * Called when a log is found to be corrupt (B3), before it is truncated. The truncation removes the evidence, so this
+   * callback must persist the fact if it is needed after a restart. May throw StorageError.
    */
   onDamage?: () => void;
   /** A file other than a segment is damaged, or the journal cannot be applied. Called at startup and later. */
   onDamagedFile?: DamageListener;
-  /** Free bytes of a log directory below which records are refused; see SpaceGuard. Default: none. */
+  /** Returns the free space below which a log directory rejects appends (see SpaceGuard). By default no space is reserved. */
   minFreeBytes?: () => number;
   /** Runs a callback after the current turn of the event loop. */
   defer: (callback: () => void) => void;
-  /** Where long work shares its turns with that of the rest of the process. Default: with that of these logs only. */
+  /** The event loop on which long tasks are time-sliced. By default, only the log manager's tasks share the time slices. */
   loop?: EventLoop;
-  /** Logs that are opened, closed or cleaned at the same time. Default 8. */
+  /** The number of logs that are opened, closed or cleaned concurrently. Default: 8. */
   maxConcurrency?: number;
 }
 
-/** A partition directory that could not be opened; it is left as it is. */
+/** A partition directory that could not be opened and was left untouched. */
 export interface UnreadablePartition {
   directory: string;
   error: StorageError;
 }
 
-/** One of `log.dirs` whose disk does not work. Nothing in it is served before the next start. */
+/** A directory in `log.dirs` whose disk has failed. Its logs stay offline until the next restart. */
 export interface FailedDirectory {
   readonly path: string;
   readonly error: StorageError;

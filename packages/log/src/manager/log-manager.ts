@@ -1,9 +1,9 @@
 /**
- * All partition logs of a broker, over one or more log directories (Kafka's LogManager).
+ * Manages all of a broker's partition logs across one or more log directories (Kafka's LogManager).
  *
- * Opens what is there, creates and removes logs, keeps the checkpoints, and leaves the directories so that the next
- * start is quick. It has no timers: the broker calls `runRetention`, `runFlush` and the `checkpoint…` methods from its
- * own. A directory that nobody knows is put aside, never deleted (B16).
+ * It opens, creates and removes logs, writes the checkpoints, and shuts down cleanly so that the next startup is fast. It has
+ * no timers: the broker schedules `runRetention`, `runFlush` and the `checkpoint…` methods. A partition directory that the
+ * metadata does not list is renamed as a stray, never deleted (B16).
  */
 
 import { Slices, sometimes, type EventLoop, type Offset } from '@jackdaw/base';
@@ -29,14 +29,14 @@ type SharedOptions = LogManagerOptions & Pick<LogDirectoryOptions, 'loop'> & { r
 export class LogManager {
   readonly #options: SharedOptions;
   readonly #directories: readonly LogDirectory[];
-  /** Those that could not be used when this was opened. */
+  /** The directories that could not be opened at startup. */
   readonly #unusable: readonly FailedDirectory[];
   readonly #retentionClock: RetentionClock;
   readonly #loop: EventLoop;
   readonly #removed: RemovedLogs;
   readonly #found: FoundLogs;
   readonly #new: NewLogs;
-  /** From one directory to another. */
+  /** Moves logs between log directories. */
   readonly moves: LogMoves;
 
   private constructor(options: SharedOptions, directories: readonly LogDirectory[], unusable: readonly FailedDirectory[]) {
@@ -55,8 +55,9 @@ export class LogManager {
   }
 
   /**
-   * Locks and opens all directories and every log in them. One whose disk fails is left out, as long as there is another
-   * (KIP-112). Rejects with StorageError when none can be used, the indispensable one cannot, or one belongs to somebody else.
+   * Locks and opens all directories and their logs. A failed directory is skipped as long as another one works (KIP-112).
+   * Rejects with StorageError if no directory is usable, the indispensable one is not, or one belongs to another node or
+   * process.
    */
   static async open(given: LogManagerOptions): Promise<LogManager> {
     const { clock, defer } = given;
@@ -104,7 +105,7 @@ export class LogManager {
     if (fatal !== undefined) throw fatal.error;
   }
 
-  /** Those that worked when this was opened. */
+  /** The directories that were opened at startup, including any that have failed since. */
   get directories(): readonly LogDirectory[] {
     return this.#directories;
   }
@@ -113,7 +114,7 @@ export class LogManager {
     return this.#directories.filter((directory) => !directory.isOffline);
   }
 
-  /** All directories whose disks do not work. */
+  /** All failed directories, whether they failed at startup or later. */
   get failed(): readonly FailedDirectory[] {
     const since = this.#directories.flatMap(({ path, failure }) => (failure === null ? [] : [{ path, error: failure }]));
     return [...this.#unusable, ...since];
@@ -127,12 +128,12 @@ export class LogManager {
     return this.#options.nodeId;
   }
 
-  /** Ids of the directories that work. */
+  /** The ids of the online directories. */
   get directoryIds(): string[] {
     return this.#online.map((directory) => directory.directoryId);
   }
 
-  /** Broker epoch of the last run if all directories were left in order under the same one, else null (A18). */
+  /** The previous run's broker epoch if all directories were shut down cleanly with the same epoch, and otherwise null (A18). */
   get previousBrokerEpoch(): number | null {
     const epochs = new Set(this.#directories.filter(({ isNew }) => !isNew).map(({ previousBrokerEpoch }) => previousBrokerEpoch));
     return epochs.size === 1 ? ([...epochs][0] ?? null) : null;
@@ -143,12 +144,12 @@ export class LogManager {
     return this.#found.unreadable;
   }
 
-  /** Directories of partitions that a checkpoint knows and the disk has lost. */
+  /** The partition directories that are listed in a checkpoint but missing from the disk. */
   get missing(): readonly string[] {
     return this.#found.missing;
   }
 
-  /** Logs that were found damaged when they were opened, or not at all although they had records on disk (B3). */
+  /** The number of logs that were found corrupt at startup, or missing although they had durable records (B3). */
   get damagedLogs(): number {
     let count = this.missing.length + this.#directories.filter(({ hasLostState }) => hasLostState).length;
     for (const { recovery } of this.logs()) if (recovery.lostDurableRecords || recovery.wasCutInTheMiddle) count++;
@@ -160,63 +161,65 @@ export class LogManager {
     this.#options.onDamagedFile?.(damage);
   }
 
-  /** Calls to `onDamagedFile` so far. */
+  /** The number of corrupt files reported so far. */
   get damagedFiles(): number {
     return this.#options.counts.damagedFiles;
   }
 
-  /** Of several logs of that name (a former topic's may be in a directory that had failed) the first. */
+  /**
+   * Returns the partition's log. If a deleted topic left a log of the same name in another directory, returns the first found.
+   */
   get(topicName: string, partition: number): PartitionLog | undefined {
     const name = partitionDirectoryName(topicName, partition);
     return this.#online.find((directory) => directory.logs.has(name))?.logs.get(name);
   }
 
-  /** Partitions whose topics' names differ by case only would share a directory in one of these. */
+  /** Whether any directory is case-insensitive, so that topic names that differ only in case would collide. */
   get ignoresCase(): boolean {
     return this.#directories.some((directory) => directory.ignoresCase);
   }
 
-  /** The directory that holds a log, failed or not; undefined once the log has left it. */
+  /** Returns the directory that holds a log, even if it has failed. Returns undefined once the log has been removed. */
   directoryOf(log: PartitionLog): LogDirectory | undefined {
     return this.#directories.find((directory) => directory.logs.get(log.name) === log);
   }
 
-  /** All but those whose disks have failed. */
+  /** Iterates over the logs in all online directories. */
   *logs(): Generator<PartitionLog, void> {
     for (const directory of this.#online) yield* directory.logs.values();
   }
 
   /**
-   * Of `replication-offset-checkpoint` as it was at start, in the directory of the log: another directory may still name a former
-   * log. 0 when it is not there, or the log has been made since.
+   * Returns the high watermark checkpointed before startup, or 0 if there is none or the log was created since. Only the log's
+   * own directory is consulted, because others may have stale entries.
    */
   highWatermarkCheckpoint(log: PartitionLog): Offset {
     return this.directoryOf(log)?.highWatermarks.get(log.name) ?? 0;
   }
 
   /**
-   * The log of a partition, created where `chooseDirectory` says when there is none. Rejects with TopicIdMismatchError when
-   * the log that is there is another topic's, and with StorageError.
+   * Returns the partition's log, creating it if necessary. Rejects with TopicIdMismatchError if the existing log has a
+   * different topic id, or with StorageError.
    */
   getOrCreate(key: PartitionKey, config: LogConfig): Promise<PartitionLog> {
     return this.#new.getOrCreate(key, config);
   }
 
-  /** The log of a partition that does not come to this broker before long is to be made in this directory. */
+  /** Sets the directory in which to create the partition's log if it is assigned to this broker later. */
   prefer(topicName: string, partition: number, directory: LogDirectory): void {
     this.#new.prefer(topicName, partition, directory);
   }
 
   // Removing ----------------------------------------------------------------------------------------------------
 
-  /** Takes a log out of use; its files go after `file.delete.delay.ms`, by `removeDueFiles`. */
+  /** Deletes a log. `removeDueFiles` removes its files after `file.delete.delay.ms`. */
   async remove(log: PartitionLog): Promise<void> {
     await this.moves.cancel(log);
     const directory = this.directoryOf(log);
     if (directory !== undefined) await this.#removed.moveAway(directory, log, 'deleted');
   }
 
-  /** Puts a log aside that metadata does not know: kept for an operator to look at (B16). Returns where. */
+  /** Renames a log that the metadata does not list, keeping it for an operator to inspect (B16). Returns the new path. */
   async quarantine(log: PartitionLog): Promise<string | null> {
     sometimes('log: stray log put aside');
     const directory = this.directoryOf(log);
@@ -225,21 +228,21 @@ export class LogManager {
 
   // Periodic work -----------------------------------------------------------------------------------------------
 
-  /** Wall-clock milliseconds that no jump ahead has moved, for whatever deletes by age (B19). */
+  /** Returns the wall-clock time, ignoring sudden forward jumps. Use it for all age-based deletion (B19). */
   trustedWallMs(nowMs: number = this.#options.clock.wallMs()): number {
     return this.#retentionClock.trust(nowMs, this.#options.clock.monotonicMs());
   }
 
-  /** Retention of every log and removal of what is due. One log at a time, with the event loop free in between. */
+  /** Applies retention to every log, yielding to the event loop between logs, and then removes expired deleted files. */
   async runRetention(nowMs: number, highWatermarkOf: (log: PartitionLog) => Offset): Promise<void> {
     const trustedMs = this.trustedWallMs(nowMs);
     for (const log of [...this.logs()]) {
-      // Its topic may have been deleted since this began.
+      // The topic may have been deleted since this loop started.
       if (log.isOffline || this.directoryOf(log) === undefined) continue;
       try {
         await log.upkeep.retain(trustedMs, highWatermarkOf(log));
       } catch (error) {
-        // A full disk must not keep other logs from freeing space; a broken one has gone offline by itself.
+        // A full disk must not stop other logs from freeing space, and a failed disk has already gone offline.
         if (!(error instanceof StorageError)) throw error;
       }
       await new Promise<void>((resolve) => this.#options.defer(resolve));
@@ -247,7 +250,7 @@ export class LogManager {
     await this.removeDueFiles(nowMs);
   }
 
-  /** Removes what was put away `file.delete.delay.ms` ago: segments of every log, and whole logs. */
+  /** Removes the segments and logs that were marked as deleted at least `file.delete.delay.ms` ago. */
   async removeDueFiles(nowMs: number): Promise<void> {
     const slices = new Slices('removal of deleted files', this.#loop);
     for (const log of [...this.logs()]) {
@@ -261,18 +264,18 @@ export class LogManager {
     await this.#removed.removeDue(nowMs);
   }
 
-  /** Compacts the logs for which it pays, those with the largest share of new records first. */
+  /** Compacts the eligible logs, highest dirty ratio first. */
   async runCompaction(run: CompactionRun): Promise<void> {
     const hasCompacted = await runCompactions([...this.logs()], { ...run, nowMs: this.trustedWallMs(), loop: this.#loop });
     if (hasCompacted) for (const directory of this.#directories) await directory.checkpointCompactedOffsets();
   }
 
-  /** `flush.ms` of logs in page-cache mode. */
+  /** Flushes the page-cache-mode logs whose `flush.ms` has elapsed. */
   async runFlush(monotonicMs: number): Promise<void> {
     const slices = new Slices('flush', this.#loop);
     for (const log of [...this.logs()]) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      // Its topic may have been deleted since this began.
+      // The topic may have been deleted since this loop started.
       if (!log.isOffline && this.directoryOf(log) !== undefined) log.upkeep.flushIfDue(monotonicMs);
     }
   }
@@ -289,7 +292,7 @@ export class LogManager {
     for (const directory of this.#directories) await directory.checkpointHighWatermarks(highWatermarkOf);
   }
 
-  /** What `checkpointDueOffsets` had written before the start; the highest, where directories differ. */
+  /** Returns the due offsets read at startup. If directories disagree, the highest offset wins. */
   dueOffsetsCheckpoint(): Map<string, Offset> {
     const offsets = new Map<string, Offset>();
     for (const { dueOffsets } of this.#directories) {
@@ -298,13 +301,13 @@ export class LogManager {
     return offsets;
   }
 
-  /** Writes offsets by `<topic id>-<partition>` to every directory; whether at least one has taken them. */
+  /** Writes due offsets, keyed by `<topic id>-<partition>`, to every directory. Returns whether at least one write succeeded. */
   async checkpointDueOffsets(offsets: Map<string, Offset>): Promise<boolean> {
     const written = await Promise.all(this.#directories.map((directory) => directory.checkpointDueOffsets(offsets)));
     return written.includes(true);
   }
 
-  /** Closes every log, writes the checkpoints and, where all went well, the marker with the broker's epoch. */
+  /** Closes every log and writes the checkpoints. Each healthy directory gets a clean shutdown marker with the broker epoch. */
   async shutdown(options: { brokerEpoch: number }): Promise<void> {
     await this.moves.close();
     for (const directory of this.#directories) {
@@ -328,7 +331,7 @@ export class LogManager {
     }
   }
 
-  /** Lets go of all files and locks as they are, as a crash would; nothing is flushed or marked. */
+  /** Releases all files and locks without flushing or writing a shutdown marker, as a crash would. */
   abandon(): void {
     for (const directory of this.#directories) {
       for (const log of [...directory.logs.values(), ...directory.copies.values()]) void log.abandon();
@@ -337,7 +340,7 @@ export class LogManager {
   }
 }
 
-/** The error when its disk does not work. Throws what is wrong with the directory otherwise. */
+/** Opens a log directory. Returns the error if its disk has failed, and throws any other error. */
 function openDirectory(
   options: SharedOptions & Pick<LogDirectoryOptions, 'path' | 'onCopyDurable'>,
 ): LogDirectory | StorageError {

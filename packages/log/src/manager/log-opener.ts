@@ -1,5 +1,5 @@
 /**
- * Opens logs: connects each with the directory that it lies in, and with the memory and the open files that all logs share.
+ * Opens logs, connecting each to its log directory and to the shared tail cache and open-file limits.
  */
 import type { LogDirectory } from '../directories/log-directory.ts';
 import type { RemovedLogs } from '../directories/removed-logs.ts';
@@ -10,17 +10,17 @@ import { TailCacheBudget } from '../reading/tail-cache.ts';
 import { OpenSegments } from '../segment/open-segments.ts';
 import type { LogManagerOptions } from './log-manager-options.ts';
 
-/** What the parts of the log manager share: who opens logs, who removes them, and who moves them. */
+/** The components that the log manager's modules share. */
 export interface ManagerParts {
   readonly opener: LogOpener;
   readonly removed: RemovedLogs;
   readonly moves: LogMoves;
 }
 
-/** Logs that are opened, closed or cleaned at the same time. */
+/** The default number of logs that are opened, closed or cleaned concurrently. */
 export const defaultConcurrency = 8;
 
-/** Topics that the cluster keeps its own state in. */
+/** The name prefix of internal topics, which hold cluster state. */
 const internalTopicPrefix = '__';
 
 export class LogOpener {
@@ -43,7 +43,7 @@ export class LogOpener {
       ...(codecs === undefined ? {} : { codecs }),
       ...(onSynced === undefined ? {} : { onSynced }),
       directory: path,
-      // A directory that was used before and holds nothing for this name: the log is new or unknown, so it is walked.
+      // A log without a checkpoint entry gets recovery point 0, so that it is scanned in full.
       recoveryPoint: log.isNew ? 0 : (directory.recoveryPoints.get(name) ?? 0),
       highWatermark: log.isNew ? 0 : (directory.highWatermarks.get(name) ?? 0),
       logStartOffset: log.isNew ? 0 : (directory.logStartOffsets.get(name) ?? 0),
@@ -57,7 +57,7 @@ export class LogOpener {
       onDamagedFile: this.#options.onDamagedFile,
       onFull: () => directory.space.onFull(),
       expectRoom: (bytes, isUpkeep) => {
-        // What the journal puts back had its room before the crash.
+        // Journal replay is exempt, because these records already passed the space check before the crash.
         if (directory.journaled.entries.size > 0) return;
         directory.space.expectRoom(bytes, isUpkeep || name.startsWith(internalTopicPrefix));
       },

@@ -1,5 +1,5 @@
 /**
- * The logs of partitions that come to this broker: finds the one that is there, or makes one in the directory that is chosen.
+ * Finds or creates the log for a partition that is assigned to this broker.
  */
 import { sometimes } from '@jackdaw/base';
 import { dirname, join } from 'node:path';
@@ -16,7 +16,7 @@ import type { ManagerParts } from './log-opener.ts';
 import { chooseDirectory } from './placement.ts';
 import { TopicIdMismatchError } from './topic-id-mismatch.ts';
 
-/** Logs that are to come here, of which is known where they shall lie. */
+/** The maximum number of directory preferences kept for logs that do not exist yet. */
 const maxPreferred = 10_000;
 
 export class NewLogs {
@@ -24,7 +24,7 @@ export class NewLogs {
   readonly #directories: readonly LogDirectory[];
   readonly #parts: ManagerParts;
   readonly #creating = new Map<string, Promise<PartitionLog>>();
-  /** Where logs are to be made that are not here yet, by their names; see `prefer`. */
+  /** The preferred directories of logs that do not exist yet, keyed by log name. */
   readonly #preferred = new Map<string, LogDirectory>();
 
   constructor(options: LogManagerOptions, directories: readonly LogDirectory[], parts: ManagerParts) {
@@ -34,8 +34,8 @@ export class NewLogs {
   }
 
   /**
-   * The log of a partition, created where `chooseDirectory` says when there is none. Rejects with TopicIdMismatchError when
-   * the log that is there is another topic's, and with StorageError.
+   * Returns the partition's log, creating it if necessary. Rejects with TopicIdMismatchError if the existing log has a
+   * different topic id, or with StorageError.
    */
   async getOrCreate(key: PartitionKey, config: LogConfig): Promise<PartitionLog> {
     const name = partitionDirectoryName(key.topicName, key.partition);
@@ -51,13 +51,13 @@ export class NewLogs {
     return created;
   }
 
-  /** The topic's own log before any other of that name; one whose disk has failed only when it is the topic's own. */
+  /** Finds a log by name, preferring one with this topic id. An offline log is returned only if its topic id matches. */
   #find(name: string, topicId: string): PartitionLog | undefined {
     const named = this.#directories.flatMap((directory) => directory.logs.get(name) ?? []);
     return named.find((log) => log.topicId === topicId) ?? named.find((log) => !log.isOffline);
   }
 
-  /** The log of a partition that does not come to this broker before long is to be made in this directory. */
+  /** Sets the directory in which to create the partition's log if it is assigned to this broker later. */
   prefer(topicName: string, partition: number, directory: LogDirectory): void {
     if (this.#preferred.size >= maxPreferred) this.#preferred.clear();
     this.#preferred.set(partitionDirectoryName(topicName, partition), directory);
@@ -83,14 +83,14 @@ export class NewLogs {
           return await this.#adopt(directory, orphan.path, { name, topicId: key.topicId, config });
         return await this.#createIn(directory, key, { name, config });
       } catch (error) {
-        // Where the disk has failed by this, another may have the log.
+        // If the error took the directory offline, try another directory.
         if (!(error instanceof StorageError) || !directory.isOffline) throw error;
         failure = error;
       }
     }
   }
 
-  /** Goes on with a copy whose log is gone. */
+  /** Promotes the copy from an interrupted move whose source log no longer exists. */
   async #adopt(
     directory: LogDirectory,
     path: string,
@@ -120,7 +120,7 @@ export class NewLogs {
       directory.add(log);
       return log;
     } catch (error) {
-      // Where no log can be made, none can be kept: others must lead, as after any failed write (B9).
+      // An I/O error here takes the directory offline like any failed write, so that leadership moves to other replicas (B9).
       if (error instanceof StorageError && error.kind === 'io') directory.goOffline(error);
       else this.#discardNew(path);
       throw error;
@@ -129,14 +129,17 @@ export class NewLogs {
     }
   }
 
-  /** Something that could not be opened is in the way: kept for an operator, never taken over (A25, B16). */
+  /** Renames an unreadable directory that occupies the path. It is kept for an operator and never reused (A25, B16). */
   async #putAside(path: string, { topicName, partition }: PartitionKey): Promise<void> {
     const { fs, newUuid, onDirectoryHeld } = this.#options;
     const aside = join(dirname(path), strayDirectoryName(topicName, partition, uniqueSuffix(newUuid)));
     await fs.moveDirectory(path, aside, () => onDirectoryHeld?.(path));
   }
 
-  /** The directory of `orders-0` is that of `Orders-0` as well. The controller refuses such topics where it sees that itself. */
+  /**
+   * Rejects a name that differs only in case from an existing log's, such as `Orders-0` and `orders-0`. The controller rejects
+   * such topics when it can detect the conflict.
+   */
   async #expectNoNamesake(directory: LogDirectory, name: string): Promise<void> {
     await this.#parts.removed.whenGone(name);
     const namesake = [...directory.logs.keys()].find((other) => other.toLowerCase() === name.toLowerCase());
@@ -145,14 +148,14 @@ export class NewLogs {
     throw new StorageError('exists', join(directory.path, name), message);
   }
 
-  /** What is left of a log that could not be created, so that it is not in the way of the next try. */
+  /** Removes the remains of a failed log creation, so that they do not block a retry. */
   #discardNew(path: string): void {
     const { fs } = this.#options;
     try {
       for (const name of fs.list(path)) fs.unlink(join(path, name));
       fs.removeDirectory(path);
     } catch (error) {
-      // Then the next try puts it aside.
+      // The next attempt renames the directory as a stray.
       if (!(error instanceof StorageError)) throw error;
     }
   }

@@ -1,16 +1,16 @@
 /**
- * In which log directory a new log is made.
+ * Chooses the log directory for a new log.
  *
- * Where Kafka would: the one with the fewest partitions, for load spreads with their number, and what a partition will hold
- * nobody knows yet. But a disk counts as many times as it is larger than the smallest one: with one of 1 TB and one of 4 TB,
- * Kafka's rule fills the small one while the other is three quarters empty. Free bytes do not decide: a disk that has just been
- * put in would get every new partition, and the load of all of them, until it has caught up.
+ * Like Kafka, it picks the directory with the fewest partitions, since load tends to follow partition count and future sizes
+ * are unknown. Unlike Kafka, it weights each disk by its size relative to the smallest. With a 1 TB and a 4 TB disk, Kafka's
+ * rule fills the small one while the other is three quarters empty. Free space is not used, because a newly added disk would
+ * then receive every new partition and all of their load.
  */
 
 import { StorageError, type Fs } from '../disk/fs.ts';
 import type { LogDirectory } from '../directories/log-directory.ts';
 
-/** The first of equals; undefined when there is none. */
+/** Returns the least loaded directory, or the first on a tie. Returns undefined if the list is empty. */
 export function chooseDirectory(directories: readonly LogDirectory[], fs: Fs): LogDirectory | undefined {
   if (directories.length < 2) return directories[0];
   const sizes = directories.map((directory) => sizeOf(directory, fs));
@@ -28,7 +28,7 @@ export function chooseDirectory(directories: readonly LogDirectory[], fs: Fs): L
   return chosen;
 }
 
-/** Of its file system; a disk that does not say counts as one like the others. */
+/** Returns the size of the directory's file system, or Infinity if it is unknown, which gives the disk a weight of 1. */
 function sizeOf({ path }: LogDirectory, fs: Fs): number {
   try {
     return Math.max(1, fs.space(path).totalBytes);

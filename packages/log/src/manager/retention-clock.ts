@@ -1,29 +1,29 @@
 /**
- * The time by which records expire: the wall clock, but no jump of it deletes data (B19).
+ * The clock used for retention. It follows the wall clock, but guards against jumps that would delete data (B19).
  *
- * Records carry wall-clock timestamps, so their age can only be told by such a clock; one that is set forward by mistake
- * would make them old at once, and what retention deletes is gone. So a jump ahead of the monotonic clock is not
- * followed until it has lasted for hours. A clock that falls back only makes records live longer.
+ * Record timestamps are wall-clock times, so a clock that is set forward by mistake would expire records immediately and
+ * irreversibly. A jump ahead of the monotonic clock is therefore ignored until it has persisted for hours. A backward jump only
+ * makes records live longer.
  */
 
-/** A difference that clocks may have without a jump. */
+/** The wall clock may gain this much on the monotonic clock without counting as a jump. */
 const toleranceMs = 60_000;
-/** After this long the new time is believed: somebody has corrected the clock, or the machine was asleep. */
+/** A jump that persists this long is accepted, on the assumption that the clock was corrected or the machine was suspended. */
 export const maxDoubtMs = 6 * 3_600_000;
 
 export class RetentionClock {
   #trustedMs: number;
   #monotonicMs: number;
-  /** Monotonic time at which the wall clock jumped ahead; null while it is believed. */
+  /** The monotonic time at which the wall clock jumped ahead, or null if there is no jump. */
   #doubtSinceMs: number | null = null;
 
-  /** Believes `wallMs`, which is to be read at the process's start: the sooner, the fewer jumps come before it. */
+  /** Trusts the initial `wallMs`. Construct this early at startup, because earlier jumps cannot be detected. */
   constructor(wallMs: number, monotonicMs: number) {
     this.#trustedMs = wallMs;
     this.#monotonicMs = monotonicMs;
   }
 
-  /** Wall-clock milliseconds to compare timestamps with. */
+  /** Returns the wall-clock time against which to compare record timestamps. */
   trust(wallMs: number, monotonicMs: number): number {
     const expectedMs = this.#trustedMs + monotonicMs - this.#monotonicMs;
     this.#monotonicMs = monotonicMs;
