@@ -1,8 +1,9 @@
 /**
- * The authorizer of one broker: the access control lists of its committed metadata, asked for each request.
+ * The broker's authorizer: checks each request against the ACLs in the committed metadata.
  *
- * Changes come with the metadata, all of one entry of the quorum's log at once, between two requests. A broker serves clients
- * once it has caught up with the metadata, so there is no moment at which it does not know whom to refuse.
+ * ACL changes arrive with the metadata. All changes of one metadata log entry are applied atomically, between requests. A
+ * broker serves clients only after it has caught up with the metadata, so it never authorizes a request without having loaded
+ * the ACLs.
  */
 import {
   Authorizer,
@@ -17,7 +18,7 @@ import { bitsOf, openGuard, type AccessGuard, type Need } from './access-guard.t
 import type { AuditLog } from './audit-log.ts';
 import { principalText, type Principal } from './principal.ts';
 
-/** A connection, or somebody who is asked about before there is one. */
+/** The principal and address to authorize, usually those of a connection. */
 export interface Speaker {
   readonly principal: Principal;
   readonly remoteAddress: string;
@@ -26,14 +27,14 @@ export interface Speaker {
 export class AccessControl {
   readonly #authorizer: Authorizer | null;
   readonly #audit: AuditLog;
-  /** Who speaks on a connection, put together once for each login. */
+  /** Caches each connection's authorization subject until its principal changes. */
   readonly #subjects = new WeakMap<Speaker, { readonly principal: Principal; readonly subject: Subject }>();
-  /** Refusals of what clients have asked for, since the start. */
+  /** The number of denied operations since startup. */
   denials = 0;
-  /** Rises whenever an ACL changes. Anything that caches a decision compares it. */
+  /** Incremented whenever an ACL changes, so that cached decisions can be invalidated. */
   aclVersion = 0;
 
-  /** `settings` is null where no authorizer is configured: everybody may do everything. */
+  /** `settings` is null if no authorizer is configured, in which case every operation is allowed. */
   constructor(settings: AuthorizerSettings | null, audit: AuditLog) {
     this.#authorizer = settings === null ? null : new Authorizer(settings);
     this.#audit = audit;
@@ -56,7 +57,7 @@ export class AccessControl {
     return this.#authorizer === null ? openGuard : this.guardOf(this.#subjectOf(connection), apiKey);
   }
 
-  /** For a principal on whose behalf the broker acts without a connection. */
+  /** Returns a guard for a principal on whose behalf the broker acts without a connection. */
   guardOf(subject: Subject, apiKey: number | string): AccessGuard {
     const authorizer = this.#authorizer;
     if (authorizer === null) return openGuard;
@@ -83,7 +84,7 @@ export class AccessControl {
     };
   }
 
-  /** What would be decided for anybody, for whoever may ask: nothing is logged. */
+  /** Returns the decision for any subject without writing to the audit log, or null if there is no authorizer. */
   explain(subject: Subject, need: Need, resourceName: string): Decision | null {
     return this.#authorizer?.decide(subject, need, resourceName) ?? null;
   }

@@ -1,12 +1,12 @@
 /**
- * What a handler asks before it does something for a client: may this one do that? The answer is the authorizer's.
+ * The interface through which request handlers authorize a client's operations.
  *
- * A refusal that a client has caused by naming a resource belongs into the audit log; where names are only looked through for
- * those that it may see, nobody is refused anything.
+ * A denial is written to the audit log if the client named the resource. Filtering a listing down to the resources that the
+ * client may see does not count as a denial.
  */
 import { AclOperation, AclResource, operationsOfResource, type AclOperationName, type AclResourceName } from '@jackdaw/protocol';
 
-/** An operation on a type of resource, as access control lists name them. */
+/** An ACL operation on a resource type. */
 export interface Need {
   readonly operation: number;
   readonly resourceType: number;
@@ -17,15 +17,15 @@ export function to(operation: AclOperationName, resource: AclResourceName): Need
 }
 
 export interface AccessGuard {
-  /** No authorizer is configured: everybody may do everything. */
+  /** True if no authorizer is configured, so that every operation is allowed. */
   readonly isOpen: boolean;
-  /** A refusal is logged. */
+  /** Authorizes the operation and writes a denial to the audit log. */
   allows(need: Need, name: string): boolean;
-  /** The same without a word about it. */
+  /** Like `allows`, but does not write to the audit log. */
   wouldAllow(need: Need, name: string): boolean;
-  /** Whether there can be a resource of this type for which it is allowed (`authorizeByResourceType`). */
+  /** True if the operation is allowed on at least one resource of this type (Kafka's `authorizeByResourceType`). */
   allowsSomewhere(need: Need): boolean;
-  /** The operations that are allowed on a resource, as Kafka tells clients: bit n stands for AclOperation n (KIP-430). */
+  /** Returns the authorized operations on a resource as a bit field, in which bit n stands for AclOperation n (KIP-430). */
   operationsOn(resourceType: number, name: string): number;
 }
 

@@ -1,8 +1,9 @@
 /**
- * The audit log: who was refused what, from where, and by which rule. Under Kafka's name, `kafka.authorizer.logger`.
+ * The audit log records which principal was denied which operation, from which host and by which rule. It uses Kafka's logger
+ * name, `kafka.authorizer.logger`.
  *
- * A client that asks again and again is told once in a while, with the number of times; and no client can fill a disk by asking
- * for ever new names. At the debug level every refusal has its line, and what was allowed as well, as in Kafka.
+ * Repeated denials are logged periodically with a count, and the total rate is limited so that a client cannot fill the disk by
+ * requesting different names. At debug level, every denied and allowed operation is logged, as in Kafka.
  */
 import type { Clock } from '@jackdaw/base';
 import type { Decision, Subject } from '@jackdaw/metadata';
@@ -11,25 +12,25 @@ import { LineBudget } from '../logging/line-budget.ts';
 import { clientText, type Logger } from '../logging/logger.ts';
 import type { Need } from './access-guard.ts';
 
-/** One question to the authorizer and its answer. */
+/** An authorization check and its result. */
 export interface AuditedDecision {
   readonly subject: Subject;
   readonly need: Need;
   readonly resourceName: string;
-  /** A Kafka API, or the name of an HTTP application. */
+  /** The Kafka API key, or the name of an HTTP application. */
   readonly apiKey: number | string;
   readonly decision: Decision;
 }
 
 const repeatMs = 10_000;
 const maxRemembered = 10_000;
-/** The next line says how many were left out. */
+/** Lines above this rate are suppressed, and the next line reports how many. */
 const maxLinesInSecond = 100;
 
 export class AuditLog {
   readonly #logger: () => Logger;
   readonly #clock: Clock;
-  /** Refusals by what is the same of them. */
+  /** Recently logged denials, keyed by principal, host, operation and resource. */
   readonly #told = new Map<string, { atMs: number; untold: number }>();
   readonly #budget: LineBudget;
 
@@ -83,7 +84,7 @@ function lineOf({ subject, need, resourceName }: AuditedDecision, outcome: 'allo
   return `${outcome}: ${clientText(subject.principal)} from ${subject.host.text}: ${what}`;
 }
 
-/** What decided, in words that `jackdaw acl` takes. */
+/** Describes the rule behind a decision, in the terms that `jackdaw acl` uses. */
 export function ruleText({ because, acl }: Decision): string {
   if (because === 'superUser') return 'super.users';
   if (because === 'noAclOfResource') return 'no entry for this resource (allow.everyone.if.no.acl.found)';

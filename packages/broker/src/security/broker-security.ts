@@ -1,9 +1,8 @@
 /**
- * The security of one node: certificates of all its listeners, who may speak on each, and what protects the links between
- * brokers.
+ * A node's security setup: the certificates and authentication of its listeners, and the protection of inter-broker links.
  *
- * Files are looked at every few seconds, and dynamic configurations when they change, so that new certificates count without a
- * restart. Their expiry is told in good time, in the log and as a metric.
+ * Certificate files are polled every few seconds and dynamic configs are checked when they change, so new certificates take
+ * effect without a restart. Upcoming expiry is reported in the log and as a metric.
  */
 import type { Server } from 'node:tls';
 import { setRepeating, type NodeId, type Timer } from '@jackdaw/base';
@@ -24,26 +23,26 @@ import type { TlsIdentity } from './tls-identity.ts';
 
 const refreshMs = 5_000;
 const dayMs = 86_400_000;
-/** From then on the log says every day that a certificate is about to expire. */
+/** A daily warning is logged once a certificate expires within this time. */
 const noticeMs = 30 * dayMs;
-/** Names of the HTTP ports among the listeners. */
+/** The listener names of the HTTP ports. */
 const adminName = 'admin';
 export const apiName = 'schema.registry';
 
-/** Of a port that speaks HTTPS. */
+/** The TLS setup of an HTTPS port. */
 export interface HttpTls {
   readonly isClientAsked: boolean;
-  /** Gives the server its certificates now, and new ones when they come. */
+  /** Installs the current certificates on the server, and updates them when they are replaced. */
   serve(server: Server): void;
 }
 
 export interface CertificateStats {
   readonly listener: string;
-  /** Wall-clock ms at which the first of its certificates ends. */
+  /** The earliest expiry of the listener's certificates, in wall-clock ms. */
   readonly expiresMs: number;
 }
 
-/** What the quorum knows of its members. */
+/** The addresses of the metadata quorum's voters. */
 interface KnownVoters {
   readonly addresses: ReadonlyMap<NodeId, string>;
   readonly areInLog: boolean;
@@ -51,9 +50,9 @@ interface KnownVoters {
 
 export class BrokerSecurity {
   readonly links: LinkSecurity | null;
-  /** Null: the admin server speaks HTTP. */
+  /** Null if the admin server uses plain HTTP. */
   readonly adminTls: HttpTls | null;
-  /** The same of the API port. */
+  /** Null if the API port uses plain HTTP. */
   readonly apiTls: HttpTls | null;
   readonly #config: BrokerConfig;
   readonly #platform: Platform;
@@ -64,7 +63,7 @@ export class BrokerSecurity {
   #layers: object;
   #users: ConfiguredUsers | null = null;
 
-  /** Throws when certificates cannot be read. */
+  /** Throws if the certificates cannot be read. */
   constructor(config: BrokerConfig, platform: Platform, log: SecurityLog) {
     this.#config = config;
     this.#platform = platform;
@@ -81,7 +80,7 @@ export class BrokerSecurity {
       this.#timers.push(setRepeating(platform.scheduler, dayMs, () => this.#warnOfUsers()));
   }
 
-  /** The platform whose brokers' network has this security. */
+  /** The platform with these security settings applied to its inter-broker RPC. */
   get platform(): Platform {
     const { secured } = this.#platform.rpc;
     if (this.links === null || secured === undefined) return this.#platform;
@@ -101,20 +100,20 @@ export class BrokerSecurity {
     return Array.from(this.#contexts, ([listener, { expiresMs }]) => ({ listener, expiresMs }));
   }
 
-  /** What a listener shows now, whatever its files hold by now; null without TLS. */
+  /** Returns the certificates that a listener currently presents, which may differ from its files. Null if it has no TLS. */
   identityOf(listener: string): TlsIdentity | null {
     const found = [...this.#contexts].find(([name]) => name.toLowerCase() === listener.toLowerCase());
     return found?.[1].identity ?? null;
   }
 
-  /** The metadata has changed, and dynamic configurations with it, maybe. */
+  /** Reloads the certificates if a metadata update has changed the dynamic configs. */
   onMetadata(): void {
     if (this.#layers === this.#config.view.layers) return;
     this.#layers = this.#config.view.layers;
     if (this.#contexts.size > 0) this.#refresh();
   }
 
-  /** Who a peer between brokers may be, by its certificate. */
+  /** Returns the directory used to check an inter-broker peer's node id against its certificate. */
   peers(image: () => MetadataImage, members: KnownVoters): PeerDirectory {
     const { linkProtection } = this.#config;
     return {
@@ -139,7 +138,7 @@ export class BrokerSecurity {
     for (const timer of this.#timers) timer.cancel();
   }
 
-  /** What the start has said already, for as long as it is so. */
+  /** Repeats the startup warning about configured users for as long as it applies. */
   #warnOfUsers(): void {
     const warning = this.#users?.warning() ?? null;
     if (warning !== null) this.#log.warn({}, warning);

@@ -1,6 +1,7 @@
 /**
- * What others expect of the certificates that a listener shows: they are valid now, lead to an authority, and have the name that
- * clients dial. New ones replace good ones only if they are as good; what is wrong in a configuration is told before the start.
+ * Validates a listener's certificates: they must be currently valid, chain to a CA and match the host name that clients connect
+ * to. A replacement is accepted only if it has no problem that the old certificate did not have. Problems in the configuration
+ * are reported before startup.
  */
 import type { X509Certificate } from 'node:crypto';
 import { issuerOf, subjectOf, type KeyEntry } from '@jackdaw/client/security';
@@ -11,11 +12,11 @@ import { TlsSettingError, type TlsIdentity } from './tls-identity.ts';
 export interface Replacement {
   readonly before: TlsIdentity;
   readonly after: TlsIdentity;
-  /** Wall-clock ms. */
+  /** The current wall-clock time in ms. */
   readonly nowMs: number;
 }
 
-/** Throws {@link TlsSettingError} when others would refuse the new certificates, or the broker them, and not so the old ones. */
+/** Throws {@link TlsSettingError} if the new certificates or trust store would break handshakes that work with the old ones. */
 export function expectReplacement(settings: ListenerSettings, { before, after, nowMs }: Replacement): void {
   for (const [i, old] of before.entries.entries()) {
     const next = successorOf(old, i, after);
@@ -26,14 +27,17 @@ export function expectReplacement(settings: ListenerSettings, { before, after, n
   if (problem !== null) throw new TlsSettingError(settings.nameOf('ssl.truststore.location'), problem);
 }
 
-/** Wall-clock ms at which the judgement of {@link expectReplacement} may be another one, though nothing was changed. */
+/** Returns the next wall-clock time at which {@link expectReplacement} may give a different result for the same certificates. */
 export function nextJudgementMs({ before, after, nowMs }: Replacement): number {
   const starts = after.entries.flatMap(({ chain }) => chain.map(({ validFrom }) => Date.parse(validFrom)));
   const ends = before.entries.flatMap(({ chain }) => chain.map(({ validTo }) => Date.parse(validTo)));
   return Math.min(...[...starts, ...ends].filter((ms) => ms > nowMs));
 }
 
-/** What clients or other brokers will refuse, a sentence each. `host`: where they find the listener; null: names do not count. */
+/**
+ * Returns a warning for each problem that will make clients or other brokers reject the certificates. `host` is the listener's
+ * advertised host, or null to skip host name verification.
+ */
 export function certificateWarnings(identity: TlsIdentity, { host, nowMs }: { host: string | null; nowMs: number }): string[] {
   const { entries, hasLoose } = identity;
   const problems = entries.map(({ chain }) => faultOf(chain, nowMs) ?? (hasLoose ? missingIssuer(chain) : null));
@@ -47,17 +51,20 @@ export function certificateWarnings(identity: TlsIdentity, { host, nowMs }: { ho
 
 interface Successor {
   readonly old: KeyEntry;
-  /** Undefined: there are fewer keys than before. */
+  /** Undefined if the new key store has fewer keys than the old one. */
   readonly next: KeyEntry | undefined;
 }
 
-/** The first one is for clients that ask for no name, so it is followed by the first one. Others are found by their names. */
+/**
+ * Finds the entry that replaces `old`. The first entry is the default for clients without SNI, so it is always replaced by the
+ * new first entry. Other entries are matched by their names.
+ */
 function successorOf(old: KeyEntry, i: number, { entries }: TlsIdentity): KeyEntry | undefined {
   const isAsNamed = (entry: KeyEntry): boolean => missingNames({ old, next: entry }).length === 0;
   return i === 0 ? entries[0] : (entries.find(isAsNamed) ?? entries[i]);
 }
 
-/** Kafka's rule for certificates that are replaced at run time (`SslFactory.CertificateEntries`). */
+/** Applies Kafka's rule for names in certificates that are replaced at runtime (`SslFactory.CertificateEntries`). */
 function nameProblem(
   settings: ListenerSettings,
   { old, next, isFirst }: Successor & { readonly isFirst: boolean },
@@ -81,12 +88,12 @@ function namesOf({ chain: [own] }: KeyEntry): string[] {
   return (own?.subjectAltName ?? '').split(', ').filter((name) => name !== '');
 }
 
-/** What the old certificate did not lack. */
+/** Returns a problem of the new certificate that the old one did not have, or null. */
 function qualityProblem({ old, next, nowMs }: Successor & { readonly nowMs: number }, { trusted }: TlsIdentity): string | null {
   if (next === undefined || faultOf(old.chain, nowMs) !== null) return null;
   const problem = faultOf(next.chain, nowMs);
   if (problem !== null || next.chain.length >= old.chain.length) return problem;
-  // Fewer issuers than before are enough where the last one is known: it signed the old chain, or is trusted here.
+  // A shorter chain is acceptable if its last issuer also signed the old chain or is in the trust store.
   const last = next.chain.at(-1);
   const isKnown =
     last === undefined ||
@@ -95,7 +102,7 @@ function qualityProblem({ old, next, nowMs }: Successor & { readonly nowMs: numb
   return isKnown ? null : missingIssuer(next.chain);
 }
 
-/** Whether the first certificate, or its issuers in the file, lead to one that is trusted here. */
+/** True if the first certificate chains to a certificate in this listener's trust store. */
 export function isTrustedHere({ entries, trusted }: TlsIdentity): boolean {
   const chain = entries[0]?.chain ?? [];
   return (trusted ?? []).some((anchor) => {
@@ -103,7 +110,7 @@ export function isTrustedHere({ entries, trusted }: TlsIdentity): boolean {
   });
 }
 
-/** Why everybody refuses the chain of a server, or null. */
+/** Returns the reason why any client would reject this server certificate chain, or null. */
 function faultOf(chain: readonly X509Certificate[], nowMs: number): string | null {
   const [own] = chain;
   if (own === undefined || isMadeFor(own, serverAuth)) return timeProblem(chain, nowMs);
@@ -115,7 +122,7 @@ const serverAuth = '1.3.6.1.5.5.7.3.1';
 const anyUsage = '2.5.29.37.0';
 
 export function isMadeFor(certificate: X509Certificate, usage: string): boolean {
-  // Node names the extended usages so, and has nothing where there are none.
+  // Node's `keyUsage` holds the extended key usages, and is undefined if there are none.
   const usages = certificate.keyUsage as readonly string[] | undefined;
   return usages === undefined || usages.length === 0 || usages.includes(usage) || usages.includes(anyUsage);
 }
@@ -130,14 +137,14 @@ function timeProblem(chain: readonly X509Certificate[], nowMs: number): string |
   return null;
 }
 
-/** Null when the chain goes up to a root. */
+/** Returns null if the chain ends in a root certificate. */
 function missingIssuer(chain: readonly X509Certificate[]): string | null {
   const last = chain.at(-1);
   if (last === undefined || last.checkIssued(last)) return null;
   return `the certificate of ${issuerOf(last.raw)}, which has signed ${subjectOf(last.raw)}, is missing in the file`;
 }
 
-/** Whether any of the trusted certificates still counts. */
+/** Returns a problem if the trust store has no currently valid certificate. */
 function trustProblem({ trusted }: TlsIdentity, nowMs: number): string | null {
   if (trusted === null || trusted.some((anchor) => timeProblem([anchor], nowMs) === null)) return null;
   const [first] = trusted;
@@ -145,7 +152,7 @@ function trustProblem({ trusted }: TlsIdentity, nowMs: number): string | null {
   return `no certificate in the trust store is valid, so nobody's is accepted: ${what}`;
 }
 
-/** Java goes on to trust what has expired, so people have such stores. */
+/** Java keeps trusting expired CA certificates, so trust stores migrated from Kafka may contain them. */
 function trustWarnings(identity: TlsIdentity, nowMs: number): string[] {
   const none = trustProblem(identity, nowMs);
   if (none !== null) return [none];

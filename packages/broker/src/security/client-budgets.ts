@@ -1,9 +1,9 @@
 /**
- * What each client has used up of its quotas on this broker, and for how long it must pause.
+ * Tracks each client's quota usage on this broker and computes throttle times.
  *
- * As in Kafka a client is never refused for it but slowed down: its answer says for how long (`throttleTimeMs`), and nothing more
- * is taken from its connection until then (KIP-219). Only changes of the metadata are refused to clients that know the error for
- * it (KIP-599).
+ * As in Kafka, a client over its quota is throttled rather than rejected: the response carries `throttleTimeMs`, and the
+ * connection is muted for that long (KIP-219). Only controller mutations are rejected, and only for clients that support the
+ * error (KIP-599).
  */
 import type { Clock } from '@jackdaw/base';
 import {
@@ -23,36 +23,36 @@ export interface ClientBudgetsOptions {
   readonly clock: Clock;
   readonly image: () => Pick<MetadataImage, 'access'>;
   readonly windows: MeterWindows;
-  /** Of changes of the metadata. */
+  /** The sample windows for the controller mutation quota. */
   readonly controllerWindows: MeterWindows;
 }
 
-/** Of one client, at the moment of one request. */
+/** One client's quotas, as they apply to the current request. */
 export interface ClientBudget {
-  /** Bytes of a Produce; milliseconds for which the client must pause. */
+  /** Records the bytes of a Produce request and returns the throttle time in ms. */
   produced(bytes: number): number;
   /**
-   * An answer to a Fetch, which is measured only for who has a quota. When the client must pause it counts as not sent: an empty
-   * one goes out instead.
+   * Records the size of a Fetch response and returns the throttle time in ms. `bytesOf` is called only if the client has a
+   * fetch quota. A throttled client gets an empty response instead, so the bytes are not counted.
    */
   fetched(bytesOf: () => number): number;
-  /** Bytes of these that were left out of the answer after all. */
+  /** Refunds recorded fetch bytes that were not sent after all. */
   notSent(bytes: number): void;
-  /** Most bytes of one such answer that can be sent at all. */
+  /** The largest Fetch response that the quota can allow, in bytes. */
   readonly mostFetchBytes: number;
-  /** Milliseconds for which a request kept the broker busy. */
+  /** Records the time spent handling a request and returns the throttle time in ms. */
   worked(ms: number): number;
-  /** The same of what came after its answer was decided on: it counts with the next request. */
+  /** Records handling time spent after the throttle time was computed. It affects the next request. */
   alsoWorked(ms: number): void;
-  /** Whether partitions may be created or deleted; they count from then on. */
+  /** Charges the creation or deletion of partitions to the controller mutation quota. Returns false if the quota is exhausted. */
   mayChange(partitions: number): boolean;
-  /** Takes back what was not changed after all, or counts what is done in any case. */
+  /** Charges mutations unconditionally. A negative count refunds mutations that did not happen. */
   changed(partitions: number): void;
-  /** For how long there can be no further change. */
+  /** Returns the time until the controller mutation quota allows further changes. */
   changePauseMs(): number;
 }
 
-/** Clients, and meters, that are remembered; the ones that were used longest ago are forgotten first. */
+/** The maximum number of cached clients and meters. The least recently used are evicted first. */
 const maxRemembered = 20_000;
 
 export class ClientBudgets {
@@ -61,7 +61,7 @@ export class ClientBudgets {
   readonly #meters = new Map<string, RateMeter>();
   readonly #buckets = new Map<string, TokenBucket>();
   #connectionRates: ((address: string) => number | null) | null = null;
-  /** Pauses since the start, by the quota that asked for them. */
+  /** The number and total duration of throttled responses since startup, by quota type. */
   readonly pauses: Record<UserQuotaKind, { count: number; ms: number }> = {
     produce: { count: 0, ms: 0 },
     fetch: { count: 0, ms: 0 },
@@ -79,13 +79,13 @@ export class ClientBudgets {
     this.#connectionRates = null;
   }
 
-  /** New connections per second that an address may open; null is no limit. */
+  /** Returns the connection creation rate allowed for an address, per second, or null if it is unlimited. */
   connectionRateOf(address: string): number | null {
     this.#connectionRates ??= connectionRates(this.#options.image().access.quotas);
     return this.#connectionRates(address);
   }
 
-  /** Null while nobody has a quota: the usual case costs nothing. */
+  /** Returns null if no quotas are configured, which keeps the common case free of overhead. */
   of(user: string, clientId: string): ClientBudget | null {
     const { quotas } = this.#options.image().access;
     if (quotas.size === 0) return null;
@@ -104,7 +104,7 @@ export class ClientBudgets {
         if (fetch !== null) this.#meterOf('fetch', fetch).record(-bytes, clock.monotonicMs());
       },
       mostFetchBytes: fetch === null ? Number.POSITIVE_INFINITY : (fetch.limit * (windows.count - 1) * window) / 1_000,
-      // A percentage of the one thread: 100 % are 1,000 ms in each second. The pause is at most one window, as in Kafka.
+      // The quota is a percentage of one thread: 100% is 1,000 ms per second. As in Kafka, throttling is capped at one window.
       worked: (ms) => this.#record('request', request, { value: ms / 10, mostMs: window }),
       alsoWorked: (ms) => {
         if (request !== null) this.#meterOf('request', request).record(ms / 10, clock.monotonicMs());
@@ -144,7 +144,7 @@ export class ClientBudgets {
   #recordFetch(limit: ClientLimit, bytes: number): number {
     const meter = this.#meterOf('fetch', limit);
     const nowMs = this.#options.clock.monotonicMs();
-    // A batch that is larger than the quota allows at once still gets through to a client that has read nothing lately.
+    // A batch larger than the quota's burst size is still sent to a client that has not fetched anything recently.
     const isFirst = meter.total(nowMs) <= 0;
     meter.record(bytes, nowMs);
     const pauseMs = isFirst ? 0 : meter.pauseMs(limit.limit, nowMs);
@@ -172,7 +172,7 @@ export class ClientBudgets {
 function remembered<T>(all: Map<string, T>, key: string, make: () => T): T {
   const known = all.get(key);
   if (known !== undefined && all.size < maxRemembered / 2) return known;
-  // From here on in the order of their last use, so that the first is the one to forget.
+  // Once the cache is half full, keep it in LRU order, so that the first entry is the one to evict.
   const value = known ?? make();
   all.delete(key);
   all.set(key, value);

@@ -1,10 +1,10 @@
 /**
- * Users that the configuration names: in the JAAS line of a SCRAM listener, `username` and `password` (the broker's own login)
- * and `user_<name>="password"`. With them a cluster can be reached before anybody could have made a user.
+ * Users defined in the JAAS config of a SCRAM listener: `username` and `password` (the broker's own login) and
+ * `user_<name>="password"`. They make it possible to log in to a new cluster before any user has been created.
  *
- * Once in the life of a cluster its brokers hand them over, and they are users like all others: what the file says counts no
- * longer (`metadata/access/first-users.ts`). Clients are served only after that. Below the feature level that knows of it, each
- * broker goes on letting in its own.
+ * The brokers import these users into the metadata once in the cluster's lifetime. From then on they are ordinary users, and
+ * the config file is ignored (`metadata/access/first-users.ts`). Clients are served only after the import. Below the feature
+ * level that supports it, each broker keeps authenticating the users in its own config.
  */
 import type { Timers } from '@jackdaw/base';
 import { minScramIterations, saltedPassword, scramKeys } from '@jackdaw/client/security';
@@ -13,12 +13,12 @@ import { layeredCredentials, type CredentialStore, type ScramCredential, type Sc
 import { saltFor } from './scram-salts.ts';
 
 export interface ConfiguredUsersOptions {
-  /** Those of the metadata, which go first. */
+  /** The credentials stored in the metadata, which take precedence. */
   readonly credentials: CredentialStore;
   readonly image: () => MetadataImage;
-  /** −1 before this process has registered. */
+  /** Returns −1 until this process has registered with the controller. */
   readonly brokerEpoch: () => number;
-  /** Has the controller take them over; resolves when `isShown` is true of this broker's metadata. */
+  /** Asks the controller to import the users. Resolves once `isShown` is true for this broker's metadata. */
   readonly register: (users: readonly ConfiguredUser[], isShown: () => boolean) => Promise<void>;
   readonly timers: Timers;
   readonly log: {
@@ -34,12 +34,12 @@ export interface ConfiguredUser extends ScramCredential {
 }
 
 const retryMs = 1_000;
-/** Names in a line of the log. */
+/** The maximum number of user names in a log line. */
 const maxNames = 10;
 
 export class ConfiguredUsers {
   readonly #options: ConfiguredUsersOptions;
-  /** Of all listeners, by mechanism and name; the first listener that has a name counts. */
+  /** The users of all listeners, keyed by mechanism and name. For a duplicate name, the first listener wins. */
   readonly #users = new Map<string, ConfiguredUser>();
   #whenSettled: (() => void) | null = null;
   #handover: Promise<void> | null = null;
@@ -50,7 +50,10 @@ export class ConfiguredUsers {
     this.#options = options;
   }
 
-  /** Whom SCRAM lets in on a listener with these users. Deriving the keys takes some milliseconds each, once at the start. */
+  /**
+   * Returns the SCRAM credential store for a listener with these configured users. Key derivation takes a few milliseconds per
+   * user, once at startup.
+   */
   async credentialsFor(configured: ReadonlyMap<ScramMechanism, ReadonlyMap<string, string>>): Promise<CredentialStore> {
     const known = new Map<string, ScramCredential>();
     for (const [mechanism, passwords] of configured) {
@@ -68,13 +71,13 @@ export class ConfiguredUsers {
     return layeredCredentials(this.#options.credentials, own);
   }
 
-  /** Calls back when clients may be served: at once, unless users have to be handed over first. */
+  /** Calls back when clients may be served, which is immediately unless users must be imported first. */
   whenSettled(callback: () => void): void {
     this.#whenSettled = callback;
     this.onMetadata();
   }
 
-  /** The metadata has changed, or this broker may serve. */
+  /** Called when the metadata changes and when this broker becomes ready to serve. */
   onMetadata(): void {
     const isNobodyThere = this.#users.size === 0;
     if (!isNobodyThere && !this.#isCaughtUp) return;
@@ -86,7 +89,7 @@ export class ConfiguredUsers {
     } else if (this.#handover === null && !this.#isRetrying) this.handOver().catch((error: unknown) => this.#retry(error));
   }
 
-  /** Resolves when this broker has nobody left to hand over. Rejects with what the controller says. */
+  /** Resolves when this broker has no users left to import. Rejects with the controller's error. */
   handOver(): Promise<void> {
     if (!this.#isCaughtUp || this.#isSettled) return Promise.resolve();
     this.#handover ??= this.#handOver().finally(() => {
@@ -95,7 +98,7 @@ export class ConfiguredUsers {
     return this.#handover;
   }
 
-  /** What an operator should know for as long as it is so; null when there is nothing. */
+  /** Returns a warning for operators while the configured users have not been imported, or null. */
   warning(): string | null {
     if (this.#users.size === 0 || jackdawLevel(this.#image) >= jackdawLevels.guarded) return null;
     return (
@@ -118,7 +121,7 @@ export class ConfiguredUsers {
     this.onMetadata();
   }
 
-  /** Until the metadata is up to date here, nobody knows who has been deleted since. */
+  /** Rejects configured users until the metadata has caught up, because they may have been deleted in the meantime. */
   #doesCount(user: string): boolean {
     if (!this.#isCaughtUp) return false;
     if (jackdawLevel(this.#image) < jackdawLevels.guarded) return true;
@@ -141,13 +144,13 @@ export class ConfiguredUsers {
     return this.#options.image();
   }
 
-  /** Names that the cluster does not have. */
+  /** Returns the configured user names that do not exist in the metadata. */
   #unknown(): string[] {
     const { users } = this.#image.access;
     return [...new Set(Array.from(this.#users.values(), ({ name }) => name))].filter((name) => !users.has(name));
   }
 
-  /** Once, for somebody who wonders why a password of the file opens nothing. */
+  /** Logs once why passwords in the config file may have no effect. */
   #tell(): void {
     if (this.#isTold || this.#users.size === 0) return;
     this.#isTold = true;

@@ -1,8 +1,8 @@
 /**
- * What a broker knows of those who log in with SCRAM: never a password, only what checks one (RFC 5802).
+ * SCRAM credentials as a broker stores them: only the keys needed to verify a password, never the password itself (RFC 5802).
  *
- * The SASL server asks here at every login. Answers come at once, from memory; a lookup that waits would tell by its time
- * whether there is such a user.
+ * The SASL server looks them up on every login. Lookups are synchronous and served from memory, because the timing of a slower
+ * lookup could reveal whether a user exists.
  */
 import type { Principal } from './principal.ts';
 
@@ -12,26 +12,26 @@ export interface ScramCredential {
   readonly salt: Uint8Array;
   readonly storedKey: Uint8Array;
   readonly serverKey: Uint8Array;
-  /** At least 4,096: a login with fewer is refused (RFC 7677). */
+  /** Authentication fails if this is below 4,096 (RFC 7677). */
   readonly iterations: number;
 }
 
-/** What a delegation token logs in with: its id is the user's name, its HMAC the password. */
+/** The credential of a delegation token. The token id is the user name and its HMAC is the password. */
 export interface TokenCredential extends ScramCredential {
-  /** Whom the token speaks for. */
+  /** The principal that the token authenticates as. */
   readonly owner: Principal;
-  /** Wall-clock ms; the connection must log in again by then. */
+  /** The token's expiry in wall-clock ms. The connection must re-authenticate by then. */
   readonly expiresMs: number;
 }
 
 export interface CredentialStore {
-  /** Null: nobody of that name logs in with this mechanism. */
+  /** Returns null if the user has no credential for this mechanism. */
   scram(user: string, mechanism: ScramMechanism): ScramCredential | null;
-  /** Null: there is no such token, or it has expired. */
+  /** Returns null if the token does not exist or has expired. */
   token(tokenId: string, mechanism: ScramMechanism): TokenCredential | null;
 }
 
-/** The first store that knows the user or the token answers for it. */
+/** Combines stores. A lookup returns the result of the first store that has the user or token. */
 export function layeredCredentials(...stores: readonly CredentialStore[]): CredentialStore {
   return {
     scram: (user, mechanism) => firstKnown(stores, (store) => store.scram(user, mechanism)),

@@ -1,8 +1,8 @@
 /**
- * Users that a cluster has from its first moment: `server format --add-scram`, with the words of Kafka's storage tool.
+ * Bootstrap users, created with `server format --add-scram` in the syntax of Kafka's storage tool.
  *
- * Their keys wait as metadata records in a file beside the metadata log; the first active controller of the cluster writes them
- * with its own first records. Later the file has no effect.
+ * Their credentials are stored as metadata records in a file next to the metadata log. The cluster's first active controller
+ * appends them with its own initial records. After that, the file has no effect.
  */
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -17,14 +17,17 @@ export const firstUsersFile = 'first-users.records';
 
 const keys: ReadonlySet<string> = new Set(['name', 'password', 'password-file', 'saltedpassword', 'salt', 'iterations']);
 
-/** Content of the file, from texts such as `SCRAM-SHA-256=[name=alice,password=secret]`. Rejects with what is wrong in one. */
+/** Builds the file's content from arguments such as `SCRAM-SHA-256=[name=alice,password=secret]`. Rejects if one is invalid. */
 export async function firstUsers(texts: readonly string[]): Promise<Uint8Array> {
   const records: AccessRecord[] = [];
   for (const text of texts) records.push(await firstUserOf(text));
   return encodeRecordBatch(records);
 }
 
-/** Empty without the file. Throws StorageError for one that cannot be read: a cluster without its administrator helps nobody. */
+/**
+ * Returns no records if the file does not exist. Throws StorageError if it cannot be read, because the cluster would otherwise
+ * start without its administrator.
+ */
 export function readFirstUsers(fs: Fs, directory: string): readonly AccessRecord[] {
   const path = join(directory, firstUsersFile);
   const bytes = readSmallFile(fs, path);
@@ -73,13 +76,13 @@ async function saltedOf(
   return derive(password);
 }
 
-/** As Kafka's tool reads them: commas separate, quotes around a value go. */
+/** Parses fields as Kafka's tool does: splits at commas and strips the quotes around a value. */
 function fieldsOf(inner: string): ReadonlyMap<string, string> {
   const fields = new Map<string, string>();
   for (const part of inner.split(',')) {
     const at = part.indexOf('=');
     const key = part.slice(0, Math.max(0, at)).trim();
-    // The part may be half a password: only names that are known are repeated.
+    // The part may be a fragment of a password, so the error must not echo it.
     if (!keys.has(key)) throw new RangeError(`--add-scram: something in the brackets is none of ${[...keys].join(', ')}`);
     fields.set(key, part.slice(at + 1).replace(/^"(.*)"$/, '$1'));
   }

@@ -31,7 +31,7 @@ export function isHttpLoginRequired(view: ConfigView, listeners: readonly Listen
   });
 }
 
-/** For a Kafka listener or an HTTP port that uses TLS. */
+/** True if a Kafka listener or an HTTP port that uses TLS requires a client certificate. */
 export function requiresCertificate(view: ConfigView, listener: string): boolean {
   return new ListenerSettings(view, listener).string('ssl.client.auth') === 'required';
 }

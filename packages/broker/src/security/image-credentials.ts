@@ -1,8 +1,9 @@
 /**
- * Users and delegation tokens of the metadata log, as the SASL server asks for them.
+ * Looks up SCRAM users and delegation tokens in the metadata image for the SASL server.
  *
- * A token is a user whose name is its id and whose password is its secret in base64 (KIP-48). The log has no keys for it: they
- * are derived here, off the event loop as soon as the token is known, so that a login finds them ready.
+ * A token acts as a user whose name is the token id and whose password is its HMAC in base64 (KIP-48). The metadata log holds
+ * no SCRAM keys for tokens. They are derived off the event loop as soon as a token appears, so that they are ready for its
+ * first login.
  */
 import { Buffer } from 'node:buffer';
 import { createHmac } from 'node:crypto';
@@ -15,16 +16,16 @@ import { credentialNow, credentialOf, type Password } from './scram-keys.ts';
 interface ImageCredentialsOptions {
   readonly image: () => MetadataImage;
   readonly clock: Clock;
-  /** Null: there are no tokens. */
+  /** Returns a token's HMAC. Null if delegation tokens are disabled. */
   readonly secretOf: ((tokenId: string) => Uint8Array) | null;
 }
 
-/** What Kafka's tokens have, and all clients take. */
+/** The iteration count that Kafka uses for tokens, which all clients accept. */
 const iterations = 4_096;
 
 export class ImageCredentials implements CredentialStore {
   readonly #options: ImageCredentialsOptions;
-  /** Of tokens that there are, by mechanism. */
+  /** The derived credentials of existing tokens, by token id and mechanism. */
   readonly #derived = new Map<string, Map<ScramMechanism, ScramCredential>>();
   readonly #underived = new Set<string>();
   #isDeriving = false;
@@ -62,7 +63,7 @@ export class ImageCredentials implements CredentialStore {
     else known.set(mechanism, credential);
   }
 
-  /** One after the other: ten thousand tokens at a start must not keep the disk's threads busy. */
+  /** Derives keys one at a time, so that thousands of tokens at startup do not occupy the thread pool needed for disk I/O. */
   async #derive(): Promise<void> {
     const { secretOf, image } = this.#options;
     this.#isDeriving = true;
@@ -78,7 +79,7 @@ export class ImageCredentials implements CredentialStore {
   }
 }
 
-/** The salt follows from the secret: every broker has the same, and nobody can tell the secret from it. */
+/** The salt is a one-way hash of the secret, so every broker computes the same salt without revealing the secret. */
 function passwordOf(secret: Uint8Array): Password {
   const salt = Buffer.from(createHmac('sha256', secret).update('salt').digest('hex').slice(0, 26));
   return { password: Buffer.from(secret).toString('base64'), salt, iterations };

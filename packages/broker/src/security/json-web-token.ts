@@ -1,21 +1,21 @@
 /**
- * Access tokens of OAuth 2 (RFC 7519, RFC 7515): signature, times, issuer, audience, and whom they are about.
+ * Validates OAuth 2 access tokens (RFC 7519, RFC 7515): signature, validity period, issuer, audience and subject.
  *
- * `jose` checks them. What is said here is which algorithms count, which claims must be there (Kafka's `BrokerJwtValidator`), and
- * why a token is refused. Only signatures with a public key are taken: `none` and the HMAC algorithms would let anybody make
- * tokens.
+ * `jose` does the verification. This file defines the accepted algorithms, the required claims (as in Kafka's
+ * `BrokerJwtValidator`) and the error messages. Only public-key signatures are accepted, because `none` and the HMAC algorithms
+ * would let anyone forge tokens.
  */
 import { decodeProtectedHeader, errors, jwtVerify, type JWK, type JWTPayload, type JWTVerifyOptions } from 'jose';
 
-/** Why a token is not accepted; for the log, without the token. */
+/** The reason why a token was rejected. It is written to the log and never contains the token. */
 export class TokenError extends Error {
   override readonly name = 'TokenError';
 }
 
 export interface TokenRules {
-  /** Empty: any. */
+  /** An empty list accepts any audience. */
   readonly audiences: readonly string[];
-  /** Null: any. */
+  /** Null accepts any issuer. */
   readonly issuer: string | null;
   readonly clockSkewMs: number;
   readonly subjectClaim: string;
@@ -26,9 +26,9 @@ export interface AccessToken {
   readonly expiresMs: number;
 }
 
-/** Where keys come from: {@link KeySet}. */
+/** A source of signing keys, implemented by {@link KeySet}. */
 export interface TokenKeys {
-  /** The first answer for a key that may have signed the token; null: none has. */
+  /** Calls `check` with each key that may have signed the token. Returns the first non-null result, or null. */
   firstOf<T>(keyId: string | null, check: (key: JWK) => Promise<T | null>): Promise<T | null>;
 }
 
@@ -36,7 +36,7 @@ const algorithms = ['RS', 'PS', 'ES'].flatMap((kind) => [256, 384, 512].map((bit
 algorithms.push('EdDSA', 'Ed25519');
 const maxTokenLength = 64 * 1024;
 
-/** Throws {@link TokenError}. */
+/** Throws {@link TokenError} if the token is invalid. */
 export async function verifyToken(
   text: string,
   { keys, rules, nowMs }: { readonly keys: TokenKeys; readonly rules: TokenRules; readonly nowMs: number },
@@ -70,7 +70,7 @@ function keyIdOf(text: string): string | null {
   }
 }
 
-/** Null: the key has not signed it, or cannot have done so. */
+/** Returns the token's claims, or null if it was not signed with this key. */
 async function claimsSignedBy(key: JWK, text: string, options: JWTVerifyOptions): Promise<JWTPayload | null> {
   try {
     return (await jwtVerify(text, key, options)).payload;

@@ -1,6 +1,6 @@
 /**
- * The public keys of an identity provider (JWKS), fetched at the start, again at times, and when none of them has signed a token:
- * providers change theirs. A provider that does not answer leaves the last keys in force.
+ * An identity provider's public keys (JWKS). They are fetched at startup, periodically, and when a token matches none of them,
+ * because providers rotate their keys. If the provider is unreachable, the previous keys stay in use.
  */
 import type { Clock } from '@jackdaw/base';
 import { requestJson } from '@jackdaw/client/security';
@@ -14,10 +14,10 @@ export interface KeySetOptions {
   readonly onFailure: (error: unknown) => void;
 }
 
-/** Tokens that no key has signed cost the provider one question in this time, however many come. */
+/** Tokens that match no key trigger at most one request to the provider in this interval. */
 const unknownKeyPauseMs = 10_000;
 const answerTimeoutMs = 10_000;
-/** Public keys only: one that is published as a secret would let anybody make tokens. */
+/** Only asymmetric keys are accepted, because a published symmetric key would let anyone forge tokens. */
 const keyTypes = ['RSA', 'EC', 'OKP'];
 
 export class KeySet {
@@ -31,7 +31,7 @@ export class KeySet {
     this.#options = options;
   }
 
-  /** The first answer of `check` for a key of that id; a key without one may be any. Null: none of them is right. */
+  /** Calls `check` with each key that has this id, or has no id. Returns the first non-null result, or null. */
   async firstOf<T>(keyId: string | null, check: (key: JWK) => Promise<T | null>): Promise<T | null> {
     const found = await this.#firstNow(keyId, check);
     const now = this.#options.clock.monotonicMs();
@@ -44,7 +44,7 @@ export class KeySet {
     return this.#firstNow(keyId, check);
   }
 
-  /** Never rejects. */
+  /** Fetches the keys again. Failures go to `onFailure`, so the promise never rejects. */
   refresh(): Promise<void> {
     this.#askedMs = this.#options.clock.monotonicMs();
     this.#fetching ??= this.#fetch().finally(() => {

@@ -1,9 +1,9 @@
 /**
- * What protects the links between brokers: docs/security.md has the table for each protocol.
+ * Chooses the protection of inter-broker links. docs/security.md has a table for each protocol.
  *
- * Jackdaw's brokers speak gRPC on the controller listener, for metadata and for replication. So the stronger one of the
- * controller listener's protocol and that between brokers counts: SSL and SASL_SSL are mutual TLS with certificates;
- * SASL_PLAINTEXT, which has none, is TLS with a secret that follows from the brokers' own login.
+ * Brokers use gRPC on the controller listener for both metadata and replication, so the stronger of the controller listener's
+ * protocol and the inter-broker protocol applies. SSL and SASL_SSL use mutual TLS. SASL_PLAINTEXT has no certificates, so it
+ * uses TLS with a pre-shared key derived from the brokers' SASL login.
  */
 import { Buffer } from 'node:buffer';
 import { createHash, scryptSync, timingSafeEqual } from 'node:crypto';
@@ -20,7 +20,7 @@ import { TlsSettingError, type TlsIdentity } from './tls-identity.ts';
 
 const handshakeTimeoutMs = 5_000;
 
-/** Null: brokers speak without protection. `open` reads the certificates of the controller listener. */
+/** Returns null if inter-broker links are unprotected. `open` loads the controller listener's certificates. */
 export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, log: Notices): LinkSecurity | null {
   if (config.linkProtection === 'none') return null;
   const settings = new ListenerSettings(config.view, config.controllerListener.name);
@@ -45,7 +45,7 @@ export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, lo
   return { ...common, acceptor, client: () => contexts.options, areNamesChecked };
 }
 
-/** A broker is server and client in one: its certificate must do for both, and it must know who signs those of the others. */
+/** A broker is both a TLS server and a TLS client, so its certificate must allow both uses and it needs a trust store. */
 export function expectUsable({ entries, trusted }: TlsIdentity, settings: ListenerSettings): void {
   if (trusted === null) {
     const problem = 'brokers prove themselves to each other by certificates: name the authority that signs them';
@@ -62,12 +62,12 @@ export function expectUsable({ entries, trusted }: TlsIdentity, settings: Listen
 export const notTrustedHere =
   'the trust store of this listener has no authority of its own certificate: brokers with the same trust store refuse it';
 
-/** Kafka's rule for certificates between brokers that are replaced (`SslFactory.SslEngineValidator`). */
+/** Applies Kafka's rule for replacing inter-broker certificates (`SslFactory.SslEngineValidator`). */
 function expectTrustedHere(identity: TlsIdentity, settings: ListenerSettings): void {
   if (!isTrustedHere(identity)) throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), notTrustedHere);
 }
 
-/** The login by which brokers know each other. Throws SaslSettingError. */
+/** Returns the SASL login with which brokers authenticate each other. Throws SaslSettingError if there is none. */
 export function expectOwnLogin(settings: ListenerSettings): OwnLogin {
   const mechanism = settings.string('sasl.mechanism.inter.broker.protocol')?.toUpperCase() ?? '';
   const between = new ListenerSettings(settings.view, settings.string('inter.broker.listener.name') ?? 'SASL_PLAINTEXT');
@@ -85,8 +85,8 @@ export function expectOwnLogin(settings: ListenerSettings): OwnLogin {
 }
 
 /**
- * TLS with a pre-shared key (RFC 5489): both ends prove that they know the password, nobody learns it, and what they say is
- * encrypted. Deriving the key is slow on purpose, for passwords are short.
+ * Sets up TLS with a pre-shared key (RFC 5489). Both ends prove that they know the password without revealing it, and traffic
+ * is encrypted. Key derivation is deliberately slow, because passwords are short.
  */
 function sharedSecret({ username, password }: OwnLogin): { server: TlsOptions; client: ConnectionOptions } {
   const psk = scryptSync(password, `jackdaw brokers ${username}`, 32, { N: 2 ** 15, r: 8, maxmem: 64 * 1024 * 1024 });

@@ -1,8 +1,8 @@
 /**
- * Who may speak on one listener: TLS with its certificates, client certificates and their names, SASL.
+ * Authenticates the connections of one listener with TLS, client certificates and SASL.
  *
- * Made once at the start from the listener's settings; each connection is greeted with what its protocol asks for, and let in
- * when that is done. A listener with PLAINTEXT has none.
+ * The guard is created at startup from the listener's settings. Each connection must complete the handshakes of the listener's
+ * protocol before it is served. A PLAINTEXT listener has no guard.
  */
 import type { Buffer } from 'node:buffer';
 import { Socket } from 'node:net';
@@ -17,24 +17,24 @@ import { dropSecured, type TlsAcceptor } from './tls-acceptor.ts';
 
 export interface ListenerGuardOptions {
   readonly listener: string;
-  /** Null: no TLS. */
+  /** Null if the listener has no TLS. */
   readonly acceptor: TlsAcceptor | null;
-  /** Names of client certificates; null where nobody is asked for one, or SASL says who it is. */
+  /** Maps client certificates to principal names. Null if no certificate is requested or SASL determines the principal. */
   readonly mapping: PrincipalMapping | null;
-  /** Null: no SASL. */
+  /** Null if the listener has no SASL. */
   readonly mechanisms: ReadonlyMap<string, SaslMechanism> | null;
-  /** Largest frame before the login. */
+  /** The maximum frame size before authentication. */
   readonly maxLoginFrameBytes: number;
-  /** Longest time until a connection has logged in. */
+  /** The time within which a connection must authenticate. */
   readonly loginTimeoutMs: number;
-  /** `connection.failed.authentication.delay.ms` */
+  /** The value of `connection.failed.authentication.delay.ms`. */
   readonly failureDelayMs: number;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: LoginLog;
 }
 
-/** What the log tells of a login: who, from where, by what, and why not. */
+/** The details of an authentication attempt that are written to the log. */
 export interface LoginReport {
   readonly listener: string;
   readonly client: string;
@@ -47,7 +47,7 @@ export interface LoginLog {
   onLoginRefused(login: LoginReport, reason: string): void;
 }
 
-/** All that the security of listeners tells. */
+/** The logger for all listener security events. */
 export interface SecurityLog extends LoginLog, Notices {
   onKeySetFailure(listener: string, error: unknown): void;
 }
@@ -57,7 +57,7 @@ export interface LoginCounts {
   refused: number;
   acceptedAgain: number;
   refusedAgain: number;
-  /** Connections that went on after their login had ended. */
+  /** The number of connections that sent a request after their SASL session had expired. */
   expired: number;
 }
 
@@ -66,11 +66,11 @@ export interface SecuredSocket {
   readonly principal: Principal;
 }
 
-/** A connection that has yet to say who speaks. */
+/** A connection that has not authenticated yet. */
 interface Arriving {
   readonly remoteAddress: string;
   letIn(principal: Principal): void;
-  /** Answers what was asked before, and ends it. */
+  /** Closes the connection after sending the responses to earlier requests. */
   endAfterAnswers(reason: string): void;
 }
 
@@ -90,12 +90,12 @@ export class ListenerGuard {
     return this.#options.mechanisms !== null;
   }
 
-  /** Those of SASL that are offered here. */
+  /** The SASL mechanisms enabled on this listener. */
   get mechanisms(): ReadonlyMap<string, SaslMechanism> {
     return this.#options.mechanisms ?? new Map();
   }
 
-  /** Puts TLS on the connection if the listener has it; null when that has failed. */
+  /** Performs the TLS handshake if the listener has TLS. Calls `done` with null if it fails. */
   secure(socket: ClientSocket, done: (secured: SecuredSocket | null) => void): void {
     const { acceptor } = this.#options;
     if (acceptor === null) return done({ socket, principal: anonymous });
@@ -114,7 +114,7 @@ export class ListenerGuard {
     });
   }
 
-  /** The logins of a connection on a SASL listener; null on others. */
+  /** Creates a connection's SASL authenticator. Returns null if the listener has no SASL. */
   loginOf(connection: Arriving): SaslLogin | null {
     const { mechanisms, failureDelayMs, clock, timers } = this.#options;
     if (mechanisms === null) return null;
@@ -142,7 +142,7 @@ export class ListenerGuard {
     };
   }
 
-  /** Null: no rule fits. */
+  /** Returns null if no principal mapping rule matches the certificate. */
   #principalOf(certificate: Buffer | null, client: string): Principal | null {
     const { mapping, log, listener } = this.#options;
     if (this.hasSasl) return anonymous;

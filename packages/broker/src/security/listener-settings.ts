@@ -1,8 +1,9 @@
 /**
- * The settings of one listener: `listener.name.<name>.<key>` goes before `<key>`, and for SASL one more name stands between.
+ * Resolves the settings of one listener. `listener.name.<name>.<key>` overrides `<key>`, and SASL keys may also be prefixed
+ * with the mechanism.
  *
- * Files are named by the broker's own configuration only. A client that may change configurations can hand over a certificate as
- * text, but cannot have the broker open a path (CVE-2024-31141).
+ * File paths are read only from the broker's static config. A client that may alter configs can supply a certificate as text,
+ * but cannot make the broker open a path (CVE-2024-31141).
  */
 import { expectDefined } from '@jackdaw/base';
 import {
@@ -14,7 +15,7 @@ import {
   type ConfigView,
 } from '@jackdaw/metadata';
 
-/** Keys that name files or URLs. */
+/** Matches keys whose values are file paths or URLs. */
 const placeKeys = /\.(location|url|file)$/;
 
 export function isPlaceKey(key: string): boolean {
@@ -24,7 +25,7 @@ export function isPlaceKey(key: string): boolean {
 export class ListenerSettings {
   readonly listener: string;
   readonly view: ConfigView;
-  /** Of names with a prefix, in small letters. */
+  /** The static settings with this listener's prefix, keyed by lowercase name. */
   readonly #static: ConfigMap;
   readonly #prefixes: readonly string[];
 
@@ -37,12 +38,12 @@ export class ListenerSettings {
     this.#static = new Map(entries.filter(([name]) => name.startsWith(own)));
   }
 
-  /** The same for one SASL mechanism. */
+  /** Returns the settings of one SASL mechanism on this listener. */
   forMechanism(mechanism: string): ListenerSettings {
     return new ListenerSettings(this.view, this.listener, mechanism);
   }
 
-  /** What is set for this listener alone; null when nothing is. */
+  /** Returns the value set with this listener's prefix, or null. */
   ownText(key: string): string | null {
     const { dynamicBroker } = this.view.layers;
     for (const prefix of this.#prefixes) {
@@ -53,7 +54,7 @@ export class ListenerSettings {
     return null;
   }
 
-  /** For this listener or for all. */
+  /** True if the key is set for this listener or for the whole broker. */
   isSet(key: string): boolean {
     return this.ownText(key) !== null || this.view.layers.staticBroker.has(key);
   }
@@ -81,13 +82,13 @@ export class ListenerSettings {
     return this.#value(key) === true;
   }
 
-  /** The name under which a key of this listener is set, for messages. */
+  /** Returns the full config name under which the key is set, for use in error messages. */
   nameOf(key: string): string {
     const prefix = this.#prefixes.find((one) => this.#static.has(one + key));
     return prefix === undefined ? key : prefix + key;
   }
 
-  /** A value that the loader has refused counts as its default. */
+  /** Returns null for an invalid value, which the config loader has already reported. */
   #value(key: string): ConfigValue {
     const known = expectDefined(brokerConfigKeys.get(key), `no key ${key}`);
     const parsed = parseConfigValue(known, this.text(key));

@@ -1,7 +1,7 @@
 /**
- * SASL/OAUTHBEARER (RFC 7628, KIP-255, KIP-768): the client shows an access token, which the broker checks with the public keys
- * of the identity provider. A refusal takes two steps: the client is told `invalid_token`, says that it has seen it, and then
- * fails.
+ * SASL/OAUTHBEARER (RFC 7628, KIP-255, KIP-768). The client presents an access token, which the broker verifies with the
+ * identity provider's public keys. A rejection takes two steps: the broker sends `invalid_token`, the client acknowledges it,
+ * and then authentication fails.
  */
 import { Buffer } from 'node:buffer';
 import { TokenError, verifyToken, type AccessToken, type TokenKeys, type TokenRules } from './json-web-token.ts';
@@ -51,7 +51,7 @@ async function check(message: string, options: OAuthOptions): Promise<SaslStep> 
   return { kind: 'accepted', answer: noAnswer, principal: userPrincipal(subject), expiresMs };
 }
 
-/** The reason why it is refused, or what it says. */
+/** Returns the verified token, or the reason for rejecting it. */
 async function accessTokenIn(text: string, { keys, rules, wallMs }: OAuthOptions): Promise<AccessToken | string> {
   try {
     const accepted = await verifyToken(text, { keys, rules, nowMs: wallMs() });

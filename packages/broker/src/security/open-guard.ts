@@ -1,6 +1,6 @@
 /**
- * Makes the guard of a listener from its settings: reads certificates, derives the keys of configured users, asks the identity
- * provider for its keys.
+ * Creates a listener's guard from its settings: loads certificates, derives the keys of configured users and fetches the
+ * identity provider's keys.
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import type { ListenerConfig } from '../config/network-config.ts';
@@ -25,10 +25,10 @@ export interface GuardServices {
   readonly log: SecurityLog;
 }
 
-/** Largest frame before the login, unless `sasl.server.max.receive.size` says otherwise: tokens have a few kilobytes. */
+/** The maximum frame size before authentication, unless `sasl.server.max.receive.size` is set. Tokens are a few kilobytes. */
 const defaultLoginFrameBytes = 64 * 1024;
 
-/** `contexts`: the listener's certificates, if its protocol has TLS. */
+/** `contexts` holds the listener's certificates if its protocol uses TLS. */
 export async function openGuard(
   { name, protocol }: Pick<ListenerConfig, 'name' | 'protocol'>,
   settings: ListenerSettings,
@@ -54,7 +54,7 @@ export async function openGuard(
   });
 }
 
-/** With SASL, a certificate is asked for only where the key stands for this listener alone (KIP-684). */
+/** A SASL listener requests client certificates only if `ssl.client.auth` is set with the listener's prefix (KIP-684). */
 export function clientAuthOf(settings: ListenerSettings, hasSasl: boolean): ClientAuth {
   const key = 'ssl.client.auth';
   if (hasSasl && settings.ownText(key) === null) return 'none';
@@ -96,7 +96,7 @@ function openMechanism(one: MechanismSettings, parts: MechanismParts): SaslMecha
   return { maxReauthMs, begin: () => oauthExchange({ keys, rules, wallMs: () => parts.services.clock.wallMs() }) };
 }
 
-/** The provider may start later than this broker: then the first login asks again. */
+/** The provider may start later than this broker, in which case the first login fetches the keys again. */
 function openKeySet({ url, refreshMs }: ProviderSettings, { settings, contexts, services }: MechanismParts): KeySet {
   const { clock, log } = services;
   const ca = contexts?.identity.trusted?.map((certificate) => certificate.toString());

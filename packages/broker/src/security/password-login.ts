@@ -1,5 +1,5 @@
 /**
- * A name and a password, checked by the same exchanges as a login on a Kafka port: this is the client's part of them.
+ * Verifies a user name and password by playing the client's side of the same SASL exchanges that a Kafka listener uses.
  */
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
@@ -13,7 +13,7 @@ export interface PasswordLogin {
   readonly password: string;
 }
 
-/** Null when no mechanism takes them. All are tried, whether one has taken them or not. */
+/** Returns null if no mechanism accepts the login. Every SCRAM mechanism is tried, even after one has succeeded. */
 export async function principalOfPassword(
   mechanisms: ReadonlyMap<string, Pick<SaslMechanism, 'begin'>>,
   login: PasswordLogin,
@@ -30,7 +30,7 @@ export async function principalOfPassword(
 }
 
 async function plain(exchange: SaslExchange, { user, password }: PasswordLogin): Promise<Principal | null> {
-  // A name with a zero byte would be taken for two.
+  // PLAIN uses the zero byte as its field separator.
   if (user.includes('\0') || password.includes('\0')) return null;
   const step = await exchange.step(Buffer.from(`\0${user}\0${password}`));
   return step.kind === 'accepted' ? step.principal : null;

@@ -1,13 +1,13 @@
 /**
- * SASL/PLAIN (RFC 4616): name and password in one message. Who may log in stands in the JAAS line of the listener, as
- * `user_<name>="password"`. Texts are those of Kafka (`PlainSaslServer`).
+ * SASL/PLAIN (RFC 4616) sends the user name and password in one message. Users are defined in the listener's JAAS config as
+ * `user_<name>="password"`. Error messages match Kafka's `PlainSaslServer`.
  */
 import type { Buffer } from 'node:buffer';
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { userPrincipal } from './principal.ts';
 import { maxNameLength, noAnswer, refused, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
 
-/** Texts are compared by their hashes, which are of one length and tell nothing by the time that a comparison takes. */
+/** Passwords are compared by their HMACs, which have a fixed length and can be compared in constant time. */
 const hashKey = randomBytes(32);
 
 export function plainExchange(passwords: ReadonlyMap<string, string>): SaslExchange {
@@ -24,7 +24,7 @@ function check(message: Buffer, passwords: ReadonlyMap<string, string>): SaslSte
   if (user === '') return told(null, 'Authentication failed: username not specified');
   if (password === '') return told(user, 'Authentication failed: password not specified');
   const expected = passwords.get(user);
-  // A comparison takes place for unknown users, too.
+  // Compare even for unknown users, so that timing does not reveal whether a user exists.
   const isSame = timingSafeEqual(hashOf(password), hashOf(expected ?? ''));
   if (!isSame || expected === undefined || user.length > maxNameLength) {
     const reason = expected === undefined ? 'unknown user' : 'wrong password';

@@ -1,24 +1,25 @@
 /**
- * `ssl.principal.mapping.rules`: what a client's certificate calls itself here (KIP-371, `SslPrincipalMapper`).
+ * Implements `ssl.principal.mapping.rules`, which maps a client certificate's subject to a principal name (KIP-371,
+ * `SslPrincipalMapper`).
  *
- * `RULE:^CN=(.*?),OU=sales.*$/$1/L, DEFAULT` gives `CN=Alice,OU=sales,O=X` the name `alice`; DEFAULT is the whole subject. The
- * first rule that fits decides. The expressions are the operator's own; nothing that a client sends becomes one.
+ * `RULE:^CN=(.*?),OU=sales.*$/$1/L, DEFAULT` maps `CN=Alice,OU=sales,O=X` to `alice`. DEFAULT yields the whole subject. The
+ * first matching rule wins. The regular expressions come only from the operator, never from client input.
  */
 
 interface MappingRule {
-  /** Null: DEFAULT. */
+  /** Null for the DEFAULT rule. */
   readonly pattern: string | null;
   readonly replacement: string;
   readonly letterCase: string;
 }
 
-/** Maps a subject to a name; null when no rule fits, and the client is not let in. */
+/** Maps a subject to a principal name. Returns null if no rule matches, in which case the client is rejected. */
 export type PrincipalMapping = (subject: string) => string | null;
 
 const rulePattern = String.raw`(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?)`;
 const nextRule = new RegExp(String.raw`\s*(?:${rulePattern})\s*(?:,\s*|$)`, 'y');
 
-/** Throws RangeError with a sentence for the operator. */
+/** Throws a RangeError with a message for the operator if the rules are invalid. */
 export function principalMapping(text: string): PrincipalMapping {
   const rules = parseRules(text.trim());
   return (subject) => {
@@ -57,13 +58,13 @@ function apply({ pattern, replacement, letterCase }: MappingRule, subject: strin
   if (pattern === null) return subject;
   const whole = new RegExp(`^(?:${pattern})$`).exec(subject);
   if (whole === null) return null;
-  // Java replaces every occurrence, and takes `$7` as it stands where there is no seventh group.
+  // Like Java, replace every match, and keep `$7` as literal text if there is no seventh group.
   const name = subject.replaceAll(new RegExp(pattern, 'g'), literalBeyond(replacement, whole.length - 1));
   if (letterCase === 'L') return name.toLowerCase();
   return letterCase === 'U' ? name.toUpperCase() : name;
 }
 
-/** JavaScript gives `$$` and `$&` a meaning of their own. */
+/** Escapes references to missing groups, and sequences such as `$$` and `$&` that are special in JavaScript. */
 function literalBeyond(replacement: string, groups: number): string {
   return replacement.replaceAll(/\$(\d?)|\\(.)/g, (whole, digit: string | undefined, escaped: string | undefined) => {
     if (escaped !== undefined) return escaped === '$' ? '$$' : escaped;

@@ -1,20 +1,20 @@
 /**
- * Who speaks on a connection, as Kafka's access control lists and quotas name it: `User:alice`.
+ * The authenticated identity of a connection, as Kafka's ACLs and quotas refer to it, for example `User:alice`.
  */
 export interface Principal {
-  /** Kafka's `principalType`: `User`, unless a principal builder of one's own says otherwise. */
+  /** Kafka's `principalType`, which is `User` unless a custom principal builder sets another. */
   readonly type: string;
   readonly name: string;
-  /** Authenticated by a delegation token: may not ask for another one. */
+  /** True if authenticated with a delegation token. Such a principal may not create further tokens. */
   readonly isTokenAuthenticated: boolean;
 }
 
-/** As access control lists write it. */
+/** Formats a principal as it appears in ACLs. */
 export function principalText({ type, name }: Pick<Principal, 'type' | 'name'>): string {
   return `${type}:${name}`;
 }
 
-/** Whoever speaks on a listener that asks for no authentication. */
+/** The principal of connections on a listener without authentication. */
 export const anonymous: Principal = { type: 'User', name: 'ANONYMOUS', isTokenAuthenticated: false };
 
 export function userPrincipal(name: string): Principal {

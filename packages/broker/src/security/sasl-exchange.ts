@@ -1,26 +1,27 @@
 /**
- * One login by one SASL mechanism, as the server sees it: the client's messages go in, answers come out until it is decided.
+ * The server side of one SASL authentication. It processes the client's messages and returns challenges until it accepts or
+ * rejects the client.
  */
 import type { Buffer } from 'node:buffer';
 import type { Principal } from './principal.ts';
 
 export type SaslStep =
-  /** The client has to answer this. */
+  /** The client must respond to this challenge. */
   | { readonly kind: 'challenge'; readonly answer: Uint8Array }
   | {
       readonly kind: 'accepted';
       readonly answer: Uint8Array;
       readonly principal: Principal;
-      /** Wall-clock ms at which what the client has shown ends; null: never. */
+      /** When the client's credential expires, in wall-clock ms, or null if it never does. */
       readonly expiresMs: number | null;
     }
   | {
       readonly kind: 'refused';
-      /** What the client is told; null: the same sentence for every reason, so that nobody learns which part was wrong. */
+      /** The error message for the client. If null, a generic message is sent that does not reveal what was wrong. */
       readonly told: string | null;
-      /** For the log: never what the client sent as a secret. */
+      /** The reason to log. It never contains a secret sent by the client. */
       readonly reason: string;
-      /** As far as the client has said who it is. */
+      /** The user name that the client claimed, if it got that far. */
       readonly user: string | null;
     };
 
@@ -30,7 +31,7 @@ export interface SaslExchange {
 
 export const noAnswer = new Uint8Array(0);
 
-/** Names are as long as people and programs have them; longer ones would only fill memory and logs. */
+/** The maximum user name length. Real names are shorter, and longer ones would only fill memory and logs. */
 export const maxNameLength = 1_024;
 
 export function refused(user: string | null, reason: string, told: string | null = null): SaslStep {

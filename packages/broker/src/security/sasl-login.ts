@@ -1,8 +1,10 @@
 /**
- * The logins of one connection on a SASL listener: handshake, tokens, and later the same again (KIP-43, KIP-152, KIP-368).
+ * SASL authentication of one connection: the handshake, the token exchange and later re-authentication (KIP-43, KIP-152,
+ * KIP-368).
  *
- * Answers, their order and their errors are those of Kafka's `SaslServerAuthenticator`. Whoever fails is told after a pause and
- * then disconnected. Clients of Kafka 0.10 send their tokens as bare frames; they say so by the version of their handshake.
+ * Responses, their order and their errors match Kafka's `SaslServerAuthenticator`. A client that fails receives the error after
+ * a delay and is then disconnected. Kafka 0.10 clients send tokens as raw frames, which they indicate by their handshake
+ * version.
  */
 import type { Buffer } from 'node:buffer';
 import type { Clock, Timers } from '@jackdaw/base';
@@ -12,9 +14,9 @@ import type { Principal } from './principal.ts';
 import { noAnswer, refused, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
 
 export interface SaslMechanism {
-  /** A new login. */
+  /** Starts a new authentication exchange. */
   begin(): SaslExchange;
-  /** `connections.max.reauth.ms`; 0: a login lasts as long as the connection, unless what was shown ends before. */
+  /** `connections.max.reauth.ms`. If 0, a session lasts as long as the connection, unless the credential expires earlier. */
   readonly maxReauthMs: number;
 }
 
@@ -26,7 +28,7 @@ export interface LoginEvents {
     readonly reason: string;
     readonly isAgain: boolean;
   }): void;
-  /** A client went on after its login had ended. */
+  /** Called when a client sends a request after its session has expired. */
   onExpired(): void;
 }
 
@@ -36,9 +38,9 @@ export interface SaslLoginOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly events: LoginEvents;
-  /** The first login has succeeded: other requests are served from now on. */
+  /** Called when the first authentication succeeds. Other requests are served from then on. */
   readonly onFirst: (principal: Principal) => void;
-  /** What has been answered still goes out, then the connection ends. */
+  /** Closes the connection after sending the pending responses. */
   readonly end: (reason: string) => void;
 }
 
@@ -51,18 +53,18 @@ interface Conversation {
 interface Session {
   readonly mechanism: string;
   readonly principal: Principal;
-  /** Monotonic ms; null: it does not end. */
+  /** When the session expires, in monotonic ms, or null if it never does. */
   readonly endsMs: number | null;
 }
 
-/** Clients that log in again all the time would keep the broker busy with nothing else. */
+/** Limits re-authentication, so that a client cannot keep the broker busy with it. */
 const minReauthIntervalMs = 1_000;
 
 export class SaslLogin {
   readonly #options: SaslLoginOptions;
   #conversation: Conversation | null = null;
   #session: Session | null = null;
-  /** When the last renewal began; the first login is none. */
+  /** When the last re-authentication began. The initial authentication does not count. */
   #renewedMs = Number.NEGATIVE_INFINITY;
   #hasFailed = false;
 
@@ -70,17 +72,17 @@ export class SaslLogin {
     this.#options = options;
   }
 
-  /** Requests other than those of a login may be served. */
+  /** True if the connection is authenticated, so that non-SASL requests may be served. */
   get isDone(): boolean {
     return this.#session !== null && this.#conversation === null && !this.#hasFailed;
   }
 
-  /** The next frame is a token without a header. */
+  /** True if the next frame is a raw SASL token without a request header. */
   get expectsBareToken(): boolean {
     return this.#conversation?.hasBareTokens === true;
   }
 
-  /** The client should have logged in again by now. */
+  /** True if the client has failed to re-authenticate before its session expired. */
   get isExpired(): boolean {
     const endsMs = this.#session?.endsMs ?? null;
     return endsMs !== null && this.#options.clock.monotonicMs() > endsMs;
@@ -121,14 +123,14 @@ export class SaslLogin {
     return { errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED, errorMessage, authBytes: noAnswer };
   }
 
-  /** The bytes to answer with; null: the connection ends without an answer, as such clients expect. */
+  /** Returns the response bytes, or null to close the connection without a response, as these old clients expect. */
   async onBareToken(token: Buffer): Promise<Uint8Array | null> {
     if (this.#conversation === null) return null;
     const step = await this.#step(this.#conversation, token);
     return step.kind === 'refused' ? null : step.answer;
   }
 
-  /** A request that is not served before the login is done. */
+  /** Fails the authentication, because the client sent a request that requires it to be complete. */
   async onOtherRequest(name: string): Promise<void> {
     await this.#fail(`${name} before the login`);
   }
@@ -137,7 +139,7 @@ export class SaslLogin {
     this.#options.events.onExpired();
   }
 
-  /** Kafka's rule (`KafkaChannel.maybeBeginServerReauthentication`): a login that does not end is not renewed either. */
+  /** As in Kafka (`KafkaChannel.maybeBeginServerReauthentication`), only a session that expires can be re-authenticated. */
   get #mayRenew(): boolean {
     const endsMs = this.#session?.endsMs ?? null;
     return endsMs !== null && this.#options.clock.monotonicMs() - this.#renewedMs >= minReauthIntervalMs;
@@ -162,7 +164,7 @@ export class SaslLogin {
     return step;
   }
 
-  /** A connection stays with whom it was opened by: its open requests and its fetch session are theirs. */
+  /** Re-authentication must not change the principal, who owns the connection's in-flight requests and fetch session. */
   #checkedPrincipal(step: SaslStep): SaslStep {
     const before = this.#session?.principal;
     if (step.kind !== 'accepted' || before === undefined) return step;
@@ -192,7 +194,7 @@ export class SaslLogin {
     return endsMs === null ? 0 : Math.max(0, Math.round(endsMs - this.#options.clock.monotonicMs()));
   }
 
-  /** The answer to the request that failed is the last one. */
+  /** The response to the failed request is the last one on the connection. */
   async #fail(reason: string, user: string | null = null): Promise<void> {
     const { events, timers, failureDelayMs, end } = this.#options;
     this.#hasFailed = true;

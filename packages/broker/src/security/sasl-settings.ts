@@ -1,6 +1,6 @@
 /**
- * What the configuration says of SASL on one listener: mechanisms, the users of JAAS lines and files, the identity provider. Only
- * read and checked here; nothing is fetched or derived yet.
+ * Parses and validates one listener's SASL settings: mechanisms, users in JAAS configs and files, and the identity provider.
+ * Nothing is fetched or derived here.
  */
 import { readFileSync } from 'node:fs';
 import { isScramMechanism, JaasError, parseJaasFile, parseJaasLine, type LoginModule } from '@jackdaw/client/security';
@@ -8,7 +8,7 @@ import type { ScramMechanism } from './credentials.ts';
 import type { TokenRules } from './json-web-token.ts';
 import type { ListenerSettings } from './listener-settings.ts';
 
-/** `key` is the setting that must be corrected. */
+/** An invalid SASL setting. `key` names the config to correct. */
 export class SaslSettingError extends Error {
   override readonly name = 'SaslSettingError';
   readonly key: string;
@@ -31,7 +31,7 @@ export interface ProviderSettings {
   readonly rules: TokenRules;
 }
 
-/** The login that a broker has itself: for others it is one user more. */
+/** The broker's own SASL login. Other brokers treat it as one more user. */
 export interface OwnLogin {
   readonly username: string;
   readonly password: string;
@@ -48,12 +48,12 @@ const moduleNames: ReadonlyMap<string, RegExp> = new Map([
   ['OAUTHBEARER', /\.OAuthBearerLoginModule$/],
 ]);
 
-/** Throws {@link SaslSettingError}. */
+/** Throws {@link SaslSettingError} if a setting is invalid. */
 export function saslSettings(settings: ListenerSettings): MechanismSettings[] {
   return mechanismNames(settings).map((name) => mechanismSettings(settings.forMechanism(name), name));
 }
 
-/** `username` and `password` of the JAAS line for a mechanism; null when there is none. Throws {@link SaslSettingError}. */
+/** Returns `username` and `password` from a mechanism's JAAS config, or null if unset. Throws {@link SaslSettingError}. */
 export function ownLogin(settings: ListenerSettings, mechanism: string): OwnLogin | null {
   const options = loginModule(settings.forMechanism(mechanism), mechanism)?.options;
   const [username, password] = [options?.get('username'), options?.get('password')];
@@ -63,7 +63,7 @@ export function ownLogin(settings: ListenerSettings, mechanism: string): OwnLogi
 function mechanismNames(settings: ListenerSettings): string[] {
   const isSet = settings.isSet(mechanismsKey);
   const names = settings.list(mechanismsKey).map((name) => name.toUpperCase());
-  // Kafka's default is GSSAPI; whoever has written a line for another mechanism means that one.
+  // Kafka defaults to GSSAPI. If the key is unset, enable the mechanisms that have a JAAS config instead.
   const wanted = isSet ? names : [...moduleNames.keys()].filter((name) => settings.forMechanism(name).ownText(jaasKey) !== null);
   const key = settings.nameOf(mechanismsKey);
   if (wanted.length === 0 || wanted.includes('GSSAPI')) {
@@ -84,7 +84,7 @@ function mechanismSettings(settings: ListenerSettings, name: string): MechanismS
   if (isScramMechanism(name)) {
     const own = module?.options;
     const [username, password] = [own?.get('username'), own?.get('password')];
-    // Whoever sets up a cluster logs in with these first; users of the metadata log go before them.
+    // This login is used to bootstrap a cluster. Users in the metadata log take precedence over it.
     if (username !== undefined && password !== undefined) passwords.set(username, password);
     return { name, maxReauthMs, passwords };
   }
@@ -101,7 +101,10 @@ function usersOf(module: LoginModule | null): Map<string, string> {
   return new Map(users.map(([option, password]) => [option.slice('user_'.length), password]));
 }
 
-/** Kafka's order: the line for listener and mechanism, then the login file; and here the line without a prefix between them. */
+/**
+ * Follows Kafka's order: the JAAS config for the listener and mechanism, then the JAAS file. An unprefixed `sasl.jaas.config`
+ * is also accepted, between the two.
+ */
 function loginModule(settings: ListenerSettings, mechanism: string): LoginModule | null {
   const pattern = moduleNames.get(mechanism);
   const isMeant = (module: LoginModule): boolean => pattern?.test(module.name) === true;
@@ -122,7 +125,7 @@ function loginModule(settings: ListenerSettings, mechanism: string): LoginModule
   return found === undefined ? null : withValues(found, settings);
 }
 
-/** Java puts system properties in place of `${…}`, in login files only. */
+/** Expands `${…}` references. Java substitutes system properties for them, but only in JAAS files. */
 function withValues({ name, options }: LoginModule, { view }: ListenerSettings): LoginModule {
   const values = [...options].map(([option, text]): [string, string] => {
     const read = view.references.inLoginFile(text);
@@ -170,7 +173,7 @@ function unverified(claim: 'audience' | 'issuer', what: string): SaslSettingErro
   return new SaslSettingError(key, `without it, tokens ${what} would let people in; ${remedy}`);
 }
 
-/** Kafka's own classes do what is built in here; another one would check something that nobody checks here. */
+/** Kafka's own handler classes are built in. A custom class is rejected, because its checks would silently be skipped. */
 function expectNoPlugIn(settings: ListenerSettings, key: string): void {
   const name = settings.string(key);
   if (name === null || name === '' || name.startsWith('org.apache.kafka.')) return;

@@ -1,8 +1,8 @@
 /**
- * SASL/SCRAM (RFC 5802, RFC 7677) with users and with delegation tokens (KIP-48, KIP-84).
+ * SASL/SCRAM (RFC 5802, RFC 7677) for users and delegation tokens (KIP-48, KIP-84).
  *
- * The whole conversation is checked: the client's nonce and ours, the channel binding `biws` (none), and the proof. A user that
- * does not exist gets a challenge all the same, with a salt that stays the same, and fails where a wrong password fails.
+ * The whole exchange is verified: both nonces, the channel binding `biws` (none) and the proof. An unknown user still gets a
+ * challenge, with a stable salt, and fails at the same step as a wrong password.
  */
 import { Buffer } from 'node:buffer';
 import { randomBytes, timingSafeEqual } from 'node:crypto';
@@ -15,17 +15,17 @@ import { keyOfNobody, saltFor } from './scram-salts.ts';
 export interface ScramOptions {
   readonly mechanism: ScramMechanism;
   readonly credentials: CredentialStore;
-  /** For tests. */
+  /** Overrides the random server nonce in tests. */
   readonly nonce?: () => string;
 }
 
 interface Candidate {
-  /** As sent. */
+  /** The user name as the client sent it. */
   readonly user: string;
   readonly credential: ScramCredential;
   readonly principal: Principal;
   readonly expiresMs: number | null;
-  /** Why the login fails whatever the proof is; null: it may succeed. */
+  /** The reason why authentication fails regardless of the proof, or null if it may succeed. */
   readonly flaw: string | null;
 }
 

@@ -1,14 +1,14 @@
 /**
- * What is kept of users' passwords, and the secrets of delegation tokens.
+ * Derives the stored SCRAM keys of passwords, and the HMACs of delegation tokens.
  *
- * Kafka's tools send the salted password, so that the password itself never leaves them. Passwords are their UTF-8 bytes, as in
- * Kafka: no SASLprep. The arithmetic is the client's, who proves what is kept here.
+ * Kafka's tools send the salted password, so the password itself never leaves the client. As in Kafka, passwords are used as
+ * UTF-8 bytes without SASLprep. The key derivation code is shared with the client.
  */
 import { createHmac } from 'node:crypto';
 import { saltedPassword, saltedPasswordNow, scramKeys as keysOf, type ScramKeys } from '@jackdaw/client/security';
 import { scramMechanisms, type ScramCredential, type ScramMechanism } from '@jackdaw/metadata';
 
-/** What a login is checked against, by the number of its mechanism. */
+/** Derives the stored key and server key from a salted password. `mechanism` is Kafka's numeric mechanism type. */
 export function scramKeys(mechanism: number, salted: Uint8Array): ScramKeys {
   return keysOf(mechanism === scramMechanisms['SCRAM-SHA-512'] ? 'SCRAM-SHA-512' : 'SCRAM-SHA-256', salted);
 }
@@ -24,13 +24,13 @@ export async function credentialOf(mechanism: ScramMechanism, password: Password
   return { salt, iterations, ...keysOf(mechanism, await saltedPassword(mechanism, password.password, password)) };
 }
 
-/** The same where nobody can wait: a few milliseconds. */
+/** Synchronous version of `credentialOf`. It blocks for a few milliseconds. */
 export function credentialNow(mechanism: ScramMechanism, password: Password): ScramCredential {
   const { salt, iterations } = password;
   return { salt, iterations, ...keysOf(mechanism, saltedPasswordNow(mechanism, password.password, password)) };
 }
 
-/** The secret of a delegation token, as Kafka makes it. */
+/** Computes a delegation token's HMAC in the same way as Kafka. */
 export function tokenHmac(secretKey: string, tokenId: string): Uint8Array {
   return createHmac('sha512', secretKey).update(tokenId).digest();
 }

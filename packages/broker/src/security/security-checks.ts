@@ -1,6 +1,6 @@
 /**
- * What a configuration says of TLS and SASL, tried before anything starts: certificates are read, mechanisms looked at, and a
- * cluster that is secured on one side only is told so. A file that closes a door must not start a broker that leaves it open.
+ * Validates the TLS and SASL configuration before startup. It loads the certificates, checks the mechanisms and reports a
+ * cluster that is only partly secured. A config that asks for security must never start a broker without it.
  */
 import type { ConfigView } from '@jackdaw/metadata';
 import { certificateWarnings, isTrustedHere } from './certificate-rules.ts';
@@ -54,7 +54,7 @@ export function checkSecurity(view: ConfigView, network: NetworkConfig, complain
   checkHalfSecured(view, network, complaints);
 }
 
-/** Listeners often share their certificates: what is wrong with them is told once. */
+/** Collects certificate warnings, so that a problem in a certificate shared by several listeners is reported once. */
 class CertificateChecks {
   readonly #complaints: Complaints;
   readonly #listeners = new Map<string, string[]>();
@@ -63,7 +63,7 @@ class CertificateChecks {
     this.#complaints = complaints;
   }
 
-  /** `host`: where others find the listener. Throws TlsSettingError. */
+  /** `host` is the listener's advertised host. Throws TlsSettingError if the certificates cannot be loaded. */
   check(settings: ListenerSettings, host: string | null): TlsIdentity {
     const { identity } = new TlsContexts(settings);
     const areNamesChecked = settings.string('ssl.endpoint.identification.algorithm') !== '';
@@ -123,7 +123,7 @@ function checkPasswordSources(view: ConfigView, { listeners }: NetworkConfig, co
   }
 }
 
-/** Warns of an HTTP port on which nobody can log in, or on which passwords cross the network without TLS. */
+/** Warns about an HTTP port that accepts no logins, or on which passwords cross the network without TLS. */
 function checkHttpLogins(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
   if (listeners.length === 0 || !isHttpLoginRequired(view, listeners)) return;
   const isExposed = (port: HttpPortName, host: string): boolean =>
@@ -163,7 +163,7 @@ function noLoginsWarning(subject: string, port: HttpPortName): string {
   );
 }
 
-/** Clients must log in, and next door anybody may pose as a broker. */
+/** Detects a config in which clients must authenticate but anyone can impersonate a broker on the controller listener. */
 function checkHalfSecured(view: ConfigView, network: NetworkConfig, complaints: Complaints): void {
   const { listeners, controllerListener, linkProtection } = network;
   const secured = listeners.find(({ protocol }) => protocol !== 'PLAINTEXT');

@@ -1,7 +1,6 @@
 /**
- * What a broker knows of who may do what and how much: the authorizer, budgets of clients, users, and the secrets of
- * delegation tokens.
- * All of it follows the committed metadata.
+ * Assembles the broker's security state: the authorizer, client quotas, users and delegation token secrets. All of it follows
+ * the committed metadata.
  */
 import type { Clock } from '@jackdaw/base';
 import type { AccessDelta, MetadataImage } from '@jackdaw/metadata';
@@ -23,7 +22,7 @@ interface SecurityOptions {
   readonly users: Omit<ConfiguredUsersOptions, 'image' | 'credentials'>;
 }
 
-/** The parts, and what tells them of changed metadata. */
+/** Creates the components, and a `publish` function that passes metadata changes to them. */
 export function newSecurity({ view, clock, loggers, image, users }: SecurityOptions) {
   const access = new AccessControl(authorizerSettingsOf(view), new AuditLog(() => loggers.of('authorizer'), clock));
   const budgets = new ClientBudgets({

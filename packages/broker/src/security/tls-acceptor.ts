@@ -1,8 +1,8 @@
 /**
- * TLS on connections that somebody else has accepted: the listener, which counts them, or the port between brokers.
+ * Performs the server side of the TLS handshake on connections already accepted by a client listener or the inter-broker port.
  *
- * Node's own TLS server does the work, without a port of its own. Certificates are asked for and judged here, so that a refusal
- * can say whose it was.
+ * Node's TLS server does the handshake without listening on a port. Client certificates are verified here, so that a rejection
+ * can name the certificate's subject.
  */
 import type { Buffer } from 'node:buffer';
 import type { Socket } from 'node:net';
@@ -14,17 +14,17 @@ import { alertRefused } from './tls-refusal.ts';
 export type ClientAuth = 'none' | 'requested' | 'required';
 
 export interface TlsAcceptorOptions {
-  /** Null: without certificates (`others` has a shared secret). */
+  /** Null if TLS uses a pre-shared key from `others` instead of certificates. */
   readonly contexts: TlsContexts | null;
   readonly clientAuth: ClientAuth;
   readonly handshakeTimeoutMs: number;
-  /** For TLS with a shared secret, or ALPN. */
+  /** Additional TLS options, such as a pre-shared key or ALPN. */
   readonly others?: TlsOptions;
 }
 
 export interface HandshakeFailure {
   readonly reason: string;
-  /** The subject of the certificate that was refused. */
+  /** The rejected client certificate, if there was one. */
   readonly certificate: Buffer | null;
 }
 
@@ -38,7 +38,7 @@ interface Handshake {
 export class TlsAcceptor {
   readonly #server: Server;
   readonly #clientAuth: ClientAuth;
-  /** By the client's address and port; as many as the listener lets in. */
+  /** Handshakes in progress, keyed by client address and port. The listener's connection limit bounds their number. */
   readonly #handshakes = new Map<string, Handshake & { readonly socket: Socket }>();
 
   constructor({ contexts, clientAuth, handshakeTimeoutMs, others = {} }: TlsAcceptorOptions) {
@@ -59,11 +59,11 @@ export class TlsAcceptor {
     });
   }
 
-  /** Exactly one of the two is called, once. The socket is the acceptor's from now on: it must not be destroyed by others. */
+  /** Calls exactly one of the two callbacks, once. The acceptor takes ownership of the socket, so callers must not destroy it. */
   accept(socket: Socket, handshake: Handshake): void {
     const key = keyOf(socket);
     this.#handshakes.set(key, { ...handshake, socket });
-    // A client that leaves without a word of TLS.
+    // The client may disconnect without sending any TLS data.
     socket.once('close', () => this.#fail(key, { reason: 'the client left during the handshake', certificate: null }));
     this.#server.emit('connection', socket);
   }
@@ -84,7 +84,7 @@ export class TlsAcceptor {
     else handshake.onSecure(socket);
   }
 
-  /** What was shown is looked at first: Node calls a resumed session without any certificate `authorized`, too. */
+  /** Checks for a certificate first, because Node also reports a resumed session without a certificate as `authorized`. */
   #problemOf(socket: TLSSocket, hasCertificate: boolean): string | null {
     if (this.#clientAuth === 'none') return null;
     if (!hasCertificate)
@@ -104,7 +104,7 @@ export class TlsAcceptor {
   }
 }
 
-/** Later: OpenSSL is still at work on the connection when it tells of the handshake, and must not lose it meanwhile. */
+/** Destroys the socket in a later turn, because OpenSSL is still using the connection during the handshake callback. */
 export function dropSecured(socket: TLSSocket): void {
   setImmediate(() => socket.destroy());
 }

@@ -1,8 +1,8 @@
 /**
- * The server's end of TLS for one listener: contexts made of its certificates, and made again when those are replaced.
+ * The server-side TLS contexts of one listener, which are rebuilt when its certificates are replaced.
  *
- * Connections that are open keep theirs; new ones get the new certificate. What cannot be read, or would make clients fail
- * (another subject, a lost host name), changes nothing and is told in the log.
+ * Open connections keep the old certificate, and new connections get the new one. A replacement that cannot be read or would
+ * break clients (a different subject, a missing host name) is logged and ignored.
  */
 import { constants } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions, type Server, type TlsOptions } from 'node:tls';
@@ -13,13 +13,13 @@ import { fingerprintOf, pemOfChain, readTlsIdentity, soonestExpiry, TlsSettingEr
 
 interface Loaded {
   readonly identity: TlsIdentity;
-  /** One for each key, in the same order. */
+  /** One entry for each key, in the same order as `identity.entries`. */
   readonly options: readonly SecureContextOptions[];
   readonly contexts: readonly SecureContext[];
   readonly fingerprint: string;
 }
 
-/** What must hold of certificates beyond the rules for all; throws {@link TlsSettingError}. `before`: those that they replace. */
+/** An additional certificate check that throws {@link TlsSettingError}. `before` holds the certificates being replaced. */
 export type CertificateDemand = (identity: TlsIdentity, before: TlsIdentity | null) => void;
 
 export class TlsContexts {
@@ -27,10 +27,10 @@ export class TlsContexts {
   readonly #servers = new Map<Server, TlsOptions>();
   readonly #demands: CertificateDemand[] = [];
   #loaded: Loaded;
-  /** Wall-clock ms from which on certificates that were refused may be good, or better than the old ones. */
+  /** The wall-clock time at which to check rejected certificates again, because they become valid or the old ones expire. */
   #againMs = Number.POSITIVE_INFINITY;
 
-  /** Throws {@link TlsSettingError}. */
+  /** Throws {@link TlsSettingError} if the certificates cannot be loaded. */
   constructor(settings: ListenerSettings) {
     this.#settings = settings;
     this.#loaded = load(settings);
@@ -40,7 +40,7 @@ export class TlsContexts {
     return this.#settings.listener;
   }
 
-  /** Wall-clock ms at which the first of its certificates ends. */
+  /** The earliest expiry of the listener's certificates, in wall-clock ms. */
   get expiresMs(): number {
     return soonestExpiry(this.#loaded.identity);
   }
@@ -49,33 +49,36 @@ export class TlsContexts {
     return this.#loaded.identity;
   }
 
-  /** With the first key: for clients that name no server, and for whoever connects with it. */
+  /** The options for the first key, which is used for clients without SNI and for outgoing connections. */
   get options(): SecureContextOptions {
     return this.#loaded.options[0] ?? {};
   }
 
-  /** The context of the certificate that has the name, or else the first one (SNI). */
+  /** Returns the context whose certificate matches the SNI name, or else the first context. */
   contextFor(serverName: string): SecureContext | undefined {
     const { identity, contexts } = this.#loaded;
     const found = identity.entries.findIndex(({ chain }) => chain[0]?.checkHost(serverName) !== undefined);
     return contexts[Math.max(0, found)];
   }
 
-  /** Gives the server its certificates now, and new ones when they come. `others` are options that it has beside them. */
+  /**
+   * Installs the current certificates on the server, and updates them when they are replaced. `others` are additional TLS
+   * options.
+   */
   serve(server: Server, others: TlsOptions = {}): void {
     this.#servers.set(server, others);
     this.#install(server, others);
   }
 
-  /** Holds for its certificates now and for all that replace them. Throws {@link TlsSettingError}. */
+  /** Applies a check to the current certificates and to every replacement. Throws {@link TlsSettingError}. */
   demand(demand: CertificateDemand): void {
     demand(this.identity, null);
     this.#demands.push(demand);
   }
 
   /**
-   * Reads the certificates again if anything about them has changed; true when there are new ones. Throws TlsSettingError when
-   * they cannot be used, or others would refuse them: the old ones stay. `nowMs` is wall-clock time.
+   * Reloads the certificates if their files or settings have changed, and returns true if it did. Throws TlsSettingError and
+   * keeps the old ones if the new ones are unusable or peers would reject them. `nowMs` is wall-clock time.
    */
   refresh(nowMs: number): boolean {
     const fingerprint = fingerprintOf(this.#settings);
@@ -95,9 +98,9 @@ export class TlsContexts {
   }
 
   /**
-   * A server of Node makes a context of its options and drops `allowPartialTrustChain` (up to Node 26). That context is for
-   * clients that ask for no name, so they get the one that others get by name. Should the field have another name one day,
-   * clients would be refused whose authority has one above it.
+   * Node's TLS server builds its own default context from the options and drops `allowPartialTrustChain` (up to Node 26).
+   * Clients without SNI use that context, so it is replaced with ours. If Node ever renames the private field, clients whose
+   * trusted CA is an intermediate will be rejected.
    */
   #install(server: Server, others: TlsOptions): void {
     server.setSecureContext({ ...this.options, ...others });
@@ -106,8 +109,8 @@ export class TlsContexts {
 }
 
 /**
- * Each connection shows its certificate again. A resumed session would bring the judgement of an earlier one along, though the
- * certificate may have expired since, or its authority have left the trust store.
+ * Disables session resumption, so that every connection presents its certificate. A resumed session would reuse an earlier
+ * verification, even if the certificate has since expired or its CA has been removed from the trust store.
  */
 export const noResumption = constants.SSL_OP_NO_TICKET;
 

@@ -1,5 +1,5 @@
 /**
- * Why a TLS handshake failed, in words: OpenSSL's own say it to those who know OpenSSL.
+ * Translates OpenSSL's handshake error codes into messages that operators can act on.
  */
 const texts: ReadonlyMap<string, string> = new Map([
   ['ERR_SSL_HTTP_REQUEST', 'the client speaks HTTP'],
@@ -26,7 +26,7 @@ const texts: ReadonlyMap<string, string> = new Map([
   ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'its authority is not in the trust store (ssl.truststore)'],
   ['INVALID_PURPOSE', 'it is not made for clients (extendedKeyUsage lacks clientAuth), or no authority has signed it'],
   ['PATH_LENGTH_EXCEEDED', 'an authority above it may not have others below itself (basicConstraints: pathlen)'],
-  // Node has no name for the rest.
+  // Node reports all other verification errors with this code.
   ['UNSPECIFIED', 'an authority above it may not sign it (basicConstraints, keyUsage or nameConstraints)'],
 ]);
 

@@ -1,6 +1,6 @@
 /**
- * The keys and certificates of a listener, read from where Kafka's `ssl.*` keys say: files (PEM, PKCS#12, JKS), a directory as
- * Kubernetes mounts a TLS secret, or PEM text in the configuration itself.
+ * Loads a listener's keys and certificates as Kafka's `ssl.*` configs specify: from files (PEM, PKCS#12, JKS), from a directory
+ * with a mounted Kubernetes TLS secret, or from PEM text in the config itself.
  */
 import { Buffer } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
@@ -10,15 +10,15 @@ import { KeyStoreError, readKeyStore, readPem, type KeyEntry, type KeyStore } fr
 import type { ListenerSettings } from './listener-settings.ts';
 
 export interface TlsIdentity {
-  /** The first one is shown to clients that ask for no name, or for an unknown one. */
+  /** The first entry is presented to clients that send no SNI name or an unknown one. */
   readonly entries: readonly KeyEntry[];
-  /** Authorities of the peers' certificates; null: those that every system trusts. */
+  /** The CAs trusted for peer certificates, or null to use the default CAs. */
   readonly trusted: readonly X509Certificate[] | null;
-  /** Beside the keys there are certificates that stand in no chain of theirs. */
+  /** True if the key store has certificates that are not part of any key's chain. */
   readonly hasLoose: boolean;
 }
 
-/** `key` is the setting that must be corrected. */
+/** An invalid TLS setting. `key` names the config to correct. */
 export class TlsSettingError extends Error {
   override readonly name = 'TlsSettingError';
   readonly key: string;
@@ -29,7 +29,7 @@ export class TlsSettingError extends Error {
   }
 }
 
-/** Throws {@link TlsSettingError}. */
+/** Throws {@link TlsSettingError} if the key store or trust store cannot be loaded. */
 export function readTlsIdentity(settings: ListenerSettings): TlsIdentity {
   const { entries, loose } = keyStoreOf(settings);
   if (entries.length === 0) {
@@ -38,7 +38,7 @@ export function readTlsIdentity(settings: ListenerSettings): TlsIdentity {
   return { entries, trusted: trustStoreOf(settings)?.trusted ?? null, hasLoose: loose.length > 0 };
 }
 
-/** What changes when certificates are replaced: the files with their times, and the texts. */
+/** Returns a string that changes when the certificates are replaced. It covers file metadata and inline settings. */
 export function fingerprintOf(settings: ListenerSettings): string {
   const files = ['ssl.keystore.location', 'ssl.truststore.location'].map((key) => fileSigns(settings.string(key)));
   return JSON.stringify([files, changeableTexts.map((key) => settings.string(key))]);
@@ -75,7 +75,7 @@ function keyStoreOf(settings: ListenerSettings): KeyStore {
   return explained(settings.nameOf('ssl.keystore.location'), () => readKeyStore(readKeyFile(path), passwords));
 }
 
-/** Of a secret of the type `kubernetes.io/tls`. */
+/** The file names in a Kubernetes secret of type `kubernetes.io/tls`. */
 const secretFiles = ['tls.key', 'tls.crt'];
 
 function isDirectory(path: string): boolean {
@@ -103,7 +103,7 @@ function keyStoreKey(settings: ListenerSettings): string {
   return settings.nameOf(settings.string('ssl.keystore.key') === null ? 'ssl.keystore.location' : 'ssl.keystore.key');
 }
 
-/** Text in one line: files and variables lose line ends, and OpenSSL insists on them. */
+/** Restores the line breaks that OpenSSL requires in PEM text. Config files and environment variables often lose them. */
 function unfolded(pem: string): string {
   return pem
     .replaceAll(String.raw`\n`, '\n')
@@ -125,7 +125,7 @@ function explained(key: string, read: () => KeyStore): KeyStore {
   }
 }
 
-/** Follows links: orchestrators replace secrets by turning one to a new directory. */
+/** Follows symlinks, because orchestrators replace secrets by pointing a symlink at a new directory. */
 function fileSigns(path: string | null): string | null {
   if (path === null) return null;
   if (isDirectory(path)) return secretFiles.map((name) => fileSigns(join(path, name))).join();
@@ -133,12 +133,12 @@ function fileSigns(path: string | null): string | null {
   return stat === undefined ? 'missing' : `${stat.ino}:${stat.size}:${stat.mtimeMs}`;
 }
 
-/** Of all certificates that the listener shows. */
+/** Returns the earliest expiry of all certificates that the listener presents. */
 export function soonestExpiry({ entries }: Pick<TlsIdentity, 'entries'>): number {
   return Math.min(...entries.flatMap(({ chain }) => chain.map(({ validTo }) => Date.parse(validTo))));
 }
 
-/** As Node takes them. */
+/** Returns the certificate chain as PEM, the format that Node expects. */
 export function pemOfChain({ chain }: KeyEntry): Buffer {
   return Buffer.from(chain.map((certificate) => certificate.toString()).join(''));
 }

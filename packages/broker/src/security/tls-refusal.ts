@@ -1,8 +1,9 @@
 /**
- * Tells a client whose certificate is refused that TLS has refused it.
+ * Sends a TLS alert to a client whose certificate is rejected.
  *
- * Node judges certificates when the handshake is over, and then can only end the connection. A client takes that for a broken
- * network and tries until its time is up. With an alert it fails at once, and Kafka's clients call it an authentication failure.
+ * Node verifies certificates after the handshake, when it can only close the connection. A client treats that as a network
+ * error and retries until it times out. An alert makes it fail immediately, and Kafka clients report it as an authentication
+ * failure.
  */
 import { Buffer } from 'node:buffer';
 import type { Socket } from 'node:net';
@@ -11,14 +12,15 @@ import type { TLSSocket } from 'node:tls';
 const alertRecord = 0x15;
 const handshakeRecord = 0x16;
 const fatal = 2;
-/** Descriptions of alerts (RFC 5246, 7.2). */
+/** TLS alert codes (RFC 5246, section 7.2). */
 const alerts = { badCertificate: 42, expired: 45, unknownAuthority: 48 } as const;
 
 /**
- * Call it as soon as `secured` tells of its handshake, and end the connection afterwards.
+ * Call this as soon as `secured` reports its handshake, and close the connection afterwards.
  *
- * In TLS 1.2 the end of the server's handshake has not left yet, so an alert may still go out as it is, on the socket below. In
- * TLS 1.3 it must be encrypted, which only OpenSSL can do: it sends one for a record that makes no sense there.
+ * In TLS 1.2, the server's last handshake message has not been sent yet, so a plaintext alert can still be written to the
+ * underlying socket. In TLS 1.3 the alert must be encrypted, which only OpenSSL can do, so it is fed an invalid record to make
+ * it send one.
  */
 export function alertRefused(socket: Socket, secured: TLSSocket): void {
   if (secured.getProtocol() === 'TLSv1.2') {
@@ -26,7 +28,7 @@ export function alertRefused(socket: Socket, secured: TLSSocket): void {
     return;
   }
   const { _handle: handle } = secured as unknown as { readonly _handle?: { receive?(record: Buffer): void } };
-  // What that record does is an error of this socket, too.
+  // The invalid record also raises an error on this socket.
   secured.on('error', () => undefined);
   handle?.receive?.(Buffer.from([handshakeRecord, 3, 3, 0, 1, 0]));
 }

@@ -1,15 +1,15 @@
 /**
- * The secrets of delegation tokens: made from their ids, and remembered as long as there are the tokens.
+ * Computes the HMACs of delegation tokens from their ids, and caches them while the tokens exist.
  */
 import type { AccessDelta } from '@jackdaw/metadata';
 import { tokenHmac } from './scram-keys.ts';
 
-/** Twice what a busy cluster has; a controller does not hear which are gone. */
+/** Twice the number of tokens in a busy cluster. The limit is needed because a controller is not notified of deleted tokens. */
 const maxRemembered = 20_000;
 
 export class TokenSecrets {
   readonly #known = new Map<string, Uint8Array>();
-  /** Null without `delegation.token.secret.key`: there are no tokens then. */
+  /** Null if `delegation.token.secret.key` is not set, which disables delegation tokens. */
   readonly hmacOf: ((tokenId: string) => Uint8Array) | null;
 
   constructor(secretKey: string | null) {

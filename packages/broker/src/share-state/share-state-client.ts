@@ -1,9 +1,9 @@
 /**
- * A broker's way to the share coordinators, wherever they are: for leaders of partitions, who keep there how far share groups
- * are, and for group coordinators, who begin and end that.
+ * The broker's client for the share coordinators, like Kafka's PersisterStateManager. Partition leaders use it to persist the
+ * progress of share groups, and group coordinators use it to initialize and delete that state.
  *
- * What one broker has goes there in one request. What may pass is tried again: a coordinator that moves or loads, a broker that
- * is not reached, metadata that a broker has not heard of yet. (Kafka's PersisterStateManager.)
+ * Partitions with the same coordinator broker are sent in one request. Retriable errors are retried, such as a coordinator that
+ * is moving or loading, an unreachable broker or stale metadata.
  */
 import type { Clock, NodeId, Timers } from '@jackdaw/base';
 import { partitionFor, type ShareStateKey, shareStateKeyText, type StateBatch } from '@jackdaw/coordinator';
@@ -18,9 +18,9 @@ export interface ShareStateClientOptions {
   readonly timers: Timers;
   readonly image: () => MetadataImage;
   readonly peers: PeerClient;
-  /** Brings an internal topic into being; resolves when it can be used, or after a moment. */
+  /** Creates an internal topic. Resolves when the topic is usable, or after a short wait. */
   readonly createTopic: (name: string) => Promise<void>;
-  /** How long a question may take, with all repetitions. */
+  /** The timeout for a call, including all retries. */
   readonly timeoutMs: () => number;
 }
 
@@ -45,12 +45,12 @@ interface StateResponse<Answer> {
   readonly results: readonly { readonly topicId: string; readonly partitions: readonly Answer[] }[];
 }
 
-/** What is asked about partitions of one group. */
+/** A request about some partitions of one group. */
 interface Question<Asked, Answer> {
   readonly api: PeerApi<unknown, StateRequest<Asked>, StateResponse<Answer>, unknown>;
   readonly groupId: string;
   readonly partitions: readonly (Asked & OfTopic)[];
-  /** Asked before each repetition. */
+  /** Checked before each retry. Retries stop when it returns false. */
   readonly isWanted?: () => boolean;
 }
 
@@ -58,7 +58,7 @@ const always = (): boolean => true;
 
 export interface NewShareState extends OfTopic {
   readonly stateEpoch: number;
-  /** −1 leaves it to the first leader that reads the state. */
+  /** If −1, the first leader that reads the state chooses the start offset. */
   readonly startOffset: number;
 }
 
@@ -96,7 +96,7 @@ export class ShareStateClient {
     this.#options = options;
   }
 
-  /** Or an error code. The leader that reads is the one whose writes count from then on. */
+  /** Returns the state or an error code. Reading fences writes from leaders with an older epoch. */
   async read({ groupId, topicId, partition }: ShareStateKey, leaderEpoch: number): Promise<KnownShareState | number> {
     const partitions = [{ topicId, partition, leaderEpoch }];
     const [answer] = await this.#ask({ api: peerApis.readShareGroupState, groupId, partitions });
@@ -105,14 +105,14 @@ export class ShareStateClient {
     return errorCode === ErrorCode.NONE ? { stateEpoch, startOffset, batches } : errorCode;
   }
 
-  /** An error code. */
+  /** Resolves to an error code. */
   async write({ groupId, topicId, partition }: ShareStateKey, { batches, ...state }: WrittenShareState): Promise<number> {
     const partitions = [{ ...state, topicId, partition, stateBatches: batches }];
     const [errorCode] = errorsOf(await this.#ask({ api: peerApis.writeShareGroupState, groupId, partitions }));
     return errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
   }
 
-  /** An error code for each partition, in their order; so do the others. */
+  /** Resolves to an error code for each partition, in request order. The methods below also preserve that order. */
   async initialize(groupId: string, partitions: readonly NewShareState[], isWanted = always): Promise<number[]> {
     return errorsOf(await this.#ask({ api: peerApis.initializeShareGroupState, groupId, partitions, isWanted }));
   }
@@ -130,7 +130,7 @@ export class ShareStateClient {
     this.#isClosed = true;
   }
 
-  /** The answers, or the errors of those who could not be asked, in the order of the partitions. */
+  /** Sends the request with retries. Returns each partition's response, or an error code if there was none, in request order. */
   async #ask<Asked extends OfPartition, Answer extends Answered>(
     question: Question<Asked, Answer>,
   ): Promise<(Answer | number)[]> {
@@ -148,7 +148,7 @@ export class ShareStateClient {
     return question.partitions.map((one) => answers.get(nameOf(one)) ?? ErrorCode.UNKNOWN_SERVER_ERROR);
   }
 
-  /** A coordinator may not have heard of a new topic; what is gone here is gone, and what never was there does not come. */
+  /** UNKNOWN_TOPIC_OR_PARTITION is retried only if this broker knows the partition, since the coordinator's metadata may lag. */
   #mayPass({ topicId, partition }: OfTopic, errorCode: number): boolean {
     if (!passing.has(errorCode)) return false;
     if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return true;
@@ -185,7 +185,7 @@ export class ShareStateClient {
     await Promise.all(asked);
   }
 
-  /** −1 while there is none. */
+  /** Returns the broker that coordinates this key, or −1 if there is none. */
   #leaderOf(key: ShareStateKey): NodeId {
     const topic = this.#options.image().topicByName(coordinatorTopics.share.name);
     return topic?.partitions.get(partitionFor(shareStateKeyText(key), topic.partitions.size))?.leader ?? -1;

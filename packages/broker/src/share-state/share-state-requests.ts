@@ -1,8 +1,8 @@
 /**
- * The five requests to a share coordinator: each names a group and partitions, and each partition is the business of its own
+ * Handles the five share coordinator requests. Each names a group and partitions, and each partition is routed to its own
  * shard.
  *
- * They come from other brokers, and from clients that may act for the cluster.
+ * The requests come from other brokers, or from clients with the ClusterAction permission.
  */
 import { shareStateFailure, type ShareStateCall, type ShareStateFailure, type ShareStateShard } from '@jackdaw/coordinator';
 import type { ShareStateRead, ShareStateResult, ShareStateSummary } from '@jackdaw/coordinator';
@@ -56,7 +56,7 @@ export function summarizeStates(
   return answerEach(states, request, (shard, call) => shard.summarize(call));
 }
 
-/** For a client that may not act for the cluster. */
+/** Builds the error response for a client that lacks the ClusterAction permission. */
 export function refuseStates({ topics }: StateRequest<OfPartition>, errorCode: number): StateResponse<ShareStateFailure> {
   const failure = shareStateFailure(errorCode);
   return {
@@ -67,7 +67,7 @@ export function refuseStates({ topics }: StateRequest<OfPartition>, errorCode: n
   };
 }
 
-/** A request without a group has no answers, as in Kafka. */
+/** As in Kafka, a request with an empty group id gets an empty response. */
 async function answerEach<Asked extends OfPartition, Result extends object>(
   states: ShareStateService,
   { groupId, topics }: StateRequest<Asked>,

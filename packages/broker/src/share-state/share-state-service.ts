@@ -1,6 +1,6 @@
 /**
- * The share coordinators of this broker: which partition of `__share_group_state` the state of a group in a partition belongs to,
- * and its shard there. The runtime that all coordinators share (`coordinators/coordinator-runtime.ts`) does the rest.
+ * This broker's share coordinators. Maps each group and topic partition to a partition of `__share_group_state` and to the
+ * shard for it. The common coordinator runtime (`coordinators/coordinator-runtime.ts`) does the rest.
  */
 import {
   partitionFor,
@@ -23,7 +23,7 @@ type RuntimeOptions = Omit<CoordinatorRuntimeOptions<ShareStateShard>, 'topicNam
 const bytesPerBatch = 64;
 
 export interface ShareStateServiceOptions extends RuntimeOptions {
-  /** For the ranges of records in all shards. */
+  /** The memory limit for the record ranges of all shards together. */
   readonly maxBytes: number;
   readonly config: ShareStateConfig;
   readonly image: () => MetadataImage;
@@ -43,19 +43,21 @@ export class ShareStateService implements Coordinator {
     });
   }
 
-  /** The shard that has a state here, or the error code: it is elsewhere, or nowhere yet. */
+  /**
+   * Returns the local shard for a key, or an error code if this broker is not its coordinator or the topic does not exist yet.
+   */
   shardOf(key: ShareStateKey): ShareStateShard | number {
     const topic = this.#options.image().topicByName(coordinatorTopics.share.name);
     if (topic === null) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     return this.#runtime.shardAt(partitionFor(shareStateKeyText(key), topic.partitions.size)) ?? ErrorCode.NOT_COORDINATOR;
   }
 
-  /** Those that know their states. */
+  /** Returns the shards that have finished loading. */
   shards(): Iterable<ShareStateShard> {
     return this.#runtime.loadedShards();
   }
 
-  /** Groups and partitions with records that wait for their dead letters, as far as this broker keeps it. */
+  /** Yields the share partitions in this broker's shards that have records waiting to be dead-lettered. */
   *owingLetters(): Generator<ShareStateKey, void> {
     for (const shard of this.#runtime.loadedShards()) yield* shard.owingLetters();
   }
@@ -94,7 +96,7 @@ export class ShareStateService implements Coordinator {
   }
 }
 
-/** The coordinator's settings from the broker's configuration. */
+/** Reads the share coordinator's settings from the broker config. */
 export function shareStateConfigOf(view: { number(name: string): number }): ShareStateConfig {
   return {
     updatesPerSnapshot: view.number('share.coordinator.snapshot.update.records.per.snapshot'),

@@ -1,6 +1,6 @@
 /**
- * Acknowledgements of a member, which come with a ShareFetch or by themselves: each partition has an answer of its own, once the
- * persister has what was said.
+ * Applies a member's acknowledgements from a ShareFetch or ShareAcknowledge request. Each partition gets its own result once
+ * its acknowledgements have been persisted.
  */
 import { Slices, type EventLoop } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -16,7 +16,7 @@ export interface PartitionWords extends TopicPartitionId {
 export interface AcknowledgeOptions {
   readonly session: ShareSession;
   readonly mayRead: (topicId: string) => boolean;
-  /** The request says that it renews locks (KIP-1222). */
+  /** True if the request declares that it renews acquisition locks (KIP-1222). */
   readonly mayRenew: boolean;
   readonly loop: EventLoop;
   /** The user whose share of the event loop a large request uses. */

@@ -1,8 +1,9 @@
 /**
- * Where the dead letters of a share group go (KIP-1191), by the rules that keep them out of other topics.
+ * Resolves and validates the dead-letter topic partition of a share group (KIP-1191).
  *
- * The broker writes them, who may write everywhere, and the group's owner has chosen the topic. So its name must begin with the
- * prefix that the cluster allows, and its own configuration must let them in. Rules of Kafka's `ShareGroupDLQStateManager`.
+ * The group's owner chooses the topic, but the broker writes to it without ACL checks. The topic's name must therefore have the
+ * cluster's allowed prefix, and its config must enable dead-letter records. The rules are those of Kafka's
+ * `ShareGroupDLQStateManager`.
  */
 import type { NodeId } from '@jackdaw/base';
 import { configResourceTypes, scheduledTopicOf, type ConfigView, type MetadataImage } from '@jackdaw/metadata';
@@ -10,16 +11,16 @@ import { configResourceTypes, scheduledTopicOf, type ConfigView, type MetadataIm
 export interface DeadLetterPlace {
   readonly topicId: string;
   readonly partition: number;
-  /** −1 while there is none. */
+  /** −1 if the partition has no leader. */
   readonly leader: NodeId;
 }
 
-/** Of a topic that takes them. */
+/** The topic config that allows a topic to receive dead-letter records. */
 export const takesDeadLetters = 'errors.deadletterqueue.group.enable';
 const createsTopics = 'errors.deadletterqueue.auto.create.topics.enable';
 const topicPrefix = 'errors.deadletterqueue.topic.name.prefix';
 
-/** Null: the topic is to be created. A text says why none may go there. */
+/** Returns the target partition, null if the topic must be created first, or the reason why the topic cannot be used. */
 export function deadLetterPlace(
   name: string,
   sourcePartition: number,

@@ -1,8 +1,10 @@
 /**
- * A leader that takes over reads how far a share group is when a member fetches. If none does, the dead letters that the leader
- * before has not written would wait for ever. So the share coordinators, who know where some are due, tell the leaders.
+ * A new leader loads a share group's state only when a member fetches. If none does, dead-letter records that the previous
+ * leader did not write would stay pending forever. The share coordinators know which partitions have pending records, so they
+ * notify the leaders.
  *
- * They say it now and then as long as it is so: a leader that is at it hears nothing new, and one that has failed begins again.
+ * The notification is repeated while records are pending. It has no effect on a leader that is already writing them, and makes
+ * one that has failed start again.
  */
 import { during, type NodeId, setRepeating, type Timer, type Timers } from '@jackdaw/base';
 import type { ShareStateKey } from '@jackdaw/coordinator';
@@ -17,12 +19,12 @@ export interface DeadLetterReminderOptions {
   readonly timers: Timers;
   readonly image: () => MetadataImage;
   readonly peers: PeerClient;
-  /** Where dead letters are due, as far as this broker keeps it. */
+  /** Returns the share partitions in this broker's coordinator shards that have pending dead-letter records. */
   readonly owingLetters: () => Iterable<ShareStateKey>;
 }
 
 const intervalMs = 5_000;
-/** The rest is said later: where so many are due, somebody is at it. */
+/** The maximum number of partitions per round. The rest are notified in later rounds. */
 const maxKeys = 1_000;
 
 export class DeadLetterReminder {
@@ -53,7 +55,7 @@ export class DeadLetterReminder {
     for (const [leader, groups] of due) for (const [groupId, keys] of groups) void this.#tell(leader, groupId, keys);
   }
 
-  /** Says nothing of any record: it is about the partitions. */
+  /** Sends a ShareAcknowledge request without acknowledgements, which only names the partitions. */
   async #tell(leader: NodeId, groupId: string, keys: readonly ShareStateKey[]): Promise<void> {
     const topics = keys.map(({ topicId, partition: partitionIndex }) => {
       return { topicId, partitions: [{ partitionIndex, acknowledgementBatches: [] }] };
@@ -67,7 +69,7 @@ export class DeadLetterReminder {
   }
 }
 
-/** On the leader: whoever reads how far a group is in a partition goes on with its dead letters. */
+/** Handles a reminder on the leader. Loading a share partition resumes writing its dead-letter records. */
 export function goOnWithLetters(
   partitions: Pick<SharePartitions, 'open'>,
   { groupId, topics }: ShareAcknowledgeRequest,

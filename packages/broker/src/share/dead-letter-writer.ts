@@ -1,9 +1,9 @@
 /**
- * Writes the dead letters of one share partition to the group's topic, wherever that is led (KIP-1191).
+ * Produces the dead-letter records of one share partition to the group's dead-letter topic (KIP-1191).
  *
- * Kafka gives up after five tries, and drops the record. Here it waits: for a leader, for a topic that may take it, or until the
- * group has no such topic any more. A batch whose answer was lost goes again as it was, with the same sequence numbers, and is
- * there once. Only when a leader dies before the persister knows of a letter does the next one write a second.
+ * Kafka drops the record after five attempts. This writer keeps retrying until the topic is usable and has a leader, or the
+ * group no longer has a dead-letter topic. A batch whose response was lost is resent with the same sequence numbers, so it is
+ * written once. A duplicate is possible only if the leader fails after producing a record but before persisting that it did.
  */
 import type { Clock, Offset, Timers } from '@jackdaw/base';
 import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
@@ -30,14 +30,14 @@ import { sleep } from '../time/sleep.ts';
 import { deadLetterPlace, type DeadLetterPlace } from './dead-letter-place.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
 
-/** What the broker has for all of them. */
+/** The broker services shared by all dead-letter writers. */
 export interface DeadLetterOffice {
   readonly view: ConfigView;
   readonly codecs: Codecs;
   readonly peers: PeerClient;
   readonly topicConfigs: TopicConfigs;
   readonly nextProducerId: () => Promise<number>;
-  /** Resolves when the topic can be used, or after a moment. */
+  /** Creates the topic. Resolves when it is usable, or after a short wait. */
   readonly createTopic: (name: string) => Promise<void>;
   readonly onWaiting: (groupId: string, topic: string, reason: string) => void;
 }
@@ -49,7 +49,7 @@ export interface DeadLetterWriterOptions extends DeadLetterOffice {
   readonly key: SharePartitionKey;
   readonly led: LedPartition;
   readonly config: () => ShareGroupConfig;
-  /** False when another leader does it. */
+  /** Returns false once this share partition has been unloaded, for example after a leader change. */
   readonly isWanted: () => boolean;
 }
 
@@ -69,10 +69,13 @@ interface Producer {
 const firstPauseMs = 50;
 const maxPauseMs = 5_000;
 const timeoutMs = 10_000;
-/** Of the log at once. */
+/** The maximum size of one read from the source log. */
 const maxReadBytes = 1 << 20;
 
-/** The batch may be there, or may be taken as it is later. After other errors there is a new one. */
+/**
+ * After these errors the batch may have been written or may succeed later, so it is resent unchanged. After other errors, a new
+ * batch is built with a new producer id.
+ */
 export const passing: ReadonlySet<number> = new Set([
   ErrorCode.NETWORK_EXCEPTION,
   ErrorCode.REQUEST_TIMED_OUT,
@@ -89,9 +92,9 @@ export const passing: ReadonlySet<number> = new Set([
 export class DeadLetterWriter {
   readonly #options: DeadLetterWriterOptions;
   #producer: Producer | null = null;
-  /** Its answer was lost, or was that it may be taken later. */
+  /** The batch to resend, because its response was lost or was a retriable error. */
   #open: Shipment | null = null;
-  /** Since the leader began. */
+  /** The number of dead-letter records written by this writer. */
   written = 0;
 
   constructor(options: DeadLetterWriterOptions) {
@@ -99,8 +102,9 @@ export class DeadLetterWriter {
   }
 
   /**
-   * Resolves when each of the records has its letter, or nobody wants them any more. `onWritten` is awaited after each batch: the
-   * next leader does not write again what it has kept. The ranges must ascend, and one batch can cover many of them.
+   * Resolves when every record has been dead-lettered, or when that is no longer required. `onWritten` is awaited after each
+   * batch to persist progress, so that the next leader does not write it again. The ranges must be ascending, and one batch can
+   * cover many of them.
    */
   async write(ranges: readonly DeadLetters[], onWritten: (part: readonly DeadLetters[]) => Promise<void>): Promise<void> {
     const { key, timers, config, isWanted, onWaiting } = this.#options;
@@ -124,7 +128,7 @@ export class DeadLetterWriter {
     this.#open = null;
   }
 
-  /** How many were written, or why none. */
+  /** Writes one batch. Returns the number of records written, or the reason for the failure. */
   async #writeSome(topic: string, letters: readonly DeadLetters[]): Promise<number | string> {
     const { led, image, view, createTopic } = this.#options;
     const place = deadLetterPlace(topic, led.hosted.partition, { image: image(), view });
@@ -146,7 +150,7 @@ export class DeadLetterWriter {
     return errorName(errorCode);
   }
 
-  /** The same again, if there is one for that place. */
+  /** Returns the pending batch if it has the same target partition, or else builds a new one. */
   async #shipmentTo(
     place: DeadLetterPlace,
     { topic, letters }: { readonly topic: string; readonly letters: readonly DeadLetters[] },
@@ -185,7 +189,7 @@ export class DeadLetterWriter {
     }
   }
 
-  /** As many as one batch takes. A record that is too large for it goes without its content. */
+  /** Builds as many dead-letter records as fit in one batch. A record that is too large is written without its key and value. */
   async #compose(ranges: readonly DeadLetters[], maxBytes: number): Promise<RecordToWrite[]> {
     const { records: originals, endOffset } = await this.#originals(ranges);
     const timestamp = this.#options.clock.wallMs();
@@ -217,7 +221,7 @@ export class DeadLetterWriter {
     return Object.entries(texts).map(([name, value]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(String(value)) }));
   }
 
-  /** The records as far as one read brings them; those that retention has taken are missing. */
+  /** Reads the original records with a single log read. Records already deleted by retention are omitted. */
   async #originals(ranges: readonly DeadLetters[]): Promise<{ records: ReadonlyMap<Offset, DecodedRecord>; endOffset: Offset }> {
     const { firstOffset, lastOffset: lastOfFirstRange } = ranges[0] as DeadLetters;
     const { lastOffset } = ranges.at(-1) as DeadLetters;
@@ -227,7 +231,7 @@ export class DeadLetterWriter {
     const endOffset = lastOffset + 1;
     if (!config().copiesDeadLetters) return { records, endOffset };
     if (firstOffset < log.logStartOffset) return { records, endOffset: Math.min(endOffset, log.logStartOffset) };
-    // What was handed out is replicated, also while a new leader does not know it yet.
+    // Delivered records are committed, even if a new leader's high watermark has not reached them yet.
     const maxOffset = log.logEndOffset;
     const read = await hosted.read(leader, async (open) => {
       return await open.read({ fetchOffset: firstOffset, maxOffset, maxBytes: maxReadBytes, minOneBatch: true });
@@ -269,7 +273,7 @@ function splitAfter(ranges: readonly DeadLetters[], count: number): { head: Dead
   return { head, tail };
 }
 
-/** A batch that no consumer could read may be why its records are here. */
+/** Returns no records for an unreadable batch, which may be the very reason why they are being dead-lettered. */
 function readable(batch: Uint8Array, codecs: Codecs, maxDecompressedBytes: number): DecodedRecord[] {
   try {
     return decodeRecords(batch, codecs, { maxDecompressedBytes });
@@ -282,7 +286,7 @@ function readable(batch: Uint8Array, codecs: Codecs, maxDecompressedBytes: numbe
   }
 }
 
-/** At most. */
+/** Returns an upper bound for a record's encoded size. */
 function sizeOf({ key, value, headers = [] }: RecordToWrite): number {
   const fixedBytes = 40;
   const ofHeaders = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0) + 10, 0);

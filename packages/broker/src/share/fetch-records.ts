@@ -1,8 +1,9 @@
 /**
- * A ShareFetch on its way: reads the partitions of a session, locks free records for the member, and waits while there are none.
+ * Serves a ShareFetch request: reads the session's partitions, acquires available records for the member, and waits if there
+ * are none.
  *
- * Records are locked last, in one step with the answer: who has gone meanwhile, or has used up a quota, gets none. Reads bring
- * whole batches of the log; those without a record for the member are left out of the answer.
+ * Records are acquired last, in the same turn in which the response is built, so a member that has disconnected or exceeded its
+ * quota acquires none. Reads return whole log batches, and batches without an acquired record are omitted from the response.
  */
 import { Slices, type EventLoop, type Timers } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -28,9 +29,9 @@ export interface ShareWish {
   readonly batchSize: number;
   readonly isRecordLimit: boolean;
   readonly mayRead: (topicId: string) => boolean;
-  /** For how long the member must pause instead of getting so much; 0: these bytes count. */
+  /** Charges the bytes to the member's quota and returns 0, or returns the throttle time if they may not be sent. */
   readonly pauseMs: (bytes: number) => number;
-  /** So much of it was for others. */
+  /** Refunds charged bytes that were not sent, because the member did not acquire those records. */
   readonly notSent: (bytes: number) => void;
 }
 
@@ -39,7 +40,7 @@ export interface ShareAnswer {
   readonly partitions: readonly PartitionAnswer[];
 }
 
-/** Of a partition that has something to tell. */
+/** The result for a partition that has records or an error. */
 export interface PartitionAnswer extends TopicPartitionId {
   readonly errorCode: number;
   readonly records: readonly Uint8Array[];
@@ -50,14 +51,14 @@ interface Read {
   readonly place: TopicPartitionId;
   readonly errorCode: number;
   readonly source: LedSharePartition | null;
-  /** Of the source, before the read. */
+  /** The source's change counter before the read. */
   readonly changes: number;
   readonly fromOffset: number;
   readonly batches: readonly LogBatch[];
   readonly sizeBytes: number;
 }
 
-/** As much as a consumer asks of a partition by default; members name no such limit, and want few records of a long log. */
+/** The consumer's default fetch size per partition. Share consumers send no such limit, and need only a few records at a time. */
 const maxReadBytes = 1 << 20;
 const leastReadBytes = 16 << 10;
 
@@ -66,7 +67,7 @@ export async function fetchRecords(broker: FetchingBroker, partitions: SharePart
   for (;;) {
     const reads = await readWithinMemory(broker, partitions, wish);
     const leftMs = deadlineMs - broker.clock.monotonicMs();
-    // The session may have been opened by another connection of the member's.
+    // The session may belong to another connection of the same member, so check both.
     if (!wish.session.isOpen || wish.connection.isClosed) return { throttleTimeMs: 0, partitions: [] };
     if (leftMs <= 0 || isEnough(reads, wish)) {
       const throttleTimeMs = wish.pauseMs(sizeOf(reads));
@@ -74,7 +75,7 @@ export async function fetchRecords(broker: FetchingBroker, partitions: SharePart
       const answers = take(reads, wish);
       wish.notSent(sizeOf(reads) - sentBytes(answers));
       if (answers.length > 0 || leftMs <= 0) return { throttleTimeMs: 0, partitions: answers };
-      // Others were faster, or there was nothing to hand out in what was read: the next read begins behind it.
+      // Other members acquired the records first, or none were deliverable. Read again from the next available offset.
       if (hasMoved(reads, wish.connection.owner)) continue;
     }
     await somethingChanged(broker.timers, { reads, leftMs, wish });
@@ -171,7 +172,7 @@ async function readOne(
     },
     { maxBytes: leftBytes, minOneBatch: isFirst, isCommittedOnly },
   );
-  // Retention was faster. Beyond the end is who knew more than the leader has: it waits for the log to grow.
+  // Either retention deleted the offset, or it is beyond this leader's log end, in which case the fetch waits for more data.
   if (read.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
     if (source.led.log.logStartOffset > fromOffset) source.onLogStart();
     return none(ErrorCode.NONE);
@@ -187,7 +188,7 @@ function countOf(batches: readonly LogBatch[]): number {
   return batches.reduce((sum, { isHidden, firstOffset, lastOffset }) => sum + (isHidden ? 0 : lastOffset - firstOffset + 1), 0);
 }
 
-/** From here on the records belong to the member. */
+/** Acquires the records for the member and builds the partition results. */
 function take(reads: readonly Read[], wish: ShareWish): PartitionAnswer[] {
   const { session, connection, maxRecords, batchSize, isRecordLimit } = wish;
   let left = maxRecords;
@@ -209,7 +210,7 @@ function take(reads: readonly Read[], wish: ShareWish): PartitionAnswer[] {
   return answers;
 }
 
-/** Both ascend. */
+/** Returns the batches that contain acquired records. Both lists must be in ascending offset order. */
 function recordsOf(batches: readonly LogBatch[], acquired: readonly AcquiredRecords[]): Uint8Array[] {
   let next = 0;
   return batches.flatMap(({ firstOffset, lastOffset, isHidden, bytes }) => {
@@ -218,7 +219,7 @@ function recordsOf(batches: readonly LogBatch[], acquired: readonly AcquiredReco
   });
 }
 
-/** Resolves when there may be more to have, the time is over, or the member has gone. */
+/** Resolves when more records may be available, the wait times out or the connection closes. */
 function somethingChanged(
   timers: Timers,
   { reads, leftMs, wish }: { readonly reads: readonly Read[]; readonly leftMs: number; readonly wish: ShareWish },
@@ -234,7 +235,7 @@ function somethingChanged(
     const timer = timers.setTimer(leftMs, finish);
     for (const { source } of reads) source?.listen(finish);
     connection.addCloseListener(finish);
-    // What came between the read and now would not be told.
+    // A change between the read and now happened before the listeners were registered.
     if (reads.some(({ source, changes }) => source !== null && source.changes !== changes)) finish();
   });
 }

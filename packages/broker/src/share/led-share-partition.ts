@@ -1,8 +1,9 @@
 /**
- * A partition that this broker leads, as one share group reads it: a state machine with a clock, a persister and those who wait.
+ * One share group's view of a partition that this broker leads. Connects the share partition state machine to the clock, the
+ * persister and waiting fetches.
  *
- * It lives as long as the leader's role: the next leader reads the same state from the persister. What members are told has been
- * written there, and what was written under an older epoch is refused.
+ * It lives no longer than the leadership, and the next leader loads the same state from the persister. Acknowledgements are
+ * persisted before they are confirmed to members, and writes from an older leader epoch are rejected.
  */
 import type { Clock, Offset, Timer, Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
@@ -37,27 +38,27 @@ export interface LedSharePartitionOptions {
   readonly budget: ShareStateBudget;
   readonly deadLetters: DeadLetterOffice;
   readonly config: () => ShareGroupConfig;
-  /** Whether anybody of the group is connected to this broker. */
+  /** True if any member of the group has a session on this broker. */
   readonly hasMembers: () => boolean;
-  /** It serves no more: the next fetch makes another one. */
+  /** Called when this instance stops serving. The next fetch creates a new one. */
   readonly onEnded: () => void;
 }
 
-/** What the persister says when another leader has taken over. */
+/** The errors that the persister returns when another leader has taken over. */
 const fenced: ReadonlySet<number> = new Set([ErrorCode.FENCED_LEADER_EPOCH, ErrorCode.FENCED_STATE_EPOCH]);
-/** The share coordinator is on its way to another broker: members hear nothing of it, and ask again. */
+/** Transient errors, for example while the share coordinator moves. Members get no error and simply fetch again. */
 const passing: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-  // A group that has just been made, or deleted.
+  // The group has just been created or deleted.
   ErrorCode.GROUP_ID_NOT_FOUND,
   ErrorCode.OFFSET_NOT_AVAILABLE,
   ErrorCode.NETWORK_EXCEPTION,
   ErrorCode.REQUEST_TIMED_OUT,
 ]);
 
-/** How long after a failure the next fetch tries again. */
+/** The backoff after a failure. */
 const tryAgainMs = 500;
 
 export class LedSharePartition {
@@ -68,18 +69,18 @@ export class LedSharePartition {
   readonly #deadLetters: DeadLetterWriter;
   readonly #listener: PartitionListener;
   readonly #waiting = new Set<() => void>();
-  /** Null while it is loaded. */
+  /** Null until the state has been loaded. */
   #state: SharePartition | null = null;
-  /** Why it serves no more; 0 while it does. */
+  /** The error code with which this instance stopped, or NONE while it is active. */
   #endedWith: number = ErrorCode.NONE;
   #timer: Timer | null = null;
   #timerDueMs = Infinity;
-  /** Records that have no dead letter yet, in the order in which they came. */
+  /** Records waiting to be dead-lettered, in arrival order. */
   readonly #unwritten: DeadLetters[] = [];
   #isWritingLetters = false;
-  /** Of a record in the last read, to read about as much as a member wants. */
+  /** The average record size in the last read, used to size the next read. */
   recordBytes = 1_000;
-  /** How often those who wait were told. */
+  /** Incremented whenever waiting fetches are woken. */
   changes = 0;
   timedOutRecords = 0;
 
@@ -102,23 +103,23 @@ export class LedSharePartition {
     void this.#load();
   }
 
-  /** An error code for members; 0 while it serves, or is about to. */
+  /** The error code to return to members. NONE while the partition is active or loading, or after a transient error. */
   get errorCode(): number {
     return passing.has(this.#endedWith) ? ErrorCode.NONE : this.#endedWith;
   }
 
-  /** Null until it is loaded. */
+  /** Null until the state has been loaded, and after this instance has stopped. */
   get state(): SharePartition | null {
     return this.#endedWith === ErrorCode.NONE ? this.#state : null;
   }
 
-  /** Written since the leader began, and those that wait. */
+  /** The number of dead-letter records written by this instance, and the number still pending. */
   get deadLetters(): { readonly written: number; readonly waiting: number } {
     const waiting = this.#unwritten.reduce((sum, { firstOffset, lastOffset }) => sum + lastOffset - firstOffset + 1, 0);
     return { written: this.#deadLetters.written, waiting };
   }
 
-  /** Forgets what nobody needs, unless something would be lost if it were read from the persister again. */
+  /** Unloads the partition if the group has no members here and reloading it from the persister would lose nothing. */
   maybeEnd(): void {
     const isDone = this.#writes.isIdle && !this.#isWritingLetters;
     const isIdle = isDone && this.state !== null && this.state.nextDueMs === null;
@@ -133,7 +134,7 @@ export class LedSharePartition {
     const startOffset = isNew ? await startOffsetOf(led, config().autoOffsetReset, clock) : found.startOffset;
     if (typeof startOffset !== 'number') return this.#fail(startOffset.errorCode);
     if (isNew) {
-      // Else the next leader would begin at its own end, and miss what came until then.
+      // Persist the start offset now. Otherwise the next leader would start at its own log end and skip records.
       const write = { ...found, startOffset, deliveryCompleteCount: 0 };
       const errorCode = await this.#writes.write(write);
       if (errorCode !== ErrorCode.NONE) return this.#fail(errorCode);
@@ -144,13 +145,13 @@ export class LedSharePartition {
       return { ...current, hasDeadLetters: current.deadLetterTopic !== null };
     };
     this.#state = new SharePartition({ state: { ...found, startOffset }, settings });
-    // Before the log says which of them are gone: they have their letters all the same.
+    // Do this before applying the log start offset, so that records deleted by retention are still dead-lettered.
     this.#sendDeadLetters();
     this.onLogStart();
     return undefined;
   }
 
-  /** Where to read for a member of this user; null if the member can acquire nothing. */
+  /** Returns the offset to read from for a member owned by this user, or null if the member can acquire nothing. */
   nextOffset(owner: string): Offset | null {
     const { clock, budget } = this.#options;
     const offset = this.state?.nextOffset(clock.monotonicMs()) ?? null;
@@ -165,7 +166,7 @@ export class LedSharePartition {
     return acquired;
   }
 
-  /** Resolves to an error code once the persister has it. */
+  /** Resolves to an error code once the acknowledgements have been persisted. */
   async acknowledge(memberId: string, ranges: readonly Acknowledgement[]): Promise<number> {
     const { state } = this;
     if (state === null)
@@ -176,7 +177,7 @@ export class LedSharePartition {
     return write === null ? ErrorCode.NONE : this.#write(write);
   }
 
-  /** The member has gone: others may have its records at once. */
+  /** Releases the records of a member that has left, so that other members can acquire them immediately. */
   async release(memberId: string): Promise<void> {
     const write = this.state?.release(memberId, this.#options.clock.monotonicMs()) ?? null;
     if (write === null) return;
@@ -197,7 +198,7 @@ export class LedSharePartition {
     return this.#codeFor(errorCode);
   }
 
-  /** As Kafka's `SharePartition.fetchPersisterError`. */
+  /** Maps a persister error to the error for members, like Kafka's `SharePartition.fetchPersisterError`. */
   #codeFor(errorCode: number): number {
     if (fenced.has(errorCode)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     return passing.has(errorCode) ? ErrorCode.COORDINATOR_NOT_AVAILABLE : errorCode;
@@ -210,14 +211,14 @@ export class LedSharePartition {
     if (this.#unwritten.length > 0 && !this.#isWritingLetters) void this.#writeLetters();
   }
 
-  /** Records are archived once their letters are written. */
+  /** Writes the pending dead-letter records, and then archives the originals. */
   async #writeLetters(): Promise<void> {
     this.#isWritingLetters = true;
     while (this.#unwritten.length > 0 && this.state !== null) {
       // Ranges are written together, because each round reads the log and rewrites the share state.
       const next = ascendingPrefix(this.#unwritten);
       await this.#deadLetters.write(next, (part) => this.#archive(part));
-      // Those that nobody wants any more.
+      // Archive any remaining records, which no longer need to be dead-lettered.
       await this.#archive(next);
       this.#unwritten.splice(0, next.length);
     }
@@ -232,9 +233,9 @@ export class LedSharePartition {
     }
   }
 
-  // Who waits -------------------------------------------------------------------------------------------------------
+  // Waiting fetches -------------------------------------------------------------------------------------------------
 
-  /** Called whenever there may be more to have. */
+  /** Registers a listener that is called whenever more records may be available. */
   listen(listener: () => void): void {
     this.#waiting.add(listener);
   }
@@ -243,14 +244,14 @@ export class LedSharePartition {
     this.#waiting.delete(listener);
   }
 
-  /** It serves no more, and is forgotten. */
+  /** Stops serving and unloads the partition. */
   end(errorCode: number): void {
     this.#stop(errorCode);
     this.#options.onEnded();
     this.#wake();
   }
 
-  /** The same, but that whoever asks within a moment hears of the failure, and causes no other. */
+  /** Stops serving, but stays registered during the backoff, so that fetches see the error instead of triggering another load. */
   #fail(errorCode: number): void {
     if (this.#endedWith !== ErrorCode.NONE) return;
     this.#stop(fenced.has(errorCode) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode);
@@ -286,7 +287,7 @@ export class LedSharePartition {
     for (const listener of [...this.#waiting]) listener();
   }
 
-  /** For the next lock that ends, or the next record that may come back. */
+  /** Schedules a timer for the next lock expiry or delayed redelivery. */
   #setTimer(): void {
     if (this.#endedWith !== ErrorCode.NONE) return;
     const dueMs = this.state?.nextDueMs ?? Infinity;

@@ -1,13 +1,13 @@
-/** What a share group's configuration says to the leaders of the partitions that it reads. */
+/** The settings of a share group that partition leaders need. */
 import type { ShareSettings } from '@jackdaw/share';
 
 export interface ShareGroupConfig extends Omit<ShareSettings, 'hasDeadLetters'> {
-  /** Where a group begins that has never read a partition: `earliest`, `latest`, or `by_duration:` and a duration of ISO 8601. */
+  /** Where the group starts in a partition that it has never read: `earliest`, `latest` or `by_duration:<ISO 8601 duration>`. */
   readonly autoOffsetReset: string;
-  /** `read_committed` or `read_uncommitted`. */
+  /** Either `read_committed` or `read_uncommitted`. */
   readonly isolationLevel: string;
-  /** For records that nobody will get any more; null for none. */
+  /** The topic for records that will not be delivered again, or null if there is none. */
   readonly deadLetterTopic: string | null;
-  /** With the records' keys and values. */
+  /** True if dead-letter records include the original key and value. */
   readonly copiesDeadLetters: boolean;
 }

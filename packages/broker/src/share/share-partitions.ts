@@ -1,6 +1,6 @@
 /**
- * The partitions that this broker leads, for each share group that reads them: made when a member asks first, gone with the role,
- * or when nobody of the group is left.
+ * The share partitions on this broker, one for each group and partition that it leads. Each is created on first use, and
+ * removed when leadership is lost or the group has no members left here.
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
@@ -22,7 +22,7 @@ export interface SharePartitionsOptions {
   readonly budget: ShareStateBudget;
   readonly deadLetters: DeadLetterOffice;
   readonly configOf: (groupId: string) => ShareGroupConfig;
-  /** Whether anybody of the group is connected to this broker. */
+  /** True if any member of the group has a session on this broker. */
   readonly hasMembers: (groupId: string) => boolean;
 }
 
@@ -43,7 +43,7 @@ export class SharePartitions {
     return this.#options.configOf(groupId);
   }
 
-  /** Made on the first call; or an error code. */
+  /** Returns the share partition, creating it on first use, or an error code. */
   open(groupId: string, place: TopicPartitionId): LedSharePartition | number {
     const known = this.get(groupId, place);
     if (known !== undefined) return known;
@@ -78,7 +78,7 @@ export class SharePartitions {
     for (const [groupId, group] of this.#groups) for (const partition of group.values()) yield [groupId, partition];
   }
 
-  /** A member has gone. */
+  /** Releases the records acquired by a member that has left. */
   async release(groupId: string, memberId: string): Promise<void> {
     const partitions = [...(this.#groups.get(groupId)?.values() ?? [])];
     await Promise.all(partitions.map((partition) => partition.release(memberId)));

@@ -1,5 +1,5 @@
 /**
- * What this broker does for members of share groups: their sessions, and the partitions that it leads as each group reads them.
+ * Holds this broker's share group state: the members' share sessions and the share partitions that it leads.
  */
 import { DeadLetterReminder, type DeadLetterReminderOptions } from './dead-letter-reminder.ts';
 import { SharePartitions, type SharePartitionsOptions } from './share-partitions.ts';
@@ -13,7 +13,7 @@ export interface ShareServiceOptions
 export class ShareService {
   readonly sessions: ShareSessions;
   readonly partitions: SharePartitions;
-  /** Records that members have acknowledged, by type. */
+  /** The number of acknowledged records, indexed by acknowledge type. */
   readonly acknowledgements = { records: [0, 0, 0, 0, 0] };
   readonly #reminder: DeadLetterReminder;
 

@@ -1,15 +1,15 @@
 /**
- * Share sessions (KIP-932): which partitions a member of a share group fetches, so that its requests carry only what has changed.
+ * Share sessions (KIP-932) track which partitions a share group member fetches, so that its requests carry only the changes.
  *
- * A member without a session has no records: when it closes the session, or its connection breaks, others get what it had. Their
- * number is bounded (`group.share.max.share.sessions`), and so are their partitions in total. The rules are those of Kafka's
+ * When a member closes its session or disconnects, its acquired records are released. The number of sessions is limited
+ * (`group.share.max.share.sessions`), and so is their total number of partitions. The rules are those of Kafka's
  * `ShareSessionCache`, except that a user above a fair share loses sessions when another user needs one.
  */
 import { FairBudget, type Lease } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { TopicPartitionId } from './share-partitions.ts';
 
-/** The member's connection: the session ends with it. */
+/** The member's connection. The session is closed when the connection closes. */
 export interface SessionConnection {
   readonly isClosed: boolean;
   /** The user whose fair share the session uses. The session does not exist for other users. */
@@ -21,9 +21,9 @@ export interface SessionConnection {
 export interface ShareSession {
   readonly groupId: string;
   readonly memberId: string;
-  /** In the order in which they are read: those that had data go to the end. */
+  /** The partitions in read order. Partitions that returned data move to the end. */
   readonly partitions: Map<string, TopicPartitionId>;
-  /** False once its records belong to others. */
+  /** False once the session has been closed or replaced. */
   isOpen: boolean;
 }
 
@@ -48,14 +48,14 @@ export interface SessionChange {
 
 export interface ShareSessionsOptions {
   readonly maxSessions: () => number;
-  /** A member has gone, or its session was closed. */
+  /** Called when a member has disconnected or its session was closed. */
   readonly onClosed: (session: ShareSession) => void;
 }
 
 const firstEpoch = 0;
 export const finalEpoch = -1;
 const maxEpoch = 0x7fff_ffff;
-/** Partitions in all share sessions together. */
+/** The maximum number of partitions in all share sessions together. */
 export const maxShareSessionPartitions = 100_000;
 
 export class ShareSessions {
@@ -63,7 +63,7 @@ export class ShareSessions {
   readonly #groups = new Map<string, Map<string, KeptSession>>();
   readonly #slots: FairBudget;
   readonly #partitions = new FairBudget(maxShareSessionPartitions);
-  /** Sessions that ended with their connections, or made room for another user. */
+  /** The number of sessions closed by a disconnect or evicted to make room for another user. */
   evictions = 0;
 
   constructor(options: ShareSessionsOptions) {
@@ -87,7 +87,7 @@ export class ShareSessions {
     return this.#groups.has(groupId);
   }
 
-  /** The session of a ShareFetch, begun or gone on with; or an error code. */
+  /** Creates or updates the session of a ShareFetch request. Returns the session or an error code. */
   forFetch(request: SessionRequest, change: SessionChange, connection: SessionConnection): ShareSession | number {
     if (request.epoch === firstEpoch) return this.#begin(request, change, connection);
     const session = this.#advance(request, connection.owner);
@@ -104,7 +104,7 @@ export class ShareSessions {
     return ErrorCode.SHARE_SESSION_LIMIT_REACHED;
   }
 
-  /** The session of a request that cannot begin one; or an error code. */
+  /** Returns the existing session of a ShareAcknowledge request, which cannot create one, or an error code. */
   forAcknowledge(request: SessionRequest, owner: string): ShareSession | number {
     return this.#advance(request, owner);
   }
@@ -123,7 +123,7 @@ export class ShareSessions {
     const existing = this.#groups.get(groupId)?.get(memberId);
     // Another user may reuse the member id, but does not inherit its acquired records.
     if (existing !== undefined && existing.connection.owner !== connection.owner) this.close(existing);
-    // The member goes on with its records: it has only lost count.
+    // A member that restarts its session keeps its acquired records.
     const former = this.#groups.get(groupId)?.get(memberId);
     if (former !== undefined) this.#remove(former);
     const evict = (): void => {
@@ -152,7 +152,7 @@ export class ShareSessions {
     return session;
   }
 
-  /** Others get the member's records. */
+  /** Closes the session and releases the member's acquired records. */
   close(session: ShareSession): void {
     const kept = this.#groups.get(session.groupId)?.get(session.memberId);
     if (kept !== session) return;
@@ -172,7 +172,7 @@ export class ShareSessions {
   }
 }
 
-/** Partitions that had something give way to the others. */
+/** Moves partitions that returned data to the end of the read order, so that the others are not starved. */
 export function moveToEnd({ partitions }: ShareSession, places: readonly TopicPartitionId[]): void {
   for (const place of places) {
     const key = keyOf(place);

@@ -9,7 +9,7 @@ import type { Clock } from '@jackdaw/base';
 
 /** Estimated memory of one range of records on the leader, including a write in progress. */
 export const bytesPerRange = 256;
-/** The reserve, as a part of the limit. */
+/** The size of the reserve, as a fraction of the limit. */
 const reserveShare = 0.5;
 /** An unloaded partition with at most this many ranges is not tracked. */
 const maxUntrackedRanges = 16;

@@ -1,11 +1,11 @@
-/** Where a share group begins in a partition that it has never read (`share.auto.offset.reset`). */
+/** Resolves a share group's start offset in a partition that it has never read (`share.auto.offset.reset`). */
 import type { Clock, Offset } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { LedPartition } from '../replica/topic-lookup.ts';
 
 const byDuration = /^by_duration:P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i;
 
-/** The offset, or an error code while the new leader does not know the end of its log. */
+/** Returns the start offset, or an error code, for example while a new leader's high watermark is not yet known. */
 export async function startOffsetOf(led: LedPartition, reset: string, clock: Clock): Promise<Offset | { errorCode: number }> {
   const { log, leader, hosted } = led;
   if (reset.toLowerCase() === 'earliest') return log.logStartOffset;
@@ -20,7 +20,7 @@ export async function startOffsetOf(led: LedPartition, reset: string, clock: Clo
   return found.at?.offset ?? end;
 }
 
-/** Null for `latest`. */
+/** Returns the duration of a `by_duration` strategy, or null for `latest`. */
 function durationMsOf(reset: string): number | null {
   const parts = byDuration.exec(reset);
   if (parts === null) return null;

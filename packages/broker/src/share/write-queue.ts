@@ -1,7 +1,8 @@
 /**
- * The way of one share partition's progress to the persister: one write at a time, and all that comes meanwhile in the next.
+ * Serializes the state writes of one share partition. One write is in flight at a time, and writes queued in the meantime are
+ * merged into the next.
  *
- * So what was decided later never arrives earlier, and members that acknowledge record by record cost few writes.
+ * This keeps updates in order, and needs few writes even if members acknowledge one record at a time.
  */
 import type { SharePartitionKey, SharePersister, ShareWrite } from '@jackdaw/share';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -31,7 +32,7 @@ export class WriteQueue {
     return !this.#isWriting;
   }
 
-  /** Resolves to an error code of the persister. */
+  /** Resolves to the persister's error code. */
   write(write: ShareWrite): Promise<number> {
     return new Promise((settle) => {
       this.#waiting.push({ write, settle });
