@@ -1,4 +1,4 @@
-/** Visits all, so many at a time; rejects with the first error, and begins nothing new then. */
+/** Calls `visit` for every item, with limited concurrency. Rejects with the first error. */
 export async function visitAll<T>(items: Iterable<T>, atOnce: number, visit: (item: T) => Promise<void>): Promise<void> {
   const left = [...items];
   let next = 0;

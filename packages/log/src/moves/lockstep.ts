@@ -1,34 +1,34 @@
 /**
- * Keeps a copy in step with a log that goes on being written, so that it can take the log's place in any turn of the event loop.
+ * Keeps a copy in step with a log that is still being written, so that the copy can replace the log in any event-loop turn.
  *
- * First there is a gap between where the copy ends and where the log was when this began; what is appended meanwhile waits. Once
- * the gap is filled, each change of the log is one of the copy in the same turn, and the log calls durable only what is on both
- * disks. So whichever of the two a crash leaves, it has everything that was acknowledged. A copy that cannot follow is none any
- * more, and the log goes on without it.
+ * Initially the copy lags behind the log, and new appends are buffered while that gap is filled. From then on, every change to
+ * the log is applied to the copy in the same turn, and data counts as durable only once it is on both disks. Whichever of the
+ * two survives a crash therefore has every acknowledged record. If the copy cannot keep up, it is detached and the log
+ * continues alone.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import type { LockstepCopy } from '../partition/lockstep-copy.ts';
 import type { OpenLog } from '../partition/open-log.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 
-/** What may wait for the gap to be filled. */
+/** The most data that may be buffered while the gap is being filled. */
 const maxWaitingBytes = 16 << 20;
 
 export class Lockstep implements LockstepCopy {
-  /** Where the gap ends. */
+  /** The source log's end offset when the lockstep started. */
   readonly gapEnd: Offset;
   readonly #source: OpenLog;
   readonly #copy: PartitionLog;
   readonly #onEnd: () => void;
-  /** Null once the copy is in step. */
+  /** The appends buffered while the gap is filled, or null once the copy is in step. */
   #waiting: Uint8Array[] | null = [];
   #waitingBytes = 0;
-  /** What the log had called durable when the copy got in step: that is not taken back. */
+  /** The source's durable offset when the copy caught up. The reported durable offset must not fall below it. */
   #floor: Offset = 0;
   #startFloor: Offset = 0;
   #failure: Error | null = null;
 
-  /** From now on the log tells it everything. `onEnd`: the log goes on alone, and may be durable further than it has said. */
+  /** Subscribes to the source log's changes. `onEnd` is called on detaching, which may advance the log's durable offset. */
   constructor(source: OpenLog, copy: PartitionLog, onEnd: () => void) {
     this.#source = source;
     this.#copy = copy;
@@ -37,17 +37,17 @@ export class Lockstep implements LockstepCopy {
     source.copy = this;
   }
 
-  /** The copy does not follow any more. */
+  /** True once the copy has been detached from the source log. */
   get isLost(): boolean {
     return this.#source.copy !== this;
   }
 
-  /** Why the copy could not follow; null when the log was truncated under it, or nothing is wrong. */
+  /** The error that detached the copy, or null if it is still attached or was detached without an error. */
   get failure(): Error | null {
     return this.#failure;
   }
 
-  /** The gap is filled: the copy takes what has waited, and is in step. False when it is lost. */
+  /** Applies the buffered appends once the gap is filled. Returns false if the copy has been detached. */
   getInStep(): boolean {
     for (const batches of this.#waiting ?? []) this.#change(() => void this.#copy.appendAsFollower(batches));
     if (this.isLost) return false;
@@ -64,7 +64,7 @@ export class Lockstep implements LockstepCopy {
     return !this.isLost;
   }
 
-  /** The log goes on alone. */
+  /** Detaches the copy, so that the log continues alone. */
   letGo(): void {
     if (this.isLost) return;
     this.#source.copy = null;
@@ -120,7 +120,7 @@ export class Lockstep implements LockstepCopy {
       if (this.#copy.logEndOffset === endOffset || this.#waiting !== null) return;
       this.#failure = new Error(`the copy ends at ${this.#copy.logEndOffset}, the log at ${endOffset}`);
     } catch (error) {
-      // The log itself has done what it was asked for.
+      // Do not rethrow: the operation succeeded on the source log.
       this.#failure = error instanceof Error ? error : new Error(String(error));
     }
     this.letGo();

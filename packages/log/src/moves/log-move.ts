@@ -1,10 +1,9 @@
 /**
- * Moves a log to another log directory while it is written and read (KIP-113): a copy catches up there and takes its place.
+ * Moves a live log to another log directory (KIP-113) by building a copy there, which then replaces the original.
  *
- * The copy follows as a replica would, from where their epochs agree. When it is near the end it gets in step with the log
- * (`Lockstep`); from then on each of the two has all that was acknowledged. So the names may change over one after the other,
- * each with its own sync, and whatever a crash leaves, one log or both under the partition's name, is whole. `LogManager`
- * keeps one.
+ * The copy catches up like a follower, starting where the leader epochs agree. Near the end it enters lockstep with the log
+ * (`Lockstep`), after which both have every acknowledged record. The two directories can then be renamed and synced one after
+ * the other. A crash leaves one or two complete logs under the partition's name, and `LogManager` keeps one of them.
  */
 import { sometimes, type Offset } from '@jackdaw/base';
 import { basename, join } from 'node:path';
@@ -21,31 +20,31 @@ export interface LogMoveOptions {
   readonly copy: PartitionLog;
   readonly from: LogDirectory;
   readonly to: LogDirectory;
-  /** Part of a name that nothing else has. */
+  /** A unique id for the name of the old directory while it awaits deletion. */
   readonly uniqueId: string;
-  /** The log may be durable further than it has said. */
+  /** Called when the log's durable offset may have advanced. */
   readonly onDurable: () => void;
 }
 
 export interface MovePace {
-  /** Told of each piece that was copied; what it returns is waited for. */
+  /** Throttles the move. Awaited after each chunk is copied. */
   readonly pace: (bytes: number) => Promise<void>;
-  /** Some time, before what the system has refused is tried again. */
+  /** Waits before retrying a rename that was blocked by an open file. */
   readonly pause: () => Promise<void>;
-  /** Asked again and again: false ends the move, and leaves the copy as it is. */
+  /** Polled during the move. Returning false stops it and keeps the partial copy. */
   readonly isWanted: () => boolean;
 }
 
 export type MoveOutcome =
-  /** Where the former files wait to be deleted. */
+  /** The move completed. `formerPath` is the old directory, which awaits deletion. */
   | { readonly kind: 'moved'; readonly formerPath: string }
   | { readonly kind: 'interrupted' }
-  /** A batch of the log is damaged: another replica has to repair it first. */
+  /** The source log has a corrupt batch, which must first be repaired from another replica. */
   | { readonly kind: 'corrupt'; readonly baseOffset: Offset };
 
-/** Read and appended at once: what the event loop does not feel. */
+/** The size of one copied chunk, small enough not to stall the event loop. */
 const pieceBytes = 1 << 20;
-/** Copied between two syncs: they set the pace where the disk is slower than what reads for it. */
+/** The copy is synced after this many bytes, which limits the rate if the destination disk is slower than the source. */
 const unsyncedBytes = 16 << 20;
 
 export class LogMove {
@@ -58,7 +57,7 @@ export class LogMove {
     this.#pace = pace;
   }
 
-  /** Rejects with StorageError, of the disk of either. */
+  /** Runs the move. Rejects with StorageError if either disk fails. */
   async run(): Promise<MoveOutcome> {
     const { log, copy } = this.#options;
     log.current.isMoving = true;
@@ -66,11 +65,11 @@ export class LogMove {
       const damage = await this.#catchUp();
       if (damage !== null) return { kind: 'corrupt', baseOffset: damage };
       if (!this.#isWanted()) break;
-      // So that the sync that both wait for is a short one.
+      // Flush now, so that the sync during lockstep, which delays acknowledgements, is short.
       await copy.flush();
       const lockstep = new Lockstep(log.current, copy, this.#options.onDurable);
       try {
-        // Until `lockstep` was there, nobody said whether the log was truncated.
+        // The log may have been truncated before the lockstep was attached.
         const isAligned = this.#commonEnd() === copy.logEndOffset;
         const formerPath = isAligned && (await this.#fillGap(lockstep)) ? await this.#changeOver(lockstep) : null;
         if (formerPath !== null) {
@@ -91,7 +90,7 @@ export class LogMove {
     return !log.isOffline && !copy.isOffline && this.#pace.isWanted();
   }
 
-  /** Copies until little is left. Returns the offset of a damaged batch, or null. */
+  /** Copies until the copy has nearly caught up. Returns the offset of a corrupt batch, or null. */
   async #catchUp(): Promise<Offset | null> {
     const { log, copy } = this.#options;
     for (let isNear = false; !isNear && this.#isWanted();) {
@@ -104,14 +103,14 @@ export class LogMove {
     return null;
   }
 
-  /** The bytes that were copied: none at the end, and when the log was truncated meanwhile. */
+  /** Copies one chunk. Returns its size (0 at the end or after a concurrent truncation), or the offset of a corrupt batch. */
   async #copyPiece(end: Offset, isPaced = true): Promise<number | { readonly baseOffset: Offset }> {
     const { log, copy } = this.#options;
     const fetchOffset = copy.logEndOffset;
     const { truncations } = log;
     const read = await log.read({ fetchOffset, maxOffset: end, maxBytes: pieceBytes, minOneBatch: true });
     if (read.kind === 'corrupt') return read;
-    // What is there now may not continue what the copy has.
+    // After a truncation, the data just read may not continue the copy.
     if (read.kind === 'outOfRange' || truncations !== log.truncations || !this.#isWanted()) return 0;
     for (const chunk of read.chunks) appendReplicated(copy, chunk);
     this.#unsyncedBytes += read.sizeBytes;
@@ -123,7 +122,7 @@ export class LogMove {
     return read.sizeBytes;
   }
 
-  /** Makes the copy a beginning of the log: truncates what the log does not have, or begins anew where the log does. */
+  /** Makes the copy a prefix of the log, by truncating its divergent tail or restarting it at the log start offset. */
   async #align(): Promise<void> {
     const { log, copy } = this.#options;
     for (let end = this.#commonEnd(); end !== copy.logEndOffset; end = this.#commonEnd()) {
@@ -136,19 +135,19 @@ export class LogMove {
       }
     }
     if (log.logStartOffset <= copy.logStartOffset) return;
-    // What the log has deleted meanwhile, the copy need not keep.
+    // Drop the records that the source log has deleted in the meantime.
     copy.advanceLogStartOffset(log.logStartOffset, copy.logEndOffset);
     await copy.upkeep.retain(0, copy.logStartOffset);
   }
 
-  /** Where the copy ends, when all of it is in the log; less where the log was truncated; null when it has nothing that helps. */
+  /** Returns the offset up to which the copy matches the log, or null if the copy must start over. */
   #commonEnd(): Offset | null {
     const { log, copy } = this.#options;
     const { logStartOffset, logEndOffset } = copy;
     if (logStartOffset === logEndOffset) return logEndOffset === log.logStartOffset ? logEndOffset : null;
     if (logEndOffset < log.logStartOffset) return null;
     const epoch = copy.latestEpoch();
-    // Only of records that were written before there were epochs.
+    // These records predate leader epochs.
     if (epoch === null) return log.epochForOffset(logEndOffset - 1) === null ? Math.min(logEndOffset, log.logEndOffset) : null;
     const ofLog = log.endOffsetForEpoch(epoch);
     if (ofLog.leaderEpoch === epoch) return Math.min(logEndOffset, ofLog.endOffset);
@@ -156,7 +155,7 @@ export class LogMove {
     return ofCopy.leaderEpoch === ofLog.leaderEpoch ? Math.min(ofCopy.endOffset, ofLog.endOffset) : null;
   }
 
-  /** What is appended meanwhile waits with the lockstep. False when the log was truncated, or the copy cannot follow. */
+  /** Copies the remaining gap while new appends are buffered. Returns false if the log was truncated or the copy fell behind. */
   async #fillGap(lockstep: Lockstep): Promise<boolean> {
     const { copy, to } = this.#options;
     while (copy.logEndOffset < lockstep.gapEnd) {
@@ -170,7 +169,10 @@ export class LogMove {
     return !lockstep.isLost && this.#isWanted();
   }
 
-  /** Returns the former directory, or null when the copy was lost on the way: then all names are as they were. */
+  /**
+   * Swaps the copy in and returns the old directory's path. If the copy is detached midway, undoes the renames and returns
+   * null.
+   */
   async #changeOver(lockstep: Lockstep): Promise<string | null> {
     const { log, copy, from, to, uniqueId } = this.#options;
     const [formerPath, interimPath] = [log.directory, copy.directory];
@@ -194,7 +196,7 @@ export class LogMove {
     return null;
   }
 
-  /** In one turn: whoever holds the log goes on with it, and finds everything where it was. */
+  /** Switches the log to the copy's files within one event-loop turn, so that existing references to the log stay valid. */
   #takePlace(): void {
     const { log, copy, from, to } = this.#options;
     log.moveTo(copy);
@@ -203,7 +205,7 @@ export class LogMove {
     to.logs.set(log.name, log);
   }
 
-  /** Gives the directory of an open log another name, durably. */
+  /** Durably renames the directory of an open log. */
   async #rename(log: PartitionLog, directory: LogDirectory, name: string): Promise<void> {
     try {
       while (!(await log.current.tryRename(join(directory.path, name)))) await this.#pace.pause();

@@ -1,8 +1,8 @@
 /**
- * The logs of a broker that are on their way to another log directory: their copies, which a restart finds and goes on with.
+ * Tracks a broker's moves between log directories. A move's copy survives a restart, and the move then resumes.
  *
- * A copy lies in its directory as `<topic>-<partition>.<unique>-future`, as Kafka's does. One whose log is gone, because that
- * disk was replaced before it had caught up, is the best that is left: it becomes the log when the partition is wanted.
+ * As in Kafka, a copy's directory is named `<topic>-<partition>.<unique>-future`. If the source disk is replaced before the
+ * copy has caught up, the orphaned copy is the best data left, and it becomes the log when the partition is next opened.
  */
 import { join } from 'node:path';
 import { futureDirectoryName, parsePartitionDirectory } from '../files/file-names.ts';
@@ -14,7 +14,7 @@ import { loadTopicId, writeTopicId } from '../files/partition-metadata.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import { uniqueSuffix, type RemovedLogs } from '../directories/removed-logs.ts';
 
-/** A log as it is to be opened. */
+/** The parameters for opening a log. */
 export interface LogToOpen {
   readonly name: string;
   readonly topicId: string;
@@ -48,9 +48,9 @@ interface Orphan {
 
 export class LogMoves {
   readonly #options: LogMovesOptions;
-  /** Moves that are under way, by the names of their logs; false: to be given up. */
+  /** The moves in progress, keyed by log name. Clearing a move's flag cancels it. */
   readonly #running = new Map<string, { isWanted: boolean; readonly end: Promise<unknown> }>();
-  /** Copies that were found when the directories were opened, until they are looked through, and those without a log. */
+  /** The copies found at startup. After `openFound`, only those without a source log remain. */
   #orphans: Orphan[] = [];
   #isClosed = false;
 
@@ -78,7 +78,7 @@ export class LogMoves {
     return undefined;
   }
 
-  /** Makes the copy; one in a third directory goes. `run` fills it. Rejects with StorageError. */
+  /** Creates an empty copy in `to`, cancelling any move to another directory. `run` fills it. Rejects with StorageError. */
   async begin(log: PartitionLog, to: LogDirectory): Promise<void> {
     const before = this.of(log);
     if (before?.to === to || to.logs.get(log.name) === log) return;
@@ -98,7 +98,7 @@ export class LogMoves {
     }
   }
 
-  /** The log stays where it is. Rejects with StorageError. */
+  /** Cancels the log's move and deletes its copy. Rejects with StorageError. */
   async cancel(log: PartitionLog): Promise<void> {
     const running = this.#running.get(log.name);
     if (running !== undefined) running.isWanted = false;
@@ -108,7 +108,7 @@ export class LogMoves {
     if (move !== undefined) await this.#options.removed.moveAway(move.to, move.copy, 'deleted');
   }
 
-  /** Fills the copy of a log and puts it in the log's place. One at a time for each log. Rejects with StorageError. */
+  /** Fills the log's copy and swaps it in. Only one move runs per log at a time. Rejects with StorageError. */
   async run(log: PartitionLog, pace: MovePace): Promise<MoveOutcome> {
     const move = this.of(log);
     const from = this.#options.directories.find(({ logs }) => logs.get(log.name) === log);
@@ -130,7 +130,7 @@ export class LogMoves {
     }
   }
 
-  /** Ends what is under way, each move where a restart can go on. */
+  /** Stops all moves, leaving their copies for the next startup to resume. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all([...this.#running.values()].map(({ end }) => end));
@@ -142,14 +142,14 @@ export class LogMoves {
     this.#orphans.push({ directory, path, name, topicId: loadTopicId(this.#options.fs, path) ?? '' });
   }
 
-  /** Opens the copies whose logs are there. */
+  /** Opens the copies found at startup whose source log exists. */
   async openFound(): Promise<void> {
     const found = this.#orphans;
     this.#orphans = [];
     for (const orphan of found) if (!(await this.#reopen(orphan))) this.#orphans.push(orphan);
   }
 
-  /** False when there is no log that it could be a copy of. */
+  /** Reopens a copy found at startup. Returns false if it has no source log or is unusable. */
   async #reopen({ directory, path, name, topicId }: Orphan): Promise<boolean> {
     const holder = this.#options.directories.find(({ logs }) => logs.get(name)?.topicId === topicId);
     const log = holder?.logs.get(name);
@@ -157,7 +157,7 @@ export class LogMoves {
     try {
       const copy = await this.#options.open(directory, { name, topicId, config: whileCopied(log.config), isNew: false, path });
       directory.add(copy, directory.copies);
-      // The log may have been compacted since, tombstones that the copy lacks included: then the copy begins anew.
+      // The source may have been compacted since, removing tombstones that the copy never received. Restart the copy.
       if (log.config.isCompact || log.current.segments.compactedOffset > 0) copy.truncateFullyAndStartAt(0);
       log.current.isMoving = true;
     } catch (error) {
@@ -168,7 +168,7 @@ export class LogMoves {
     return true;
   }
 
-  /** A log that was opened as a copy gets its own name. Rejects with StorageError. */
+  /** Renames an orphaned copy so that it becomes the partition's log. Rejects with StorageError. */
   async promote(directory: LogDirectory, log: PartitionLog): Promise<void> {
     const { fs } = this.#options;
     const path = join(directory.path, log.name);
@@ -179,7 +179,7 @@ export class LogMoves {
     directory.add(log);
   }
 
-  /** A copy of the topic's partition whose log is gone; it is no copy any more. */
+  /** Removes and returns the partition's orphaned copy, if it has one. */
   takeOrphan(name: string, topicId: string): { readonly directory: LogDirectory; readonly path: string } | undefined {
     const orphan = this.#orphans.find((one) => one.name === name && one.topicId === topicId && !one.directory.isOffline);
     this.#orphans = this.#orphans.filter((one) => one !== orphan);
@@ -187,7 +187,7 @@ export class LogMoves {
   }
 }
 
-/** `LogMove` says when a copy is synced; once it has caught up, it gets the settings of its log. */
+/** Disables automatic syncs while a copy catches up. `LogMove` syncs it explicitly, and later restores the source's config. */
 function whileCopied(config: LogConfig): LogConfig {
   const limit = Number.MAX_SAFE_INTEGER;
   return { ...config, flushMode: 'pageCache', flushMessages: limit, flushMs: limit };

@@ -1,5 +1,5 @@
 /**
- * Appending batches that have their offsets and leader epochs already, as a follower does.
+ * The follower's append path, for batches that already have offsets and leader epochs.
  */
 import { buggify, maxSafeOffset, sometimes, type Offset } from '@jackdaw/base';
 import {
@@ -19,7 +19,7 @@ import { everyProducerId } from '../producers/producer-entry.ts';
 import { rollIfFull, type BatchGroup } from './rolling.ts';
 import { beginUpdates, emptyGroup, expectWholeBatch, writeGroup, type GrowingLog } from './write-group.ts';
 
-/** The batch does not continue this log: its first offset lies below the log end. */
+/** Thrown when a replicated batch starts below the log end offset. */
 export class UnexpectedOffsetError extends Error {
   override readonly name = 'UnexpectedOffsetError';
   readonly logEndOffset: Offset;
@@ -34,14 +34,17 @@ export class UnexpectedOffsetError extends Error {
 
 export interface FollowerAppendOptions {
   readonly nowMs: number;
-  /** Whether others will read here what is appended: followers of a leader that copies another cluster. */
+  /**
+   * Whether to put the data in the tail cache. True for a leader that mirrors another cluster, because its followers will read
+   * it.
+   */
   readonly isForReaders: boolean;
 }
 
 /**
- * The follower's append: checks every CRC first (B3, F14), then writes. Throws CorruptRecordError when a batch is damaged, cut
- * off or claims offsets that none can have, UnexpectedOffsetError when one begins below the log end, StorageError when the disk
- * fails; in each case nothing of this call is appended, except that a disk may fail between two segments.
+ * Validates every batch (B3, F14) and then appends them. Returns the last offset. Throws CorruptRecordError for a corrupt or
+ * truncated batch or impossible offsets, UnexpectedOffsetError for a batch below the log end, and StorageError if the disk
+ * fails. Nothing is appended on error, unless the disk fails between two segments.
  */
 export function appendFollower(log: GrowingLog, received: Uint8Array, options: FollowerAppendOptions): Offset {
   let expectedOffset = log.segments.endOffset;
@@ -52,7 +55,7 @@ export function appendFollower(log: GrowingLog, received: Uint8Array, options: F
     const baseOffset = batchBaseOffset(batches, position);
     if (baseOffset < expectedOffset) throw new UnexpectedOffsetError(expectedOffset, baseOffset);
     const lastOffset = batchLastOffset(batches, position);
-    // A leader that lies must not move the log's end back, nor to where numbers are no longer exact.
+    // A faulty leader must not move the log end backward, or beyond the range of safe integers.
     if (lastOffset < baseOffset || lastOffset >= maxSafeOffset) {
       throw new CorruptRecordError('corrupt', `a replicated batch claims the offsets ${baseOffset} to ${lastOffset}`);
     }
@@ -65,8 +68,8 @@ export function appendFollower(log: GrowingLog, received: Uint8Array, options: F
 }
 
 /**
- * The leader may have joined batches that this log ends behind into one without records (`CompactedFile`). Of that it takes the
- * rest. Any other batch that begins before `offset` stays what it is.
+ * Handles a log that ends inside a range that the leader has compacted into one empty batch (`CompactedFile`), by trimming that
+ * batch to start at `offset`. Any other input is returned unchanged.
  */
 function fromInsideHole(batches: Uint8Array, offset: Offset): Uint8Array {
   const lastOffset = batchLastOffset(batches, 0);
@@ -81,7 +84,7 @@ function fromInsideHole(batches: Uint8Array, offset: Offset): Uint8Array {
   return result;
 }
 
-/** Appends as many batches from `start` on as go into one segment; returns where the next group starts. */
+/** Appends as many batches from `start` as fit into one segment, and returns the position of the next batch. */
 function appendNextGroup(
   log: GrowingLog,
   batches: Uint8Array,
@@ -91,7 +94,7 @@ function appendNextGroup(
   let end = endOfBatch(batches, start);
   const group: BatchGroup = { ...emptyGroup, baseOffset: batchBaseOffset(batches, start) };
   addToGroup(group, batches, { start, end });
-  // The group before this one ended because its segment was to take no more.
+  // If this is not the first group, the previous one filled its segment, so force a roll.
   rollIfFull(log, group, { nowMs, isDue: start > 0 });
   const { active } = segments;
   while (end < batches.length && !isOfEveryProducer(batches, start) && !isOfEveryProducer(batches, end)) {
@@ -119,7 +122,7 @@ function appendNextGroup(
   return end;
 }
 
-/** What one append notes of producers has no order among them: a batch that is about all of them stands alone. */
+/** Whether this marker resets all producers. It must be appended alone, because an append's producer updates are unordered. */
 function isOfEveryProducer(batches: Uint8Array, position: number): boolean {
   return batchProducerId(batches, position) === everyProducerId;
 }

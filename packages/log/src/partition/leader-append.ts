@@ -1,5 +1,5 @@
 /**
- * The leader's append: gives the batches their offsets, after every check that can refuse them.
+ * The leader's append path: checks the batches against the producer state, assigns offsets and writes them.
  */
 import { sometimes, type LeaderEpoch, type Offset } from '@jackdaw/base';
 import {
@@ -18,13 +18,13 @@ import { beginUpdates, emptyGroup, expectWholeBatch, writeGroup, type GrowingLog
 
 export interface LeaderAppendOptions {
   leaderEpoch: LeaderEpoch;
-  /** Wall clock: log append time, roll by time. */
+  /** The wall-clock time, used for the append time and for time-based segment rolls. */
   nowMs: number;
   /** Default `client`. */
   origin?: AppendOrigin;
   /** For end-transaction markers: 0, 1 or 2 (KIP-890, KIP-1228). Default 0. */
   transactionVersion?: number;
-  /** Of a transaction's first batch here: the question that its coordinator has answered with yes (KIP-890). */
+  /** For a transaction's first batch in this partition: the verification that its coordinator has confirmed (KIP-890). */
   verification?: { lowestSequence: number; supportsEpochBump: boolean; isOver?: boolean };
 }
 
@@ -37,12 +37,12 @@ export type AppendResult =
       appendTimeMs: number;
       logStartOffset: Offset;
     }
-  /** One of the producer's last five batches came again: the answer is that of the first time (C1). */
+  /** The batch repeats one of the producer's last five. The result has the original batch's offsets (C1). */
   | { kind: 'duplicate'; baseOffset: Offset; lastOffset: Offset; timestamp: number; logStartOffset: Offset }
-  /** Nothing was appended, nothing assigned. `error` is a Kafka error code. */
+  /** The append was rejected and the log is unchanged. `error` is a Kafka error code. */
   | { kind: 'error'; error: number; message: string };
 
-/** The leader's append. A full disk answers KAFKA_STORAGE_ERROR; a broken one throws StorageError of kind `io`. */
+/** Appends batches as the leader. Throws StorageError if the disk is full or has failed. */
 export function appendLeader(log: GrowingLog, batches: Uint8Array, options: LeaderAppendOptions): AppendResult {
   const { config, segments } = log;
   if (batches.length > config.segmentBytes) {
@@ -69,7 +69,7 @@ export function appendLeader(log: GrowingLog, batches: Uint8Array, options: Lead
   };
 }
 
-/** Gives each batch the next offsets and the leader's epoch, in place; neither is under the CRC. */
+/** Writes the offsets and leader epoch into each batch in place. The CRC covers neither field. */
 function assignOffsets(bytes: Uint8Array, logEndOffset: Offset, leaderEpoch: number): BatchGroup {
   const group: BatchGroup = { ...emptyGroup, sizeBytes: bytes.length, baseOffset: logEndOffset, lastOffset: logEndOffset - 1 };
   for (let position = 0; position < bytes.length;) {

@@ -1,21 +1,21 @@
 /**
- * A copy of a log in another directory that takes in every change as soon as the log has made it, and is to take its place
- * (`moves/`). What the log calls durable is on the disks of both then.
+ * A copy of a log in another directory that mirrors each change immediately, and will replace the log (see `moves/`). While it
+ * is attached, data counts as durable only once it is on both disks.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 
 export interface LockstepCopy {
-  /** How far the log may say that it is durable, where its own disk has everything below `offset`. */
+  /** Returns the durable offset to report, given that the source's disk has everything below `offset`. */
   durableBelow(offset: Offset): Offset;
-  /** The same of its start. */
+  /** Returns the durable log start offset to report, given that the source has checkpointed `offset`. */
   durableStart(offset: Offset): Offset;
   onAppended(batches: Uint8Array): void;
-  /** Everything at and above `offset` is gone. */
+  /** Called after the log has been truncated to `offset`. */
   onTruncated(offset: Offset): void;
-  /** Everything is gone, and the log goes on at `offset`. */
+  /** Called after the log has been emptied and restarted at `offset`. */
   onStartedAnew(offset: Offset, producers: Uint8Array | null): void;
   onStartRaised(offset: Offset): void;
   onEpoch(epoch: LeaderEpoch, startOffset: Offset): void;
-  /** Batches have been changed in place. */
+  /** Called after batches have been modified in place. */
   onRewritten(): void;
 }

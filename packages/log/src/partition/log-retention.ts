@@ -1,7 +1,7 @@
 /**
- * Deciding what a log may forget: by time, by size, and below the log start (UnifiedLog.deleteOldSegments).
+ * Deletes old segments by age, by size and below the log start offset (Kafka's UnifiedLog.deleteOldSegments).
  *
- * Whole segments only, oldest first, and never one that reaches above the high watermark (B14).
+ * Only whole segments are deleted, oldest first, and never one that extends above the high watermark (B14).
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -13,14 +13,14 @@ import type { SegmentList } from '../segment/segment-list.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
 import { rollAt, type RollingLog } from './rolling.ts';
 
-/** What retention changes. */
+/** The parts of a log that retention modifies. */
 export interface RetainedLog extends RollingLog {
   readonly clock: Clock;
   readonly copy: LockstepCopy | null;
 }
 
 export interface RetentionLimits {
-  /** Wall clock. */
+  /** The current wall-clock time. */
   readonly nowMs: number;
   readonly highWatermark: Offset;
 }
@@ -28,13 +28,15 @@ export interface RetentionLimits {
 interface Retained {
   readonly deletedSegments: number;
   /**
-   * All below this could go once the disk has what is known of producers and of leader epochs there: with the records go the
-   * only others that tell it, and a crash must not take that (C1, B5, B6). Null: nothing waits.
+   * The offset below which segments can be deleted once the producer snapshot and leader epochs are durable, or null if nothing
+   * is pending. Recovery could not rebuild that state after the records are gone (C1, B5, B6).
    */
   readonly awaitedStart: Offset | null;
 }
 
-/** Deletes what may go and forgets expired producers; returns how many segments went. `isOver`: the log is closed or offline. */
+/**
+ * Deletes expired segments and producers, and returns the number of segments deleted. `isOver` reports a closed or offline log.
+ */
 export async function retainLog(log: RetainedLog, limits: RetentionLimits, isOver: () => boolean): Promise<number> {
   const { segments, epochs, producers } = log;
   for (let segment = firstUnconfirmed(log, limits); segment !== null; segment = firstUnconfirmed(log, limits)) {
@@ -53,7 +55,7 @@ export async function retainLog(log: RetainedLog, limits: RetentionLimits, isOve
   return isOver() ? deletedSegments : deletedSegments + deleteOldSegments(log, limits).deletedSegments;
 }
 
-/** The first segment that `retention.ms` would delete on the word of its time index alone. */
+/** Returns the first segment whose expiry is indicated only by its time index, which has no checksum. */
 function firstUnconfirmed({ segments, config }: RetainedLog, { nowMs }: RetentionLimits): Segment | null {
   if (!config.isDelete || config.retentionMs < 0) return null;
   const first = segments.all.find((segment) => segmentAge(segment, nowMs, config.retentionMs) !== 'expired');
@@ -79,7 +81,7 @@ function deleteOldSegments(log: RetainedLog, { nowMs, highWatermark }: Retention
 function isExcess(segments: SegmentList, retentionBytes: number): (segment: Segment) => boolean {
   let excessBytes: number | null = null;
   return (segment) => {
-    // The rules before this one have done their part when it is asked first.
+    // Computed on first use, after the earlier rules have deleted their segments.
     excessBytes ??= segments.sizeBytes - retentionBytes;
     if (excessBytes < segment.sizeBytes) return false;
     excessBytes -= segment.sizeBytes;
@@ -103,9 +105,9 @@ function deleteWhile(
     if (!isDeletable(segment, next)) break;
   }
   if (count === 0) return { deletedSegments: 0, awaitedStart: null };
-  // A log always has a segment; the active one is sealed before it goes.
+  // A log always needs a segment, so roll before deleting the active one.
   if (count === segments.count) rollAt(log, segments.endOffset, limits.nowMs);
-  // Where a snapshot is missing, nobody would know any more what the producers wrote before: up to the next one, then (C1).
+  // The new first segment needs a producer snapshot, or the state of earlier producers would be lost (C1).
   while (count > 0 && !producers.hasSnapshotAt(segments.at(count)?.baseOffset ?? segments.endOffset)) count--;
   if (count === 0) return { deletedSegments: 0, awaitedStart: null };
   const kept = segments.at(count);
@@ -120,14 +122,14 @@ function deleteWhile(
   }
   sometimes('log: segments deleted by retention');
   raiseLogStart(log, newStart);
-  // Nothing of what stays is synced, perhaps not even its name: without it a crash would leave a log that ends at 0 (B8).
+  // The remaining segment's directory entry may be unsynced. A crash could then leave a log that ends at offset 0 (B8).
   if (newStart >= log.durable.syncedOffset) directory.syncNow();
   segments.deleteFiles(segments.removeFirst(count), log.clock.wallMs() + log.config.fileDeleteDelayMs);
   producers.snapshots.delete((offset) => offset < newStart);
   return { deletedSegments: count, awaitedStart: null };
 }
 
-/** Forgets what lies below `offset`; the log start never goes back. */
+/** Advances the log start offset to `offset`, if that is higher. */
 export function raiseLogStart({ segments, epochs, copy }: RetainedLog, offset: Offset): void {
   if (offset <= segments.startOffset) return;
   sometimes('log: log start raised');

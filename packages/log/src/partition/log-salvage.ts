@@ -1,10 +1,10 @@
 /**
- * Appends to a log the intact batches that recovery had to cut off (`files/salvage-files.ts`). Only a replica that has no other
- * replica to fetch from does this.
+ * Re-appends the intact batches that recovery truncated from a corrupt log (`files/salvage-files.ts`). This is done only when
+ * there is no other replica to fetch them from.
  *
- * Every record keeps its offset. An empty batch takes the place of the offsets that are lost, as after compaction. Batches that
- * follow a torn write stay out: they were never acknowledged, and an idempotent producer would take their presence as proof that
- * the torn one was written (B2).
+ * Every record keeps its offset, and an empty batch covers the lost offsets, as after compaction. Batches after a torn write
+ * are not restored: they were never acknowledged, and an idempotent producer would take their presence as proof that the torn
+ * batch was written (B2).
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import {
@@ -32,7 +32,10 @@ import { keepDamagedBytes, type OffsetRange, type RepairResult } from './segment
 
 const headerBytes = 61;
 
-/** `leaderEpoch` is the partition's current one. Can be repeated after a crash. Rejects with StorageError. */
+/**
+ * Appends the salvaged batches. `leaderEpoch` is the partition's current epoch. Safe to repeat after a crash. Rejects with
+ * StorageError.
+ */
 export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch): Promise<RepairResult> {
   const { fs, directory } = log.current.segments.context;
   const lost: OffsetRange[] = [];
@@ -71,7 +74,7 @@ async function* recoverableBatches(log: PartitionLog, unusable: Uint8Array[]): A
   const { fs, directory } = log.current.segments.context;
   const journaled = readJournalBatches(fs, directory.path);
   const lastJournaled = journaled.at(-1);
-  // Everything below was synced once, so a gap there is damage whatever it looks like.
+  // Everything below this offset was synced, so a gap there is corruption even if it looks like a torn write.
   const syncedOffset = Math.max(
     log.current.recoveryPointAtOpen,
     readSyncedOffset(fs, directory.path),
@@ -111,7 +114,7 @@ async function* salvagedParts(fs: Fs, directory: string): AsyncGenerator<FilePar
   }
 }
 
-/** In offset order. If two start at the same offset, the one that was written later counts. */
+/** Reads the saved journal batches in offset order. If two have the same base offset, the later one wins. */
 function readJournalBatches(fs: Fs, directory: string): Uint8Array[] {
   const bytes = readSmallFile(fs, join(directory, journalSalvageFile)) ?? new Uint8Array(0);
   const batches = new Map<Offset, Uint8Array>();
@@ -141,7 +144,7 @@ function skipTo(
   reportOpenTransactions(log, range);
 }
 
-/** Names the transactions whose marker may have been among the lost offsets. */
+/** Reports the open transactions whose marker may have been among the lost offsets. */
 function reportOpenTransactions(log: PartitionLog, { firstOffset, lastOffset }: OffsetRange): void {
   const { producers, segments } = log.current;
   const open = producers.activeProducers().filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
@@ -159,7 +162,7 @@ function reportOpenTransactions(log: PartitionLog, { firstOffset, lastOffset }: 
 function appendEmptyBatch(log: PartitionLog, offset: Offset): void {
   const baseOffset = log.logEndOffset;
   if (offset <= baseOffset) return;
-  // One batch cannot cover more. The rest stays a gap, which readers accept between valid batches.
+  // One batch cannot span more offsets. The remainder stays a gap, which readers accept between valid batches.
   const lastOffset = Math.min(offset - 1, baseOffset + maxRelativeOffset);
   log.appendAsFollower(encodeBatch({ records: [], baseOffset, lastOffset, leaderEpoch: log.latestEpoch() ?? 0 }));
 }

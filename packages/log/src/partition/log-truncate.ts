@@ -1,8 +1,8 @@
 /**
- * Truncation: of a log's end, when a follower diverged from its leader, or of all of it (KIP-101, UnifiedLog.truncateTo).
+ * Truncates a log's tail when a follower has diverged from its leader, or empties the log (KIP-101, UnifiedLog.truncateTo).
  *
- * What survives a crash in between must be a prefix of the log, so later segments go before an earlier one is shortened, with
- * a directory sync between, and the recovery point on disk is lowered first.
+ * A crash during truncation must leave a prefix of the log. So the checkpointed recovery point is lowered first, then the later
+ * segments are deleted and the directory is synced, and only then is the last remaining segment shortened.
  */
 
 import { sometimes, type BytePosition, type Clock, type Offset } from '@jackdaw/base';
@@ -25,7 +25,7 @@ import { Segment } from '../segment/segment.ts';
 import { TimeIndex } from '../segment/time-index.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
 
-/** What a truncation changes. */
+/** The parts of a log that a truncation modifies. */
 export interface TruncatedLog {
   readonly clock: Clock;
   readonly config: LogConfig;
@@ -40,12 +40,12 @@ export interface TruncatedLog {
   readonly copy: LockstepCopy | null;
 }
 
-/** Removes everything at and above `offset`. A batch that straddles it goes as a whole. */
+/** Removes all records at or above `offset`. A batch that contains `offset` is removed entirely. */
 export function truncateLog(log: TruncatedLog, offset: Offset): void {
   const { segments } = log;
   if (offset >= segments.endOffset) {
-    // A leader that appended nothing leaves an epoch at the very end, which the next leader may not know: with no record
-    // to remove, the epoch still has to go, or this replica asks for it for ever (UnifiedLog.truncateTo).
+    // A leader that appended nothing leaves an empty epoch at the log end, which the next leader may not know. Remove it, or
+    // this replica would query that epoch forever (UnifiedLog.truncateTo).
     log.epochs.truncateFromEnd(segments.endOffset);
     log.copy?.onTruncated(segments.endOffset);
     return;
@@ -55,7 +55,7 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
     return;
   }
   const last = segments.indexFor(offset);
-  // The checkpoint must let recovery find a truncation that a crash undoes.
+  // Lower the recovery point so that recovery scans this segment if a crash undoes the truncation.
   if (last + 1 < segments.count) log.recoveryPoint.lower(segments.at(last)?.baseOffset);
   log.startCheckpoint.lower(offset);
   log.lowerHighWatermark(offset);
@@ -72,7 +72,7 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
   log.copy?.onTruncated(endOffset);
 }
 
-/** Removes every record; the log goes on, empty, at `offset`, and knows the producers of `snapshot` (null: none). */
+/** Removes all records and restarts the log at `offset`, with the producer state from `snapshot`, if given. */
 export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Uint8Array | null = null): void {
   const { segments, durable } = log;
   const { context } = segments;
@@ -86,7 +86,7 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   context.directory.syncNow();
   log.producers.startAnewAt(offset, snapshot);
   segments.add(Segment.create(context, offset, log.clock.wallMs()));
-  // The log's end is nowhere but in this file's name, and counts as durable from here on (B8).
+  // Only this file's name records the log end offset, which counts as durable from now on (B8).
   context.directory.syncNow();
   log.epochs.clear();
   segments.startOffset = offset;
@@ -114,7 +114,7 @@ function finishTruncation(log: TruncatedLog, endOffset: Offset): void {
   reloadProducers(log);
 }
 
-/** The snapshot at a segment's start goes with it. */
+/** Deletes segments together with the producer snapshots at their base offsets. */
 function deleteSegments({ segments, producers, clock, config }: TruncatedLog, removed: readonly Segment[]): void {
   segments.deleteFiles(removed, clock.wallMs() + config.fileDeleteDelayMs);
   const bases = new Set(removed.map(({ baseOffset }) => baseOffset));
@@ -145,16 +145,16 @@ interface SegmentEnd {
   readonly endOffset: Offset;
 }
 
-/** Where to truncate, and which index entries to begin the walk with. The next attempt has a lower offset, or fewer entries. */
+/** The parameters of one search for the truncation point. Each retry lowers the offset or uses fewer index entries. */
 interface Attempt {
   readonly offset: Offset;
   readonly entriesBelow: Offset;
 }
 
 /**
- * Finds the first batch that has to go, and adds those before it to the indexes. Where a header is damaged the log ends
- * earlier than asked for: what cannot be shown to be there must be fetched again (B3). Another attempt is returned when
- * the batch that the last index entry names is not what it was, or the last batch to keep is not sound.
+ * Finds the first batch to remove, and indexes the batches before it. If a header is corrupt, the log ends earlier than
+ * requested and the rest must be fetched again (B3). Returns a new attempt if the last index entry does not match its batch, or
+ * if the last batch to keep is corrupt.
  */
 function findEnd(
   segment: Segment,
@@ -179,7 +179,7 @@ function findEnd(
       endOffset = Math.min(baseOffset, offset);
       return false;
     }
-    // The batch that the last entry points at is in the index already.
+    // The batch at the last index entry is already indexed.
     indexes.add(bytes, at, { filePosition, interval: isStart ? Number.POSITIVE_INFINITY : indexIntervalBytes });
     kept = { header: bytes.slice(at, at + headerBytes), filePosition };
     return true;
@@ -192,7 +192,10 @@ function findEnd(
   return { position, endOffset: isGapAtEnd ? offset : Math.min(offset, indexes.nextOffset) };
 }
 
-/** No batch behind it bears out what its header says of its end. */
+/**
+ * Returns the base offset of the last kept batch if it fails its CRC. This check is needed because no later batch confirms its
+ * header.
+ */
 function unsoundOffset(segment: Segment, kept: { header: Uint8Array; filePosition: BytePosition } | null): Offset | null {
   if (kept === null) return null;
   const { header, filePosition } = kept;
@@ -200,7 +203,7 @@ function unsoundOffset(segment: Segment, kept: { header: Uint8Array; filePositio
   return isSound ? null : batchBaseOffset(header, 0);
 }
 
-/** The indexes of a sealed segment from their files, or empty ones: then the walk begins at the segment's start. */
+/** Synchronously loads a sealed segment's indexes. If they are unusable, returns empty ones, so the scan starts at position 0. */
 function loadIndexesNow(segment: Segment): SegmentIndexes {
   const { fs } = segment.context;
   const { baseOffset } = segment;
@@ -223,7 +226,7 @@ function firstTimestamp(bytes: Uint8Array, position: number): number {
   return probe.maxTimestamp;
 }
 
-/** Whether the last entry names the batch that it points at. */
+/** Whether the last index entry's offset matches the batch at its position. */
 function pointsAtBatch(segment: Segment, offsets: OffsetIndex): boolean {
   const last = offsets.lastEntry();
   if (last === null) return true;
@@ -237,8 +240,8 @@ function pointsAtBatch(segment: Segment, offsets: OffsetIndex): boolean {
 }
 
 /**
- * Brings the producers back to what they were at the log end: from the newest snapshot below it and the headers behind
- * that. Snapshots are taken every few MiB, which bounds this walk.
+ * Rebuilds the producer state as of the log end, from the latest snapshot and the batch headers after it. Periodic snapshots
+ * bound the length of this scan.
  */
 function reloadProducers({ clock, producers, segments }: TruncatedLog): void {
   const { endOffset } = segments;

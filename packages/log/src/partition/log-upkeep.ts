@@ -1,6 +1,5 @@
 /**
- * What is done on a log beside appends and reads, by the clock or at a start: retention, compaction, files that are written or
- * removed later.
+ * Background and startup maintenance of a log: retention, compaction, repair, and deferred file writes and deletions.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { compactionRange, type CompactionRange } from '../compaction/compaction-range.ts';
@@ -23,8 +22,8 @@ export class LogUpkeep {
   }
 
   /**
-   * Applies retention and forgets expired producers. Segments are renamed to `.deleted`; `removeDueFiles` removes them.
-   * Waits for the disk where what is known of producers and epochs must be there first. Rejects with StorageError.
+   * Applies retention and expires producers. Segments are renamed to `.deleted` for `removeDueFiles` to remove. May first have
+   * to sync the producer snapshot and leader epochs. Rejects with StorageError.
    */
   async retain(nowMs: number, highWatermark: Offset): Promise<{ deletedSegments: number }> {
     const { current } = this.#log;
@@ -34,7 +33,7 @@ export class LogUpkeep {
       status.expectOpen();
       deletedSegments = await retainLog(current, { nowMs, highWatermark }, () => status.isOver);
     } catch (error) {
-      // The log may be on its way to its deletion.
+      // The log may have been closed for deletion.
       if (status.isClosed) return { deletedSegments };
       throw status.expectStorageError(error);
     }
@@ -47,16 +46,16 @@ export class LogUpkeep {
     return this.#log.current.segments.context.directory.removeDue(nowMs);
   }
 
-  /** What there is to compact below the high watermark; null when nothing is, or the log is not one to be compacted. */
+  /** Returns the range that can be compacted now, or null if there is none or the log is not eligible. */
   compactionRange(nowMs: number, highWatermark: Offset): CompactionRange | null {
     const { status, isMoving, durable } = this.#log.current;
     if (status.isOver || status.isClosing || isMoving || this.#repairing !== null) return null;
     const stableOffset = this.#log.lastStableOffset(highWatermark);
-    // Nothing that could still be taken back: by a new leader, by a transaction, or by a crash.
+    // Exclude records that a leader change, an abort or a crash could still remove.
     return compactionRange(this.#log.current, nowMs, Math.min(stableOffset, durable.syncedOffset));
   }
 
-  /** Leaves the newest record of each key; one compaction at a time. Rejects with StorageError. */
+  /** Compacts `range`. The caller must run only one compaction at a time. Rejects with StorageError. */
   async compact(range: CompactionRange, options: CompactionOptions): Promise<CompactionResult> {
     if (this.#repairing !== null) return { kind: 'interrupted' };
     const { current } = this.#log;
@@ -70,7 +69,7 @@ export class LogUpkeep {
       throw status.expectStorageError(error);
     } finally {
       this.#compacting = null;
-      // New indexes are to be saved, without which the next compaction would pass these segments over.
+      // Schedule a sync to save the new indexes. Until they are saved, the next compaction cannot include these segments.
       if (!status.isClosed) current.flusher.markDirty(this.#log);
     }
   }
@@ -101,7 +100,7 @@ export class LogUpkeep {
     }
   }
 
-  /** Deletes them instead, because another replica has the records. Rejects with StorageError. */
+  /** Deletes the salvage files because another replica has the records. Rejects with StorageError. */
   async discardSalvage(): Promise<void> {
     const { current } = this.#log;
     try {
@@ -132,25 +131,25 @@ export class LogUpkeep {
     }
   }
 
-  /** For the timer, in page-cache mode: asks for a sync when `flush.ms` is over. */
+  /** Schedules a sync if `flush.ms` has elapsed. Called periodically in page-cache mode. */
   flushIfDue(monotonicMs: number): void {
     const { commits, flusher } = this.#log.current;
     if (commits.isDue(monotonicMs)) flusher.markDirty(this.#log);
   }
 
-  /** Writes `leader-epoch-checkpoint` when it is out of date; before a recovery point on disk may pass its epochs. */
+  /** Writes `leader-epoch-checkpoint` if it is out of date. Must precede a recovery point checkpoint that passes new epochs. */
   async writeLeaderEpochs(): Promise<void> {
     const { status, epochs, segments } = this.#log.current;
     if (status.isOver) return;
     try {
       await writeLeaderEpochs(epochs, segments.context.directory);
     } catch (error) {
-      // The directory may have been moved away meanwhile.
+      // The log may have been closed and its directory renamed during the write.
       if (!status.isClosed) throw error;
     }
   }
 
-  /** Makes durable what is there after an earlier sync failed, of which it cannot be told what reached the disk (B9). */
+  /** Rewrites and syncs the unsynced data after a failed fsync, which leaves it unknown what reached the disk (B9). */
   async rewriteAndFlush(): Promise<void> {
     const { current } = this.#log;
     await rewriteUnsynced(current, current.durable.syncedOffset);
@@ -158,7 +157,7 @@ export class LogUpkeep {
     await current.commits.flush();
   }
 
-  /** Resolves when no compaction or repair is under way. */
+  /** Resolves once no compaction or repair is in progress. */
   async settled(): Promise<void> {
     await this.#compacting;
     if (this.#repairing !== null) await this.#repairing;

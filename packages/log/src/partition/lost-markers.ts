@@ -1,8 +1,8 @@
 /**
- * Replaces the abort markers among offsets that an only copy has lost.
+ * Recreates the abort markers in a range of offsets that a partition's only replica has lost.
  *
- * Without its marker, a transaction would merge with its producer's next one and take that one's outcome. The transaction index
- * says where each abort marker was. Nothing records where a commit marker was.
+ * Without its marker, a transaction would merge with the producer's next one and share its outcome. The transaction index
+ * records where each abort marker was. Commit markers are not recorded anywhere.
  */
 import type { LeaderEpoch } from '@jackdaw/base';
 import { encodeEndTxnMarker } from '@jackdaw/protocol';
@@ -15,7 +15,7 @@ export function abortedWithin(aborted: readonly AbortedTransaction[], lost: Offs
   return aborted.filter(({ lastOffset }) => lastOffset >= lost.firstOffset && lastOffset <= lost.lastOffset);
 }
 
-/** The marker repeats the producer's current epochs, so it fences nobody. */
+/** Builds a replacement abort marker. It uses the producer's current epochs, so it fences no producer or coordinator. */
 export function abortMarkerFor(
   { producerId, lastOffset }: AbortedTransaction,
   producers: ProducerState,

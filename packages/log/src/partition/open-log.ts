@@ -1,9 +1,9 @@
 /**
- * A log as it is open in one directory: the objects that own its state, each with one concern.
+ * The state of a log that is open in one directory, divided among objects that each have one concern.
  *
- * The files beside this one say what they need of it by an interface of their own. `PartitionLog` is the way in from outside; it
- * goes on with another `OpenLog` when the log moves to another directory. Everything here changes only between two turns of
- * the event loop: whoever awaits looks again at `segments.truncations` afterwards.
+ * The other modules in this folder each declare an interface for the parts that they need. `PartitionLog` is the public API,
+ * and switches to a new `OpenLog` when the log moves. Any of this state can change across an `await`, so asynchronous code must
+ * recheck `segments.truncations` afterwards.
  */
 
 import type { Clock, LeaderEpoch, Offset } from '@jackdaw/base';
@@ -47,22 +47,22 @@ export class OpenLog {
   readonly startCheckpoint: StartCheckpoint;
   readonly status: LogStatus;
   readonly commits: GroupCommit;
-  /** Of the directory. */
+  /** The flusher shared by all logs in the log directory. */
   readonly flusher: LogFlusher<PartitionLog>;
   readonly expectRoom: (bytes: number, isUpkeep?: boolean) => void;
   readonly lowerHighWatermark: (limit: Offset) => void;
   readonly readEnds = new ReadEnds();
-  /** The log had been synced up to here before this process opened it. */
+  /** The checkpointed recovery point at the time this log was opened. */
   readonly recoveryPointAtOpen: Offset;
   /** See `LoadedLog`. */
   readonly doubtfulEpoch: LeaderEpoch | null;
-  /** Its directory holds batches that recovery had to set aside. */
+  /** True if recovery left salvage files in the log's directory. */
   hasSalvage: boolean;
   config: LogConfig;
   tail: TailCache;
-  /** Null unless the log is about to move to another directory. */
+  /** The copy that mirrors this log during the final phase of a move, or null. */
   copy: LockstepCopy | null = null;
-  /** A copy is being made: compaction waits, for it could take a tombstone that the copy does not have yet. */
+  /** True during a move. Compaction is paused, because it could remove a tombstone that the copy has not received. */
   isMoving = false;
 
   constructor(options: PartitionLogOptions, loaded: LoadedLog) {
@@ -103,24 +103,24 @@ export class OpenLog {
     this.expectRoom = (bytes, isUpkeep = false) => options.expectRoom?.(bytes, isUpkeep);
   }
 
-  /** Records below it do not come back, whatever happens to this machine. */
+  /** The log start offset that is guaranteed after a crash. Deleted records below it cannot reappear. */
   get durableStartOffset(): Offset {
     const { offset } = this.startCheckpoint;
     return this.copy === null ? offset : this.copy.durableStart(offset);
   }
 
-  /** Records below survive a power loss; in page-cache mode all that are written count. */
+  /** Records below this offset survive a power loss. In page-cache mode, it is simply the log end offset. */
   get durableOffset(): Offset {
     const offset = this.config.flushMode === 'pageCache' ? this.segments.endOffset : this.durable.offset;
     return this.copy === null ? offset : this.copy.durableBelow(offset);
   }
 
-  /** For the journal: what is not on the disk yet, if it is little. */
+  /** Returns the unsynced tail for the journal, or null if it is too large or the log cannot be journaled now. */
   journalTail(maxBytes: number): JournalTail | null {
     const { name, topicId } = this;
     if (this.commits.isPaused || this.status.isOffline || this.status.isClosing || this.config.flushMode !== 'durable')
       return null;
-    // A copy that is to replace its log would not be found under its name after a crash.
+    // A move's copy has a different directory name, so journal replay would not find it.
     if (basename(this.segments.context.directory.path) !== name) return null;
     const tail = this.durable.unsyncedTail(maxBytes);
     return tail === null ? null : { name, topicId, ...tail };
@@ -131,18 +131,18 @@ export class OpenLog {
     this.segments.context.indexIntervalBytes = config.indexIntervalBytes;
   }
 
-  /** Syncs and saves everything. Rejects with StorageError. */
+  /** Flushes the log and saves its indexes, epochs and producer state. Rejects with StorageError. */
   async save(): Promise<void> {
     try {
       await this.commits.flush();
       if (!this.status.isClosed) await saveForClose(this);
     } catch (error) {
-      // The directory may have been moved away meanwhile.
+      // The log may have been closed and its directory renamed during the write.
       if (!this.status.isClosed) throw error;
     }
   }
 
-  /** Lets go of files and memory without saving anything. */
+  /** Closes the files and frees the cache without saving anything. */
   release(): void {
     this.status.onClosed();
     this.tail.clear();
@@ -153,8 +153,8 @@ export class OpenLog {
   // Moving ------------------------------------------------------------------------------------------------------
 
   /**
-   * Gives the directory another name, which is not durable yet. False while the directory is in use, by a write of the epochs or,
-   * where the system (Windows) minds, by anybody. Rejects with StorageError.
+   * Renames the directory without syncing. Returns false if an epoch checkpoint is being written or, on Windows, if any file in
+   * it is open. Rejects with StorageError.
    */
   async tryRename(path: string): Promise<boolean> {
     const { commits, epochs, segments } = this;
@@ -173,7 +173,7 @@ export class OpenLog {
     }
   }
 
-  /** Takes over what `former`, a log with the same records that is of no use any more, knows and has in memory. */
+  /** Takes over the in-memory state of `former`, which has the same records and must not be used afterwards. */
   takeOver(former: OpenLog): void {
     former.copy = null;
     former.segments.truncations++;
@@ -188,7 +188,7 @@ export class OpenLog {
 export interface OpenedLog {
   readonly log: OpenLog;
   readonly report: RecoveryReport;
-  /** Recovered bytes and rebuilt indexes are on disk, or durable, only after a sync. */
+  /** True if some sealed segments have rebuilt indexes that still need to be saved. */
   readonly isUnsaved: boolean;
 }
 

@@ -1,5 +1,5 @@
 /**
- * What a log is opened with, and whom it tells of what happens to it.
+ * The options and callbacks for opening a partition log.
  */
 import type { Clock, Offset } from '@jackdaw/base';
 import type { Codecs } from '@jackdaw/protocol';
@@ -24,7 +24,7 @@ export interface PartitionLogOptions {
   /** The saved high watermark. With `flushMode` `durable`, every record below it was once on disk. */
   highWatermark?: Offset;
   logStartOffset: Offset;
-  /** From the cleaner's checkpoint. Default: nothing has been compacted. */
+  /** The offset from the cleaner checkpoint. Default: 0. */
   compactedOffset?: Offset;
   hadCleanShutdown: boolean;
   /** `producer.id.expiration.ms`. */
@@ -32,29 +32,29 @@ export interface PartitionLogOptions {
   flusher: LogFlusher<PartitionLog>;
   tailCache: TailCacheBudget;
   openSegments: OpenSegments;
-  /** Opens compressed batches for timestamp lookups; without it the batch's base offset is the answer. */
+  /** Used to decompress batches in timestamp lookups. Without codecs, a lookup returns the batch's base offset. */
   codecs?: Codecs;
-  /** Throws StorageError of kind `noSpace` when so many bytes more must not be appended now. Default: the disk decides. */
+  /** Throws a `noSpace` StorageError if the disk lacks room for `bytes`. By default no space is reserved. */
   expectRoom?: (bytes: number, isUpkeep: boolean) => void;
-  /** The disk has refused a write of this log for lack of space. */
+  /** Called when a write fails because the disk is full. */
   onFull?: () => void;
-  /** Writes the recovery point of this log to disk before returning. Default: there is none to lower. */
+  /** Synchronously checkpoints a lowered recovery point. */
   persistRecoveryPoint?: (recoveryPoint: Offset) => void;
-  /** Lowers the checkpointed high watermark to `limit` before returning. */
+  /** Synchronously lowers the checkpointed high watermark to `limit`. */
   lowerHighWatermark?: (limit: Offset) => void;
-  /** Has the log starts of the directory written to disk soon. Default: `durableStartOffset` stays behind. */
+  /** Schedules a checkpoint of the log start offsets. Without it, `durableStartOffset` never advances. */
   requestStartCheckpoint?: () => void;
-  /** Writes the start of this log to disk before returning. Default: there is none to lower. */
+  /** Synchronously checkpoints a lowered log start offset. */
   persistLogStart?: (startOffset: Offset) => void;
-  /** A group commit has succeeded and took so long: the fdatasync of its segments, and of names that were new. */
+  /** Called with the duration of each successful group commit, including any directory sync. */
   onSynced?: (durationMs: number) => void;
-  /** The disk failed; the whole log directory is to go offline. Called once. */
+  /** Called once if the disk fails, to take the whole log directory offline. */
   onFailure?: (error: StorageError) => void;
-  /** Opening has found records damaged or gone, and is about to cut the log there. */
+  /** Called when recovery finds corrupt or missing records, before it truncates the log. */
   onDamage?: (() => void) | undefined;
   onDamagedFile?: DamageListener | undefined;
-  /** What the journal has of the log, and puts back once it is open. */
+  /** The offset range that the journal will replay into this log after it is opened. */
   journaled?: JournaledRange | undefined;
-  /** The directory was made just now and its name is not durable yet. */
+  /** True if the directory was just created and its entry is not durable yet. */
   isNew?: boolean;
 }

@@ -1,10 +1,10 @@
 /**
- * One partition's log: what the broker appends to, replicates and reads.
+ * One partition's log, which the broker appends to, replicates and reads.
  *
- * All calls but those that return a Promise finish at once, so a caller's checks still hold when it appends. Written is not
- * durable: `durableOffset` trails `logEndOffset` until the directory's `LogFlusher` has synced the files, or equals it in
- * page-cache mode. A disk that fails takes the log offline: every later append is refused with KAFKA_STORAGE_ERROR, and the
- * failed sync is never tried again (B9).
+ * Methods that do not return a Promise are synchronous, so a caller's checks still hold when it appends. Appended data is not
+ * immediately durable: `durableOffset` trails `logEndOffset` until the directory's `LogFlusher` has synced it, except in
+ * page-cache mode, where the two are equal. A disk failure takes the log offline. Later appends then fail with
+ * KAFKA_STORAGE_ERROR, and the failed sync is never retried (B9).
  */
 
 import { type LeaderEpoch, type Offset, sometimes } from '@jackdaw/base';
@@ -35,11 +35,11 @@ import { rollAt } from './rolling.ts';
 export class PartitionLog implements Flushable {
   readonly name: string;
   readonly topicId: string;
-  /** What opening found and repaired. */
+  /** What recovery found and repaired when the log was opened. */
   readonly recovery: RecoveryReport;
-  /** Retention, compaction, and files that are due to be removed. */
+  /** Retention, compaction and other background maintenance. */
   readonly upkeep: LogUpkeep;
-  /** @internal The log as it is in its directory, for the rest of this package: it may go on in another one. */
+  /** @internal The log's state in its current directory. Replaced when the log moves. */
   current: OpenLog;
 
   private constructor(current: OpenLog, recovery: RecoveryReport) {
@@ -58,7 +58,7 @@ export class PartitionLog implements Flushable {
     return log;
   }
 
-  /** @internal Goes on with the files of a copy that is equal to this log. The copy gets the former ones, and both are closed. */
+  /** @internal Switches to the files of an identical copy. `copy` is left with the old files, which are closed. */
   moveTo(copy: PartitionLog): void {
     const former = this.current;
     const next = copy.current;
@@ -89,7 +89,7 @@ export class PartitionLog implements Flushable {
     return this.current.segments.startOffset;
   }
 
-  /** Records before it do not come back, whatever happens to this machine. */
+  /** The log start offset that is guaranteed after a crash. Deleted records below it cannot reappear. */
   get durableStartOffset(): Offset {
     return this.current.durableStartOffset;
   }
@@ -98,23 +98,26 @@ export class PartitionLog implements Flushable {
     return this.current.segments.endOffset;
   }
 
-  /** Records below survive a power loss; in page-cache mode all that are written count. */
+  /** Records below this offset survive a power loss. In page-cache mode, it is simply the log end offset. */
   get durableOffset(): Offset {
     return this.current.durableOffset;
   }
 
-  /** First offset that `read_committed` may not see (C8): of the oldest undecided transaction, or the high watermark. */
+  /**
+   * Returns the limit for `read_committed` consumers (C8): the start of the oldest undecided transaction, or the high
+   * watermark.
+   */
   lastStableOffset(highWatermark: Offset): Offset {
     const unstable = this.current.producers.firstUnstableOffset(highWatermark);
     return unstable === null ? highWatermark : Math.min(highWatermark, Math.max(unstable, this.logStartOffset));
   }
 
-  /** From where recovery would have to look after a crash now, in either mode. */
+  /** The offset at which recovery would start after a crash now, in either flush mode. */
   get recoveryPoint(): Offset {
     return this.current.recoveryPoint.offset;
   }
 
-  /** Truncations and deletions so far: what was read before one may not be believed after it. */
+  /** Counts truncations and segment deletions. If it changes during a read, the result may be stale. */
   get truncations(): number {
     return this.current.segments.truncations;
   }
@@ -131,12 +134,12 @@ export class PartitionLog implements Flushable {
     return this.current.segments.active.baseOffset;
   }
 
-  /** Ascending; each is the name of a file of this log. */
+  /** The base offsets of all segments, in ascending order. */
   get segmentBaseOffsets(): readonly Offset[] {
     return this.current.segments.all.map(({ baseOffset }) => baseOffset);
   }
 
-  /** When each segment was appended to last; ascending by offset. */
+  /** The time of each segment's last append, in offset order. */
   get segmentTimes(): readonly SegmentTime[] {
     return this.current.segments.all.map(({ baseOffset, lastAppendMs }) => ({ baseOffset, lastAppendMs }));
   }
@@ -144,8 +147,8 @@ export class PartitionLog implements Flushable {
   // Append ------------------------------------------------------------------------------------------------------
 
   /**
-   * Assigns the next offsets and `leaderEpoch` to the batches, in place, and appends them. The caller has validated
-   * them (`validateBatches`). Answers an error when producer state forbids it or the disk is full or broken.
+   * Assigns offsets and `leaderEpoch` to the batches in place, and appends them. The caller must have run `validateBatches`.
+   * Returns an error if the producer state check fails, or if the disk is full or has failed.
    */
   appendAsLeader(batches: Uint8Array, options: LeaderAppendOptions): AppendResult {
     const { status } = this.current;
@@ -160,8 +163,8 @@ export class PartitionLog implements Flushable {
   }
 
   /**
-   * Appends batches as the leader made them, gaps included. Throws CorruptRecordError, UnexpectedOffsetError or
-   * StorageError; see `appendFollower`. `isForReaders`: this replica leads, and copies another cluster's leader.
+   * Appends replicated batches unchanged, including offset gaps. Throws CorruptRecordError, UnexpectedOffsetError or
+   * StorageError (see `appendFollower`). Set `isForReaders` on a leader that mirrors another cluster.
    */
   appendAsFollower(batches: Uint8Array, { isForReaders = false } = {}): { lastOffset: Offset } {
     const { status, clock } = this.current;
@@ -181,13 +184,13 @@ export class PartitionLog implements Flushable {
     const { config, segments, durable, flusher } = this.current;
     const { syncedOffset } = durable;
     const isDue = config.flushMode === 'durable' || segments.endOffset - syncedOffset >= config.flushMessages;
-    // After a roll the sealed segment is synced in either mode, so that recovery never reads more than a segment.
+    // A rolled segment is synced in either flush mode, so that recovery never has to scan more than one segment.
     if (isDue || segments.active.baseOffset > syncedOffset) flusher.markDirty(this);
   }
 
   // Read --------------------------------------------------------------------------------------------------------
 
-  /** At once when the tail cache has the offset, else after a read from disk. */
+  /** Reads batches. Returns synchronously on a tail cache hit, and otherwise returns a promise for a disk read. */
   read(options: ReadOptions): ReadResult | Promise<ReadResult> {
     const { status } = this.current;
     if (status.isOffline) return Promise.reject(status.offlineError());
@@ -196,7 +199,7 @@ export class PartitionLog implements Flushable {
 
   async #readDisk(options: ReadOptions): Promise<ReadResult> {
     const result = await this.#whereItIs((log) => readDisk(log, options)).catch((error: unknown) => {
-      // A disk that cannot be read is no better than one that cannot be written: others must lead (B9).
+      // A read error takes the directory offline just like a write error, so that leadership moves elsewhere (B9).
       if (error instanceof StorageError && error.kind === 'io') this.current.status.goOffline(error);
       throw error;
     });
@@ -206,7 +209,7 @@ export class PartitionLog implements Flushable {
     return result;
   }
 
-  /** Begins again when the log has moved to another directory meanwhile: the files that were read may be gone. */
+  /** Runs a read, and retries it if the log moved to another directory meanwhile, since the old files may be gone. */
   async #whereItIs<T>(look: (log: OpenLog) => Promise<T>): Promise<T> {
     for (;;) {
       const { current } = this;
@@ -255,8 +258,8 @@ export class PartitionLog implements Flushable {
   }
 
   /**
-   * Gives all batches from `startOffset` on the epoch that this replica is about to lead in, because theirs are damaged (B3).
-   * Throws StorageError.
+   * Overwrites the corrupt leader epochs of all batches from `startOffset` with the epoch in which this replica is about to
+   * lead (B3). Throws StorageError.
    */
   repairEpochs(epoch: LeaderEpoch, startOffset: Offset): void {
     this.current.status.change(() => repairEpochs(this.current, startOffset, epoch));
@@ -270,7 +273,7 @@ export class PartitionLog implements Flushable {
     return this.current.producers.producerCount;
   }
 
-  /** Forgets the longest-silent producers until `keep` are left, but none with an open transaction. */
+  /** Evicts the least recently active producers until `keep` remain. Producers with an open transaction are never evicted. */
   evictSilentProducers(keep: number): void {
     this.current.producers.evictSilent(keep);
   }
@@ -283,12 +286,12 @@ export class PartitionLog implements Flushable {
     return this.current.producers.hasOpenTransaction(producerId, producerEpoch);
   }
 
-  /** A transaction's first batch is to be appended: its coordinator has to be asked before (C7). */
+  /** Starts verifying a transaction with its coordinator, which is required before its first batch is appended (C7). */
   beginVerification(attempt: VerificationAttempt): Verification {
     return this.current.producers.verifications.begin(attempt);
   }
 
-  /** What a replica that starts over at this log's start has to know of producers. Rejects with StorageError. */
+  /** Returns the producer state as of the log start offset, for a replica that restarts there. Rejects with StorageError. */
   async producersAtStart(): Promise<ProducersAtStart> {
     try {
       return await this.#whereItIs(producersAtStart);
@@ -299,23 +302,21 @@ export class PartitionLog implements Flushable {
 
   // Truncate and clean ------------------------------------------------------------------------------------------
 
-  /** Removes everything at and above `offset`; a batch that straddles it goes as a whole. Throws StorageError. */
+  /** Removes all records at or above `offset`, including the whole batch that contains it. Throws StorageError. */
   truncateTo(offset: Offset): void {
     this.current.status.change(() => truncateLog(this.current, offset));
     this.current.flusher.onTruncated(this);
   }
 
-  /**
-   * Removes all records; the log starts again, empty, at `offset`, and knows the producers of a snapshot. Throws StorageError.
-   */
+  /** Removes all records and restarts the log at `offset`, with the given producer snapshot. Throws StorageError. */
   truncateFullyAndStartAt(offset: Offset, producers: Uint8Array | null = null): void {
     this.current.status.change(() => truncateWholeLog(this.current, offset, producers));
     this.current.flusher.onTruncated(this);
   }
 
   /**
-   * DeleteRecords, and a follower learning its leader's log start. Returns a Kafka error code: OFFSET_OUT_OF_RANGE when
-   * `offset` is above the high watermark. `durableStartOffset` follows soon; files go with the next `retain`.
+   * Advances the log start offset, for DeleteRecords or to follow the leader's. Returns a Kafka error code, OFFSET_OUT_OF_RANGE
+   * if `offset` is above the high watermark. The checkpoint is asynchronous, and the next `retain` deletes the segments.
    */
   advanceLogStartOffset(offset: Offset, highWatermark: Offset): number {
     if (offset > highWatermark || offset > this.logEndOffset) return ErrorCode.OFFSET_OUT_OF_RANGE;
@@ -336,32 +337,32 @@ export class PartitionLog implements Flushable {
     return this.current.commits.isNeeded;
   }
 
-  /** Logs of this directory that wait for their turn to be synced: they become durable one after the other. */
+  /** The number of logs in this log directory that are waiting for a sync to start. */
   get waitingSyncs(): number {
     return this.current.flusher.waiting;
   }
 
   /**
-   * Makes all that is written now durable, unless the log is closed or given up meanwhile: of that nothing may be said.
-   * Rejects with StorageError when the log is or goes offline.
+   * Makes everything written so far durable. Gives no guarantee if the log is closed or abandoned meanwhile. Rejects with
+   * StorageError if the log is or goes offline.
    */
   flush(): Promise<void> {
     return this.current.commits.flush();
   }
 
-  /** One group commit; called by the flusher. Never rejects: a failure takes the log offline. One at a time. */
+  /** Runs one group commit on behalf of the flusher. Never rejects: a failure takes the log offline. */
   syncOnce(): Promise<boolean> {
     return this.current.commits.syncOnce();
   }
 
-  /** For the journal: what is not on the disk yet, if it is little. */
+  /** Returns the unsynced tail for the journal, or null if it is too large or the log cannot be journaled now. */
   journalTail(maxBytes: number): JournalTail | null {
     return this.current.journalTail(maxBytes);
   }
 
   /**
-   * Syncs and saves everything, so that the next open reads no more than the end. A log that is given up meanwhile, because its
-   * topic goes, has nothing left to save. Rejects with StorageError.
+   * Flushes and closes the log, so that the next open reads only its end. Saves nothing if the log is abandoned meanwhile
+   * because its topic was deleted. Rejects with StorageError.
    */
   async close(): Promise<void> {
     if (this.current.status.isClosed) return;
@@ -372,7 +373,7 @@ export class PartitionLog implements Flushable {
     else this.#release();
   }
 
-  /** Lets go of files and memory without saving: the directory is about to be removed, or the disk has failed. */
+  /** Closes the log without saving, because its directory is about to be removed or its disk has failed. */
   async abandon(): Promise<void> {
     this.#release();
     await this.current.commits.settled();
@@ -390,7 +391,7 @@ export class PartitionLog implements Flushable {
     return this.current.status.isOffline;
   }
 
-  /** The log's directory has failed elsewhere. */
+  /** Marks the log as offline because of a failure elsewhere in its log directory. */
   goOffline(error: StorageError): void {
     this.current.status.onDirectoryFailed(error);
   }

@@ -1,9 +1,9 @@
 /**
- * Batches whose leader epoch is damaged, in the only copy that may lead (B3).
+ * Repairs corrupt leader epochs in the only replica that is eligible to lead (B3).
  *
- * The CRC of a batch does not cover its leader epoch: the records are sound, only under whom they were written is not known
- * any more. A replica that has to lead with them gives them the epoch that it is about to lead in, as if it had appended them
- * in it: nobody else writes in that, so that no other log can be taken to agree with this one where it does not (A4).
+ * A batch's CRC does not cover its leader epoch, so the records are intact but their epoch is unknown. The replica stamps them
+ * with the epoch in which it is about to lead, as if it had just appended them. No other broker writes in that epoch, so no
+ * divergent log can appear to match this one (A4).
  */
 
 import { sometimes, type BytePosition, type LeaderEpoch, type Offset } from '@jackdaw/base';
@@ -26,8 +26,8 @@ export interface RepairedLog {
 }
 
 /**
- * Writes `epoch` into the headers of all batches from `offset` on, where one begins, and says that it begins there. What is
- * written has to be synced again. A batch that is damaged elsewhere ends the walk, as it does every other. Throws StorageError.
+ * Writes `epoch` into every batch header from `offset`, which must be a batch boundary, and updates the epoch cache. The caller
+ * must sync afterwards. The scan of a segment stops at a batch with any other header corruption. Throws StorageError.
  */
 export function repairEpochs(log: RepairedLog, offset: Offset, epoch: LeaderEpoch): void {
   const { segments } = log;

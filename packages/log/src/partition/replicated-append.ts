@@ -1,14 +1,15 @@
 /**
- * Appends what another replica has, or this log's own copy in another directory is to get.
+ * Appends batches that come from another replica, or from the source log of a move.
  */
 import { batchBaseOffset, batchLastOffset } from '@jackdaw/protocol';
 import { UnexpectedOffsetError } from './follower-append.ts';
 import type { PartitionLog } from './partition-log.ts';
 
 /**
- * Where records were deleted up to the middle of a batch, the leader's log begins inside it, and a log that starts anew there is
- * sent the whole batch: its file then begins with that (as in Kafka's `Partition`). What was deleted stays so: the leader's own
- * start may have gone back in a crash, and does not say so (B14). Throws what `appendAsFollower` throws.
+ * Appends replicated batches, even if the first one starts before an empty log's start offset. That happens when records were
+ * deleted up to the middle of a batch. The log then restarts at the batch's base offset, as in Kafka's `Partition`. The
+ * previous log start offset is restored afterwards, because the leader's may have regressed in a crash (B14). Throws the same
+ * errors as `appendAsFollower`.
  */
 export function appendReplicated(log: PartitionLog, batches: Uint8Array): void {
   const { logEndOffset, logStartOffset } = log;
@@ -23,7 +24,7 @@ export function appendReplicated(log: PartitionLog, batches: Uint8Array): void {
     try {
       log.appendAsFollower(batches);
     } catch (refusal) {
-      // A full disk: the log must not end below its own high watermark (A5) until there is space again.
+      // The disk is full. Restore the old end offset, so that the log does not end below its high watermark (A5).
       if (!log.isOffline) log.truncateFullyAndStartAt(logEndOffset, producers);
       throw refusal;
     }

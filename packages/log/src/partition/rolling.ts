@@ -1,5 +1,5 @@
 /**
- * When a log begins a new segment, and what belongs to that (LogSegment.shouldRoll, UnifiedLog.roll).
+ * Decides when to roll a new segment, and performs the roll (Kafka's LogSegment.shouldRoll and UnifiedLog.roll).
  */
 import { buggify, sometimes, type Offset } from '@jackdaw/base';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
@@ -11,7 +11,7 @@ import type { SnapshotSchedule } from '../producers/snapshot-schedule.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import { Segment } from '../segment/segment.ts';
 
-/** What a new segment concerns. */
+/** The parts of a log that a segment roll uses. */
 export interface RollingLog {
   /** `<topic>-<partition>`. */
   readonly name: string;
@@ -24,7 +24,7 @@ export interface RollingLog {
   readonly recoveryPoint: RecoveryPoint;
 }
 
-/** Batches that go into one segment together. */
+/** A summary of consecutive batches that are appended to the same segment. */
 export interface BatchGroup {
   sizeBytes: number;
   baseOffset: Offset;
@@ -47,26 +47,26 @@ export function rollIfFull(
   if (isOld) sometimes('log: segment rolled by its age');
   const isForced = active.sizeBytes > 0 && buggify('log: segment rolled early');
   if (!isTooLong && !isOverflow && !isOld && !isForced && !isDue && !active.indexes.isFull(config.segmentIndexBytes)) return;
-  // Segments follow each other without a gap, unless the next batch lies too far ahead for that (B13).
+  // Keep segments contiguous, unless the batch is too far ahead for a 32-bit relative offset (B13).
   const fromLogEnd = group.lastOffset - segments.endOffset <= 0x7fff_ffff;
   rollAt(log, fromLogEnd ? segments.endOffset : group.baseOffset, nowMs);
 }
 
-/** By record time if the segment has it, else by the clock: how long `segment.ms` has been running. */
+/** Returns the segment's age for `segment.ms`, from record timestamps if available and otherwise from the wall clock. */
 function ageMs(segment: Segment, newestTimestamp: number, nowMs: number): number {
   const first = segment.indexes.firstTimestamp;
   return first !== null && first >= 0 ? newestTimestamp - first : nowMs - segment.createdMs;
 }
 
-/** Seals the active segment and starts one at `baseOffset`. A segment that is empty already there is kept. */
+/** Seals the active segment and starts a new one at `baseOffset`. Does nothing if the active segment already starts there. */
 export function rollAt(log: RollingLog, baseOffset: Offset, nowMs: number): void {
   const { segments, producers, epochs } = log;
   if (segments.active.baseOffset >= baseOffset) return;
   sometimes('log: segment rolled');
-  // Epochs that are not in their file are found in the batches again, but in those only that recovery walks. A truncation may
-  // have left a recovery point on the disk that the log has just reached once more, with other epochs (B6, A4).
+  // Recovery rebuilds uncheckpointed epochs only from the batches that it scans. After a truncation, the log may have grown
+  // back to the checkpointed recovery point with different epochs, so keep that point in the old segment (B6, A4).
   log.recoveryPoint.lower(epochs.isInFile ? undefined : baseOffset - 1);
-  // A snapshot for each segment's start lets recovery of that segment begin with it.
+  // Snapshot the producers at each segment's base offset, so that recovery can start there.
   producers.endOffset = baseOffset;
   producers.takeSnapshot();
   log.snapshotSchedule.onRolled();
@@ -78,7 +78,7 @@ export function rollAt(log: RollingLog, baseOffset: Offset, nowMs: number): void
   segments.context.directory.onNamesChanged();
 }
 
-/** A number in [0, limitMs) that differs between partitions and segments, without a generator (FNV-1a). */
+/** Returns a deterministic jitter in [0, limitMs) that varies by partition and segment (FNV-1a). */
 function jitterFor(name: string, baseOffset: Offset, limitMs: number): number {
   if (limitMs <= 0) return 0;
   let hash = 0x811c9dc5;

@@ -50,7 +50,7 @@ export async function repairSegment(log: OpenLog, offset: Offset): Promise<Repai
     await segments.context.fs.syncDirectory(segments.context.directory.path);
     return { lost };
   } catch (error) {
-    // Retention may have deleted the segment's file under the read.
+    // Retention may have deleted the segment during the read.
     if (error instanceof StorageError && error.kind === 'notFound' && isInterrupted()) return null;
     throw error;
   } finally {

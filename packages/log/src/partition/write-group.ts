@@ -1,7 +1,7 @@
 /**
- * Writes batches that go into one segment, and notes them: in the indexes, with the producers, for readers at the log's end.
+ * Writes a group of batches to the active segment, and updates the indexes, the producer state and the tail cache.
  *
- * Whoever appends has given them their offsets, or was given them with the batches.
+ * Shared by the leader and follower append paths. The batches must already have their offsets.
  */
 import { maxSafeOffset, type Offset } from '@jackdaw/base';
 import { CorruptRecordError, endOfBatch, expectCurrentBatch } from '@jackdaw/protocol';
@@ -10,18 +10,18 @@ import type { TailCache } from '../reading/tail-cache.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
 import type { BatchGroup, RollingLog } from './rolling.ts';
 
-/** What an append changes. */
+/** The parts of a log that an append modifies. */
 export interface GrowingLog extends RollingLog {
   readonly tail: TailCache;
-  /** Null unless the log is about to move to another directory. */
+  /** The copy that mirrors this log during the final phase of a move, or null. */
   readonly copy: LockstepCopy | null;
-  /** Throws StorageError of kind `noSpace` when so many bytes more must not be written now. */
+  /** Throws a `noSpace` StorageError if the disk lacks room for `bytes`. */
   readonly expectRoom: (bytes: number) => void;
 }
 
 export const emptyGroup: BatchGroup = { sizeBytes: 0, baseOffset: 0, lastOffset: -1, maxTimestamp: -1, hasProducers: false };
 
-/** One for all appends, which are synchronous and follow each other: what an append has noted is of no use after it. */
+/** Reused by all appends to avoid allocation. That is safe because appends are synchronous. */
 const sharedUpdates = new ProducerUpdates();
 
 export function beginUpdates(): ProducerUpdates {
@@ -33,11 +33,11 @@ export interface GroupNote {
   readonly group: BatchGroup;
   readonly updates: ProducerUpdates;
   readonly nowMs: number;
-  /** Nobody reads from a follower: what it appends would only push what leaders append out of memory. */
+  /** Whether to cache the data. False on followers, whose appends would only evict the leaders' entries from the tail cache. */
   readonly isForReaders: boolean;
 }
 
-/** Every check that can refuse the batches comes before this. Throws StorageError, and then nothing has changed. */
+/** Writes batches that have passed all validation. If the write throws StorageError, the log is unchanged. */
 export function writeGroup(log: GrowingLog, bytes: Uint8Array, note: GroupNote): void {
   const { lastOffset } = note.group;
   const { segments, producers, config } = log;
@@ -51,7 +51,7 @@ export function writeGroup(log: GrowingLog, bytes: Uint8Array, note: GroupNote):
     at.filePosition = filePosition + position;
     indexes.add(bytes, position, at);
   }
-  // Where a compacted leader has a gap, the entry covers the gap too, so that a reader in it is served from memory.
+  // The cache entry also covers any compaction gap before the batch, so that a read inside the gap is served from memory.
   if (note.isForReaders) log.tail.append({ baseOffset: segments.endOffset, nextOffset: lastOffset + 1, bytes });
   else if (log.tail.sizeBytes > 0) log.tail.clear();
   segments.endOffset = lastOffset + 1;
@@ -67,7 +67,7 @@ function abortedOf(completed: { producerId: number; firstOffset: Offset; lastOff
   return { producerId: completed.producerId, firstOffset: completed.firstOffset, lastOffset: completed.lastOffset };
 }
 
-/** The end of the batch at `position`. Throws CorruptRecordError when it is cut off or of an old format. */
+/** Returns the end of the batch at `position`. Throws CorruptRecordError if it is truncated or uses an old message format. */
 export function expectWholeBatch(bytes: Uint8Array, position: number): number {
   const end = endOfBatch(bytes, position);
   if (end < 0) throw new CorruptRecordError('corrupt', 'a batch is cut off');

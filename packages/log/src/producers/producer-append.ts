@@ -1,13 +1,12 @@
 /**
- * Decides whether one producer's batches may be appended, and what is to be remembered once they are.
+ * Validates a producer's batches against its state, and computes the state after the append.
  *
- * The rules and their order are those of Kafka 4.4's ProducerAppendInfo. Checking and remembering are apart: `check…`
- * works on a copy of the producer's entry, and the copy replaces the entry only after the bytes are written, so a
- * failed write leaves no trace (C14).
+ * The rules and their order are those of Kafka 4.4's ProducerAppendInfo. The checks work on a copy of the producer's entry,
+ * which replaces the original only after the write succeeds, so a failed write leaves no trace (C14).
  *
- * One deliberate difference: a batch older than the remembered five answers DUPLICATE_SEQUENCE_NUMBER (statement C2),
- * on which producers take it as done; Kafka 4.4 says OUT_OF_ORDER_SEQUENCE_NUMBER, on which they give up. It is said
- * only of what is known to be in the log: a batch that was overtaken by the first one from its producer never was.
+ * There is one deliberate difference. A batch older than the five retained ones gets DUPLICATE_SEQUENCE_NUMBER (C2), which
+ * producers treat as success. Kafka 4.4 returns OUT_OF_ORDER_SEQUENCE_NUMBER, which they treat as fatal. This applies only to
+ * sequences known to be in the log, and not to a batch that precedes the producer's first appended one.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -36,15 +35,15 @@ import {
 } from './producer-entry.ts';
 
 const maxProducerEpoch = 0x7fff;
-/** Two sequence numbers less than this apart are taken as earlier and later; beyond it the order is unknown. */
+/** Sequence numbers wrap around, so two can be ordered only if they are less than this far apart. */
 const sequenceHorizon = 0x4000_0000;
 
-/** Who appends: clients get sequence checks, coordinators only epoch checks (Kafka's AppendOrigin). */
+/** The source of an append (Kafka's AppendOrigin). Clients get sequence checks, and coordinators only epoch checks. */
 export type AppendOrigin = 'client' | 'coordinator' | 'replication';
 
 export interface ProducerCheckContext {
   origin: AppendOrigin;
-  /** Of the marker's coordinator; 0 for data. */
+  /** The transaction version of a marker, or 0 for data batches. */
   transactionVersion: number;
   verification: { lowestSequence: number; supportsEpochBump: boolean; isOver?: boolean } | undefined;
 }
@@ -54,7 +53,7 @@ export interface Refusal {
   message: string;
 }
 
-/** A transaction that a marker in these batches ends. */
+/** A transaction that is ended by a marker in the current append. */
 export interface CompletedTransaction {
   producerId: number;
   firstOffset: Offset;
@@ -65,14 +64,14 @@ export interface CompletedTransaction {
 
 /** The working copy for one producer within one append. */
 export interface ProducerUpdate {
-  /** What the log remembered before this append. */
+  /** The producer's state before this append. */
   readonly before: ProducerEntry;
   readonly after: ProducerEntry;
   startedTransactions: Offset[];
   completedTransactions: CompletedTransaction[];
-  /** All that is known of any producer ends here. */
+  /** True if the append has a marker that resets the state of all producers. */
   endsAll: boolean;
-  /** Of the producer whose first batch in this append came next. */
+  /** The next producer's update, in order of first appearance in this append. */
   next: ProducerUpdate | null;
 }
 
@@ -81,11 +80,11 @@ export function beginProducerUpdate(before: ProducerEntry): ProducerUpdate {
   return { before, after, startedTransactions: [], completedTransactions: [], endsAll: false, next: null };
 }
 
-/** The working copies of one append, one for each producer. Nearly every append is of one alone: that needs no table. */
+/** The per-producer updates of one append. Almost every append has a single producer, so the map is created lazily. */
 export class ProducerUpdates {
   first: ProducerUpdate | null = null;
   #last: ProducerUpdate | null = null;
-  /** All of them, from the second producer on. */
+  /** An index of the updates, created when a second producer is added. */
   #byId: Map<number, ProducerUpdate> | null = null;
 
   get(producerId: number): ProducerUpdate | undefined {
@@ -110,7 +109,7 @@ export class ProducerUpdates {
   }
 }
 
-/** Adds one batch, whose offsets are final, to the update, or says why it may not be appended. */
+/** Applies one batch, whose offsets must be final, to the update. Returns the error if the batch is rejected. */
 export function checkBatch(
   update: ProducerUpdate,
   batch: { bytes: Uint8Array; position: number },
@@ -159,7 +158,7 @@ function checkMarker(
   // Other control records do not belong to a producer.
   if (marker === null) return null;
   const { after } = update;
-  // Markers come from brokers only: no client can say this.
+  // Only brokers can write markers, so a client cannot trigger this reset.
   if (marker.producerId === everyProducerId) update.endsAll = true;
   const refusal = checkEpoch(update, marker.producerEpoch, context);
   if (refusal !== null) return refusal;
@@ -182,7 +181,10 @@ function checkMarker(
   return null;
 }
 
-/** An older epoch is a zombie's. A version-2 marker must even be newer, unless it repeats the last one (KIP-1228, C5). */
+/**
+ * Fences zombie producers by rejecting older epochs. A version 2 marker needs a higher epoch, unless it is a retry (KIP-1228,
+ * C5).
+ */
 function checkEpoch(update: ProducerUpdate, producerEpoch: number, context: ProducerCheckContext): Refusal | null {
   const { after } = update;
   const isStrict = context.transactionVersion >= 2;
@@ -223,7 +225,7 @@ function checkSequence(update: ProducerUpdate, range: SequenceRange, context: Pr
     return refuse(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, after, detail);
   }
   const lastSequence = lastSequenceOf(after);
-  // After retention has removed all of a producer's records it may go on with any sequence number.
+  // A producer whose state was removed by retention may continue with any sequence number.
   if (before.producerEpoch < 0 || isInSequence(lastSequence, firstSequence)) return null;
   if (isOlderThanRemembered(after, range)) {
     return refuse(
@@ -241,7 +243,8 @@ function isOlderThanRemembered(entry: ProducerEntry, range: SequenceRange): bool
   if (oldest === undefined || range.lastSequence < 0) return false;
   const distance = sequenceDistance(range.lastSequence, firstSequenceOf(oldest));
   if (distance === 0 || distance >= sequenceHorizon) return false;
-  // A producer may begin anywhere: what comes before its first known batch was never seen here, and is not done.
+  // A producer may start at any sequence. Sequences before its first known batch were never appended, so they are not
+  // duplicates.
   return sequenceDistance(entry.startSequence, range.firstSequence) < sequenceHorizon;
 }
 

@@ -1,23 +1,23 @@
 /**
- * What a partition remembers of one producer: enough to know a batch that it has seen before (KIP-98, KIP-360).
+ * The state that a partition keeps per producer in order to detect duplicate batches (KIP-98, KIP-360).
  */
 
 import type { Offset } from '@jackdaw/base';
 
-/** Batches remembered for each producer: as many as a producer may have in flight. */
+/** The number of batches retained per producer, which equals the limit on in-flight requests. */
 export const batchesPerProducer = 5;
 const maxSequence = 0x7fff_ffff;
 
 /**
- * A marker of this producer ends all that is known of any: those of another cluster, whose log was copied up to there. Their ids
- * are given to others here. No cluster comes to number them so high.
+ * A reserved producer id whose marker resets the state of all producers. It is written where a mirrored log ends, because the
+ * source cluster's producer ids may be assigned to other producers here. No cluster allocates ids this high.
  */
 export const everyProducerId = Number.MAX_SAFE_INTEGER;
 
 export interface ProducerBatch {
   lastSequence: number;
   lastOffset: Offset;
-  /** lastOffset − baseOffset, which is also last sequence − first. */
+  /** The last offset minus the base offset, which is also the last sequence minus the first. */
   offsetDelta: number;
   /** Largest timestamp of the batch. */
   timestamp: number;
@@ -25,17 +25,17 @@ export interface ProducerBatch {
 
 export interface ProducerEntry {
   producerId: number;
-  /** −1 while nothing is known. */
+  /** The producer's current epoch, or −1 if unknown. */
   producerEpoch: number;
-  /** Of the coordinator that wrote the last marker; −1 when none did. */
+  /** The coordinator epoch of the last marker, or −1 if there has been none. */
   coordinatorEpoch: number;
-  /** Of the last batch or marker; decides when the producer is forgotten. */
+  /** The timestamp of the last batch or marker, used for producer expiration. */
   lastTimestamp: number;
   /** First offset of the open transaction, or −1. */
   currentTxnFirstOffset: Offset;
   /** The last batches of `producerEpoch`, oldest first, at most `batchesPerProducer`. */
   batches: ProducerBatch[];
-  /** The first sequence number of `producerEpoch` that is known to be in the log, and all after it; −1 while none is. */
+  /** All sequences of the current epoch from this one onward are known to have been appended. −1 if there are none. */
   startSequence: number;
 }
 
@@ -51,7 +51,7 @@ export function emptyProducerEntry(producerId: number): ProducerEntry {
   };
 }
 
-/** −1 when no batch of the current epoch is remembered. */
+/** Returns the last sequence number of the current epoch, or −1 if it has no batches. */
 export function lastSequenceOf(entry: ProducerEntry): number {
   return entry.batches.at(-1)?.lastSequence ?? -1;
 }
@@ -60,7 +60,7 @@ export function firstSequenceOf(batch: ProducerBatch): number {
   return decrementSequence(batch.lastSequence, batch.offsetDelta);
 }
 
-/** Sequence numbers run from 0 to 2^31 − 1 and start again at 0. */
+/** Subtracts `count` from a sequence number, wrapping around within 0 to 2^31 − 1. */
 export function decrementSequence(sequence: number, count: number): number {
   return sequence < count ? maxSequence - (count - sequence) + 1 : sequence - count;
 }
@@ -70,12 +70,12 @@ export function isInSequence(last: number, next: number): boolean {
   return next === last + 1 || (next === 0 && last === maxSequence);
 }
 
-/** How many sequence numbers lie between an earlier and a later one, going up and around. */
+/** Returns the forward distance from `earlier` to `later`, allowing for wraparound. */
 export function sequenceDistance(earlier: number, later: number): number {
   return later >= earlier ? later - earlier : later + (maxSequence - earlier) + 1;
 }
 
-/** The remembered batch with exactly these sequence numbers, or undefined. */
+/** Returns the retained batch with the same epoch and sequence range, if any. */
 export function findDuplicate(
   entry: ProducerEntry,
   batch: { producerEpoch: number; firstSequence: number; lastSequence: number },
@@ -86,11 +86,11 @@ export function findDuplicate(
   );
 }
 
-/** Remembers a batch; a new epoch forgets those of the old one. */
+/** Adds a batch to the producer's entry. A new epoch discards the batches of the old one. */
 export function addProducerBatch(entry: ProducerEntry, producerEpoch: number, batch: ProducerBatch): void {
   setProducerEpoch(entry, producerEpoch);
   const firstSequence = firstSequenceOf(batch);
-  // The leader that took it had forgotten the producer, which may then go on anywhere: what lies between was never written.
+  // A sequence gap means that the leader had expired this producer. The skipped sequences were never written, so start over.
   if (entry.batches.length > 0 && !isInSequence(lastSequenceOf(entry), firstSequence)) entry.batches = [];
   if (entry.batches.length === 0) entry.startSequence = firstSequence;
   if (entry.batches.length === batchesPerProducer) entry.batches.shift();

@@ -1,8 +1,8 @@
 /**
- * What a log knows of producers whose records it has deleted, for a replica that starts over at its start.
+ * Computes the producer state as of the log start offset, for a replica that restarts its log there.
  *
- * Such a replica never sees those records, so that it could not tell a late retry from a new batch once it led (C1). Kafka's
- * follower forgets the producers there.
+ * Such a replica never sees the deleted records. Without this state it could not distinguish a late retry from a new batch
+ * after becoming leader (C1). A Kafka follower discards its producer state in this case.
  */
 
 import type { Clock, Offset } from '@jackdaw/base';
@@ -12,9 +12,9 @@ import type { SegmentList } from '../segment/segment-list.ts';
 import type { ProducerState } from './producer-state.ts';
 
 export interface ProducersAtStart {
-  /** The log's start: the state covers all below it, and nothing else. */
+  /** The log start offset. The snapshot covers exactly the records below it. */
   readonly offset: Offset;
-  /** A producer snapshot; null when there is no producer to be known. */
+  /** The encoded producer snapshot, or null if there are no producers. */
   readonly snapshot: Uint8Array | null;
 }
 
@@ -24,7 +24,7 @@ interface KnownLog {
   readonly producers: ProducerState;
 }
 
-/** From the newest snapshot at or below the log's start, and the batches between the two. Rejects with StorageError. */
+/** Loads the latest snapshot at or below the log start offset, and replays the batches up to it. Rejects with StorageError. */
 export async function producersAtStart(log: KnownLog): Promise<ProducersAtStart> {
   return await log.segments.consistently(() => findProducers(log));
 }

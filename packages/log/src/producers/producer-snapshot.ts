@@ -1,9 +1,9 @@
 /**
- * `<offset>.snapshot`: what all producers had done below an offset (Kafka's ProducerSnapshot, version 1).
+ * Encodes `<offset>.snapshot`, the state of all producers as of an offset (Kafka's ProducerSnapshot, version 1).
  *
- * Kafka keeps one batch for each producer in it. Here the older four follow behind, after Kafka's own content and under
- * the same CRC, and the sequence number from which on everything is there: Kafka's reader stops before them, and a retry
- * of any of the five, or of one before them, is still known after a restart (C1, C2).
+ * Kafka stores only the last batch of each producer. Jackdaw appends the four earlier batches and the start sequence after
+ * Kafka's content, under the same CRC. Kafka's reader ignores this extension. It lets Jackdaw detect a retry of any of the five
+ * batches, or of an older one, after a restart (C1, C2).
  */
 
 import { crc32c, decodeBody, producerSnapshot, ProtocolError, Reader, writeBody, Writer } from '@jackdaw/protocol';
@@ -13,7 +13,7 @@ const version = 1;
 /** Version int16, CRC uint32; the CRC covers what follows. */
 const crcPosition = 2;
 const bodyStart = 6;
-/** Marks the older batches: "JDW2". */
+/** The magic number "JDW2", which starts Jackdaw's extension. */
 const extensionMagic = 0x4a445732;
 /** Producer id, start sequence and count. */
 const olderHeaderBytes = 13;
@@ -62,7 +62,7 @@ function writeOlderBatches(writer: Writer, entry: ProducerEntry): void {
   }
 }
 
-/** The producers in a snapshot, or null when the bytes are damaged. */
+/** Decodes a snapshot. Returns null if it is corrupt. */
 export function decodeProducerSnapshot(bytes: Uint8Array): ProducerEntry[] | null {
   if (bytes.length <= bodyStart) return null;
   const reader = new Reader(bytes);
@@ -87,14 +87,14 @@ function entryOf(body: EntryBody): ProducerEntry {
     lastTimestamp: timestamp,
     currentTxnFirstOffset: body.currentTxnFirstOffset,
     batches,
-    // Unless more is known of it, nothing before the one batch that Kafka keeps.
+    // Without the extension, only the last batch is known to be in the log.
     startSequence: batches[0] === undefined ? -1 : firstSequenceOf(batches[0]),
   };
 }
 
 const kafkaEntryBytes = 46;
 
-/** Adds the older batches that may follow Kafka's content; false when they contradict it. */
+/** Reads the optional extension with the older batches. Returns false if it is inconsistent with the entries. */
 function readExtension(bytes: Uint8Array, entries: Map<number, ProducerEntry>): boolean {
   const reader = new Reader(bytes, bodyStart + 4 + entries.size * kafkaEntryBytes);
   if (reader.remaining < 4 || reader.int32() !== extensionMagic) return true;

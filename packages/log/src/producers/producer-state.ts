@@ -1,8 +1,8 @@
 /**
- * All producers that a partition remembers, its open transactions, and their snapshots on disk.
+ * A partition's producer state: its producers, open transactions and snapshots (Kafka's ProducerStateManager).
  *
- * Filled by appends, by replication and by replay of the log after a restart (Kafka's ProducerStateManager). A snapshot
- * is written at each roll and at close without a sync: its CRC tells a torn one, and the log can always replace it (B5).
+ * It is updated by leader appends, replication and log replay. A snapshot is written without a sync at each roll and on close.
+ * Its CRC detects a torn write, and it can always be rebuilt from the log (B5).
  */
 
 import { assert, type Offset, sometimes } from '@jackdaw/base';
@@ -31,9 +31,9 @@ import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snaps
 import { SnapshotFiles } from './snapshot-files.ts';
 import { Verifications } from './verification.ts';
 
-/** Producers remembered for one partition; beyond it those silent for longest are forgotten first. */
+/** The maximum number of producers per partition. Beyond it, the least recently active ones are evicted. */
 export const maxProducersPerLog = 100_000;
-/** Share of the producers that goes at once when the limit is reached, so that the search for them pays. */
+/** The fraction of producers evicted at once when the limit is reached, which amortizes the cost of sorting them. */
 const evictedShare = 0.05;
 
 const replay: ProducerCheckContext = { origin: 'replication', transactionVersion: 0, verification: undefined };
@@ -73,14 +73,14 @@ interface Transaction {
 }
 
 export class ProducerState {
-  /** Of transactions that are about to begin here. */
+  /** The pending verifications of transactions that are about to write to this partition. */
   verifications = new Verifications();
   readonly snapshots: SnapshotFiles;
   readonly #options: ProducerStateOptions;
   readonly #producers = new Map<number, ProducerEntry>();
-  /** Open transactions by first offset, ascending: they begin in log order. */
+  /** The open transactions, keyed by first offset, in ascending order. */
   readonly #openTransactions = new Map<Offset, Transaction>();
-  /** Ended ones whose marker is not below the high watermark yet. */
+  /** The completed transactions whose marker is not yet below the high watermark. */
   readonly #unreplicated = new Map<Offset, Transaction>();
   /** The state covers every record below this offset. */
   endOffset: Offset = 0;
@@ -94,7 +94,7 @@ export class ProducerState {
     return this.#producers.size;
   }
 
-  /** The batch that was appended with the very same producer, epoch and sequence numbers, or undefined (C1). */
+  /** Returns the previously appended batch with the same producer id, epoch and sequence range, if any (C1). */
   duplicateOf(bytes: Uint8Array, position: number): ProducerBatch | undefined {
     const entry = this.#producers.get(batchProducerId(bytes, position));
     if (entry === undefined || isControlBatch(bytes, position)) return undefined;
@@ -103,9 +103,7 @@ export class ProducerState {
     return findDuplicate(entry, { producerEpoch: batchProducerEpoch(bytes, position), firstSequence, lastSequence });
   }
 
-  /**
-   * Adds a batch to this append's `updates` or says why it may not be appended. Nothing is remembered until `commit`.
-   */
+  /** Validates a batch and adds it to `updates`, or returns the error. The state does not change until `commit`. */
   check(updates: ProducerUpdates, batch: { bytes: Uint8Array; position: number }, context: ProducerCheckContext): Refusal | null {
     const producerId = batchProducerId(batch.bytes, batch.position);
     let update = updates.get(producerId);
@@ -116,7 +114,10 @@ export class ProducerState {
     return checkBatch(update, batch, context);
   }
 
-  /** Remembers what has been appended; `endOffset` is the new log end. Returns ended transactions, by their markers. */
+  /**
+   * Applies `updates` after a successful write. `endOffset` is the new log end. Returns the completed transactions in marker
+   * order.
+   */
   commit(updates: ProducerUpdates, endOffset: Offset): readonly CompletedTransaction[] {
     let started = noneStarted;
     let completed = noneCompleted;
@@ -131,7 +132,7 @@ export class ProducerState {
       }
       if (completedTransactions.length > 0) completed = [...completed, ...completedTransactions];
     }
-    // A follower that catches up takes in batches of many producers at once.
+    // A follower that is catching up appends batches from many producers at once.
     if (started.length > 1) started = started.toSorted((a, b) => a.firstOffset - b.firstOffset);
     if (completed.length > 1) completed = completed.toSorted((a, b) => a.lastOffset - b.lastOffset);
     for (const transaction of started) this.#openTransactions.set(transaction.firstOffset, transaction);
@@ -141,8 +142,8 @@ export class ProducerState {
   }
 
   /**
-   * Closes a transaction whose marker has been appended. Returns the last stable offset behind that marker, which the
-   * transaction index keeps; transactions that begin later may be open already.
+   * Closes a transaction whose marker has been appended. Returns the last stable offset after that marker, for the transaction
+   * index. Later transactions may already be open.
    */
   completeTransaction(completed: CompletedTransaction): Offset {
     const transaction = this.#openTransactions.get(completed.firstOffset);
@@ -153,7 +154,7 @@ export class ProducerState {
     return Math.min(oldest, completed.lastOffset + 1);
   }
 
-  /** Takes in a batch that is in the log already: replay after a restart. Returns transactions that it ends. */
+  /** Applies a batch that is already in the log, during recovery. Returns the transactions that it completes. */
   replayBatch(bytes: Uint8Array, position: number): readonly CompletedTransaction[] {
     const endOffset = batchLastOffset(bytes, position) + 1;
     if (batchProducerId(bytes, position) < 0) {
@@ -162,19 +163,22 @@ export class ProducerState {
     }
     const updates = new ProducerUpdates();
     try {
-      // Refusals are for producers; what is in the log happened.
+      // Ignore validation errors, because the batch is already in the log.
       this.check(updates, { bytes, position }, replay);
     } catch (error) {
       if (!(error instanceof CorruptRecordError)) throw error;
-      // A marker that cannot be read ends no transaction; a start must not fail for it.
+      // Skip an unreadable marker rather than fail startup.
       updates.clear();
     }
     return this.commit(updates, endOffset);
   }
 
-  /** First offset that a `read_committed` reader may not see: of an open transaction, or of one whose end may be lost. */
+  /**
+   * Returns the first offset of the oldest transaction that is open or whose marker is not yet replicated, or null if there is
+   * none.
+   */
   firstUnstableOffset(highWatermark: Offset): Offset | null {
-    // Asked for each partition of each fetch, and mostly there is no transaction.
+    // Fast path: this runs for every partition of every fetch, and usually there are no transactions.
     if (this.#openTransactions.size === 0 && this.#unreplicated.size === 0) return null;
     let first = this.#openTransactions.keys().next().value ?? Number.POSITIVE_INFINITY;
     for (const [firstOffset, transaction] of this.#unreplicated) {
@@ -199,20 +203,20 @@ export class ProducerState {
     return [...this.#producers.values()].map(describe);
   }
 
-  /** Last offsets of all batches that a retry could repeat. */
+  /** Returns the last offsets of all batches retained for duplicate detection. */
   rememberedOffsets(): Set<Offset> {
     const offsets = new Set<Offset>();
     for (const { batches } of this.#producers.values()) for (const { lastOffset } of batches) offsets.add(lastOffset);
     return offsets;
   }
 
-  /** Whether nothing but a marker of this epoch says that the producer has come so far: who goes by the log needs it (C3). */
+  /** Whether a marker is the only evidence of the producer's current epoch, and is therefore needed to rebuild its state (C3). */
   isKnownByMarkerOnly(producerId: number, producerEpoch: number): boolean {
     const entry = this.#producers.get(producerId);
     return entry !== undefined && entry.batches.length === 0 && entry.producerEpoch === producerEpoch;
   }
 
-  /** Forgets producers that have been silent for the expiration time and have no transaction open. */
+  /** Removes the producers that have been idle for the expiration time and have no open transaction. */
   removeExpired(nowMs: number): void {
     for (const [producerId, entry] of this.#producers) {
       if (isExpired(entry, nowMs, this.#options.expirationMs())) this.#producers.delete(producerId);
@@ -220,8 +224,8 @@ export class ProducerState {
   }
 
   /**
-   * Starts at `offset` with no record before it; old snapshots go. What is known there comes from `snapshot`, as another replica
-   * has it, or is nothing. It is on the disk when this returns, unless that is full: then a crash takes it. Throws StorageError.
+   * Resets the state to `offset`, loading another replica's `snapshot` if given, and deletes the old snapshots. The new
+   * snapshot is synced before returning, unless the disk is full, in which case a crash loses it. Throws StorageError.
    */
   startAnewAt(offset: Offset, snapshot: Uint8Array | null): void {
     this.#clear();
@@ -239,12 +243,12 @@ export class ProducerState {
     }
   }
 
-  /** One of the same log that knows nothing yet, and is not to touch its files. */
+  /** Returns an empty scratch state for the same log. The caller must not let it modify the snapshot files. */
   emptyCopy(): ProducerState {
     return new ProducerState(this.#options);
   }
 
-  /** Knows what another one knows, which is of the same records and of no use any more. Snapshots are each one's own. */
+  /** Takes over the in-memory state of another log with the same records. Snapshot files are not transferred. */
   adopt(other: ProducerState): void {
     this.#clear();
     for (const [producerId, entry] of other.#producers) this.#producers.set(producerId, entry);
@@ -254,32 +258,34 @@ export class ProducerState {
     this.verifications = other.verifications;
   }
 
-  /** All that is known now, in the form of a snapshot. */
+  /** Encodes the current state as a snapshot. */
   encoded(): Uint8Array {
     return encodeProducerSnapshot(this.#producers.values());
   }
 
   // Snapshots ---------------------------------------------------------------------------------------------------
 
-  /** Whether a file has what is to be known of producers at `offset`; true as well when nothing is known of any. */
+  /** Whether there is a snapshot at `offset`. Also true if there are no producers, since none is needed then. */
   hasSnapshotAt(offset: Offset): boolean {
     return this.#producers.size === 0 || this.snapshots.offsets.includes(offset);
   }
 
-  /** Whether a crash leaves what is to be known of producers at `offset`: nothing, or a snapshot that is on the disk. */
+  /** Whether the snapshot at `offset` is durable. Also true if there are no producers. */
   isDurableAt(offset: Offset): boolean {
     return this.#producers.size === 0 || this.snapshots.isDurable(offset);
   }
 
-  /** Writes a snapshot at `endOffset` unless there is one. Not synced here. Throws StorageError and leaves no part of one. */
+  /**
+   * Writes a snapshot at `endOffset` unless one exists, without syncing. On failure, removes the file and throws StorageError.
+   */
   takeSnapshot(): void {
     if (this.snapshots.offsets.at(-1) !== this.endOffset) this.snapshots.write(this.endOffset, this.#producers);
   }
 
   /**
-   * Starts over from the newest sound snapshot at or below `limit`, else from nothing at `firstOffset`, the first whose batches
-   * are still in a file, wherever the log starts for readers. Damaged snapshots and those above `limit` are deleted.
-   * `endOffset` says from where the log has to be replayed.
+   * Reloads the state from the latest valid snapshot at or below `limit`. If there is none, starts empty at `firstOffset`, the
+   * first segment's base offset. Deletes corrupt snapshots and those above `limit`. The caller must replay the log from
+   * `endOffset`.
    */
   loadNewestSnapshot(limit: Offset, firstOffset: Offset, nowMs: number): void {
     this.#clear();
@@ -300,7 +306,7 @@ export class ProducerState {
     }
   }
 
-  /** The same from the files of another state, which stay as they are. */
+  /** Like `loadNewestSnapshot`, but reads another state's snapshot files and never deletes them. */
   readNewestSnapshot(snapshots: SnapshotFiles, { limit, firstOffset, nowMs }: SnapshotRange): void {
     this.endOffset = firstOffset;
     for (const offset of snapshots.offsets.filter((one) => one >= firstOffset && one <= limit).toReversed()) {
@@ -326,7 +332,7 @@ export class ProducerState {
     }
   }
 
-  /** Their transactions are over by then: each has its marker. */
+  /** Removes all producers. Their transactions must already have been ended by markers. */
   #forgetAll(): void {
     this.#producers.clear();
   }
@@ -337,7 +343,10 @@ export class ProducerState {
     this.#unreplicated.clear();
   }
 
-  /** Forgets the longest-silent producers without an open transaction: until `keep` are left, or a fixed share of them. */
+  /**
+   * Evicts the least recently active producers that have no open transaction, until `keep` remain or, by default, a fixed
+   * fraction.
+   */
   evictSilent(keep?: number): void {
     const idle = [...this.#producers.values()].filter((entry) => entry.currentTxnFirstOffset < 0);
     idle.sort((a, b) => a.lastTimestamp - b.lastTimestamp);

@@ -1,8 +1,8 @@
 /**
- * The files of producer snapshots beside the segments of a log: where there is one, and which of them a crash leaves.
+ * Manages a log's producer snapshot files, and tracks which of them are durable.
  *
- * They are written without a sync. The log can always replace one (B5), as long as it has the records; so before records are
- * deleted, the snapshot that knows their producers has to be on the disk for certain (C1).
+ * Snapshots are written without a sync, because they can be rebuilt while the log has the records (B5). Before records are
+ * deleted, the snapshot that covers them must be made durable (C1).
  */
 
 import { sometimes, type Offset } from '@jackdaw/base';
@@ -15,11 +15,11 @@ import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snaps
 
 export class SnapshotFiles {
   readonly #directory: PartitionDirectory;
-  /** Ascending. */
+  /** The snapshot offsets, in ascending order. */
   #offsets: Offset[] = [];
-  /** Those with producers in them that were written and not synced since. */
+  /** The offsets of non-empty snapshots that have been written but not synced. */
   readonly #unsynced = new Set<Offset>();
-  /** Those that are on the disk for certain. Of an earlier process nobody knows. */
+  /** The offsets of snapshots that this process has synced. Files from an earlier run are not assumed to be durable. */
   readonly #durable = new Set<Offset>();
   #deletions = 0;
 
@@ -32,19 +32,19 @@ export class SnapshotFiles {
     return this.#offsets;
   }
 
-  /** Learns from the names in the log's directory which there are. */
+  /** Initializes the snapshot list from the file names in the log's directory. */
   find(fileNames: readonly string[]): void {
     const offsets = fileNames.map((name) => offsetOfFileName(name, snapshotSuffix)).filter((offset) => offset !== null);
     this.#offsets = offsets.sort((a, b) => a - b);
   }
 
-  /** Null when the file is damaged or gone. */
+  /** Reads a snapshot. Returns null if the file is corrupt or missing. */
   read(offset: Offset): ProducerEntry[] | null {
     const bytes = readSmallFile(this.#directory.fs, this.#pathOf(offset));
     return bytes === null ? null : decodeProducerSnapshot(bytes);
   }
 
-  /** Not synced here. Throws StorageError and leaves no part of one. */
+  /** Writes a snapshot without syncing. On failure, removes the file and throws StorageError. */
   write(offset: Offset, producers: ReadonlyMap<number, ProducerEntry>): void {
     const { fs } = this.#directory;
     const path = this.#pathOf(offset);
@@ -53,7 +53,7 @@ export class SnapshotFiles {
       fs.truncate(file, 0);
       writeFully(fs, file, [encodeProducerSnapshot(producers.values())], 0);
     } catch (error) {
-      // Nobody would know of it, and remove it with the records that it is of.
+      // An untracked partial file would never be deleted by retention.
       fs.unlink(path);
       throw error;
     } finally {
@@ -89,8 +89,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Brings new snapshots to the disk, together with the first data behind them: once the recovery point is past a roll, nobody
-   * makes the snapshot at that place again (C1). Rejects with StorageError.
+   * Syncs the new snapshots as part of a group commit. Once the recovery point has passed a segment roll, recovery no longer
+   * recreates the snapshot there (C1). Rejects with StorageError.
    */
   async syncNew(): Promise<void> {
     for (const offset of this.#unsynced) {
@@ -99,7 +99,7 @@ export class SnapshotFiles {
     }
   }
 
-  /** Brings the snapshot at `offset`, with its name, to the disk; nothing when it is gone. Rejects with StorageError. */
+  /** Syncs the snapshot at `offset` and its directory entry, if it still exists. Rejects with StorageError. */
   async sync(offset: Offset): Promise<void> {
     const { fs } = this.#directory;
     const deletions = this.#deletions;
@@ -112,11 +112,11 @@ export class SnapshotFiles {
       fs.close(file);
     }
     await fs.syncDirectory(this.#directory.path);
-    // There may be another one at the same offset by now.
+    // The snapshot may have been deleted and rewritten during the sync.
     if (deletions === this.#deletions) this.#durable.add(offset);
   }
 
-  /** Its content only, before returning: the caller syncs the directory. Throws StorageError. */
+  /** Synchronously syncs a snapshot's content. The caller must sync the directory. Throws StorageError. */
   syncNow(offset: Offset): void {
     const { fs } = this.#directory;
     const file = fs.open(this.#pathOf(offset), 'write');

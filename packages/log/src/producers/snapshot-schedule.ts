@@ -1,24 +1,24 @@
 /**
- * Takes producer snapshots inside of long segments: a truncation replays the log from the last one before it returns, and
- * must not have to walk far.
+ * Takes periodic producer snapshots within large segments. A truncation synchronously replays the log from the last snapshot,
+ * so that distance must stay short.
  */
 import type { Offset } from '@jackdaw/base';
 import { StorageError } from '../disk/fs.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import type { ProducerState } from './producer-state.ts';
 
-/** Log between two snapshots inside a segment. */
+/** The minimum number of bytes appended between two snapshots within a segment. */
 const intervalBytes = 64 << 20;
 /** A snapshot is written only when this many times its own size has been appended since the last. */
 const snapshotShare = 64;
 const bytesPerProducer = 150;
-/** Snapshots kept besides those at the starts of segments. */
+/** The number of snapshots kept in addition to those at segment boundaries. */
 const keptBetweenRolls = 2;
 
 export class SnapshotSchedule {
   readonly #segments: SegmentList;
   readonly #producers: ProducerState;
-  /** Appended since the last snapshot. */
+  /** The bytes appended since the last snapshot. */
   #sizeBytes = 0;
 
   constructor(segments: SegmentList, producers: ProducerState) {
@@ -26,7 +26,10 @@ export class SnapshotSchedule {
     this.#producers = producers;
   }
 
-  /** Throws StorageError, but for a full disk: then only the next recovery takes longer. */
+  /**
+   * Takes a snapshot if one is due. Ignores a full disk, which only lengthens the next replay, and throws any other
+   * StorageError.
+   */
   onAppended(sizeBytes: number): void {
     this.#sizeBytes += sizeBytes;
     if (this.#sizeBytes < intervalBytes) return;
@@ -41,7 +44,7 @@ export class SnapshotSchedule {
     this.#deleteOld();
   }
 
-  /** There is a snapshot at the start of the new segment. */
+  /** Restarts the interval, because a roll takes a snapshot. */
   onRolled(): void {
     this.#sizeBytes = 0;
   }

@@ -1,20 +1,20 @@
 /**
- * Producers that are about to begin a transaction in a log: its coordinator is being asked whether the partition is part of it,
- * and until it has answered nothing may be appended (KIP-890, C7).
+ * Tracks producers that are about to start a transaction in this partition. Their batches must wait until the coordinator
+ * confirms that the partition is part of the transaction (KIP-890, C7).
  *
- * A verification stands for one question. The marker of a transaction ends all that were asked before it, so that a late answer
- * is never taken for one about the next transaction. The lowest sequence number that has waited must be appended first: a later
- * batch could otherwise overtake it and shut it out.
+ * A transaction marker invalidates any verification started before it, so that a late response is not applied to the next
+ * transaction. The lowest waiting sequence number must be appended first. Otherwise a later batch could overtake it and cause
+ * it to be rejected.
  */
 
-/** Limit of producers that wait at the same time; beyond it the oldest is forgotten, and asks again. */
+/** The maximum number of pending verifications. Beyond it the oldest is dropped, and its producer must retry. */
 const maxVerifications = 10_000;
 
 export interface VerificationAttempt {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly baseSequence: number;
-  /** The client's transactions have an epoch each, so that sequence numbers begin at 0 with them. */
+  /** True if the client bumps its epoch for each transaction, so that sequence numbers restart at 0. */
   readonly supportsEpochBump: boolean;
 }
 
@@ -22,7 +22,7 @@ export interface Verification {
   readonly producerEpoch: number;
   lowestSequence: number;
   readonly supportsEpochBump: boolean;
-  /** The transaction has begun here or is over: the answer no longer counts. */
+  /** True once the transaction has started here or ended, which invalidates this verification. */
   isOver: boolean;
 }
 
@@ -46,7 +46,7 @@ export class Verifications {
     return verification;
   }
 
-  /** The producer has a batch or a marker in the log now. */
+  /** Invalidates the producer's verification, after one of its batches or markers has been appended. */
   end(producerId: number): void {
     const verification = this.#open.get(producerId);
     if (verification === undefined) return;

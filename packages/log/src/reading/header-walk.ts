@@ -1,11 +1,10 @@
 /**
- * Walks batch headers through one segment, and believes none of them that the rest does not bear out (B3).
+ * Scans the batch headers of a segment, validating each against its neighbors (B3).
  *
- * A read looks for its batch by headers alone, and the CRC covers neither the base offset nor the length nor the leader
- * epoch. So a damaged header could make a read skip records that are there. Here each header has to continue the one
- * before it: the next base offset follows the last offset, the end lies inside the segment, the epoch is the one that
- * the epoch cache has for it. Offsets may only be missing where compaction removed them, in a directory that Kafka
- * wrote: a gap is accepted when the batch before it is sound and the batch behind the next one goes on after it.
+ * A read locates its batch from headers alone, and the CRC does not cover the base offset, the length or the leader epoch. A
+ * corrupt header could therefore make a read skip records. So each base offset must follow the previous last offset, each batch
+ * must end inside the segment, and its epoch must match the epoch cache. Offset gaps are legitimate only in logs that Kafka
+ * compacted. A gap is accepted if the batch before it has a valid CRC and the two batches after it are in order.
  */
 
 import { sometimes, type BytePosition, type Offset } from '@jackdaw/base';
@@ -20,43 +19,43 @@ import type { SegmentList } from '../segment/segment-list.ts';
 
 export const headerBytes = 61;
 
-/** What a walk compares the headers with. */
+/** The parts of a log against which headers are validated. */
 export interface WalkedLog {
   readonly config: LogConfig;
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochCache;
 }
 
-/** A segment as it was when a read began; what is appended during the read is not part of it. */
+/** A snapshot of a segment's bounds at the start of a read. Later appends are not included. */
 export interface SegmentView {
   segment: Segment;
   endPosition: BytePosition;
-  /** All offsets in the segment are lower. */
+  /** The exclusive upper bound of the segment's offsets. */
   endOffset: Offset;
   epochs: LeaderEpochCache;
-  /** Compaction may have taken offsets away at the end too. */
+  /** True for a compacted log, in which a segment's last offsets may be missing. */
   isCompact: boolean;
 }
 
 export interface FoundBatch {
   position: BytePosition;
   sizeBytes: number;
-  /** Of a damaged batch: the offset from which on nothing can be believed. */
+  /** For a corrupt batch, the first offset that cannot be trusted. */
   baseOffset: Offset;
   lastOffset: Offset;
   maxTimestamp: number;
   isDamaged: boolean;
 }
 
-/** Where a walk starts, and what is known of the first batch there. */
+/** The start position of a scan, and the expected offsets of the batch there. */
 interface WalkStart {
   position: BytePosition;
   baseOffset: Offset | null;
-  /** From an index. */
+  /** The expected last offset, if the position comes from the offset index. */
   lastOffset?: Offset;
 }
 
-/** How much is read at once while looking for a batch: an index interval and a few headers more. */
+/** The read size when searching for a batch, which covers an index interval plus a few headers. */
 const searchBytes = 16 << 10;
 
 export function viewOf({ segments, epochs, config }: WalkedLog, segment: Segment): SegmentView {
@@ -65,13 +64,13 @@ export function viewOf({ segments, epochs, config }: WalkedLog, segment: Segment
   return { segment, endPosition: segment.sizeBytes, endOffset, epochs, isCompact: config.isCompact };
 }
 
-/** The first batch whose last offset is ≥ `offset`, or null. Indexes that prove wrong are built again (B4). */
+/** Returns the first batch whose last offset is ≥ `offset`, or null. Rebuilds the indexes if they turn out to be wrong (B4). */
 export async function findBatch(view: SegmentView, indexes: SegmentIndexes, offset: Offset): Promise<FoundBatch | null> {
   const matches = (batch: FoundBatch): boolean => batch.lastOffset >= offset;
   const found = await walk(view, startAt(view, indexes.offsets.lookup(offset)), matches);
   if (found !== 'badIndex') return found;
   sometimes('log: wrong index found by a read');
-  // That of the active segment grows as we read: it stays as it is, and the log is asked from the segment's start on.
+  // The active segment's index is still growing, so scan from the segment's start instead of rebuilding it.
   if (view.segment.isActive) return findBatchFrom(view, 0, matches);
   const rebuilt = await view.segment.rebuildIndexes();
   const again = await walk(view, startAt(view, rebuilt.offsets.lookup(offset)), matches);
@@ -93,7 +92,7 @@ export async function findBatchFrom(
   return found === 'badIndex' ? null : found;
 }
 
-/** Walks until `matches`. 'badIndex' when the first batch is not what the index says. */
+/** Scans until `matches` returns true. Returns 'badIndex' if the first batch does not match the index entry. */
 async function walk(
   view: SegmentView,
   start: WalkStart,
@@ -115,7 +114,7 @@ async function walk(
       if (isFromIndex && (batch.isDamaged || !isExpected)) return 'badIndex';
       const follows = expectedOffset === null || batch.baseOffset >= expectedOffset;
       if (batch.isDamaged || !isExpected || !follows) {
-        // Either of the two may be the one that lies: the one before it of its last offset, or of its length.
+        // The corruption may be in this batch, or in the previous batch's last offset or length.
         if (previous !== null && !(await isSound(view, previous))) return damagedAt(view, previous.position, previous.baseOffset);
         return damagedAt(view, position + at, expectedOffset ?? batch.baseOffset);
       }
@@ -129,13 +128,13 @@ async function walk(
     position += at;
   }
   if (previous === null || previous.lastOffset + 1 === endOffset) return null;
-  // What the segment should hold behind its last batch is missing, unless compaction took it.
+  // The segment ends before its expected end offset, which is legitimate only after compaction.
   const isGap = view.isCompact && (await isSound(view, previous));
   if (!isGap) return damagedAt(view, previous.position, previous.baseOffset);
   return null;
 }
 
-/** The header at `at` in a window, checked by itself. */
+/** Parses the header at `at` and validates it without reference to its neighbors. */
 function batchAt(view: SegmentView, window: { bytes: Uint8Array; at: number; position: BytePosition }): FoundBatch {
   const { bytes, at, position } = window;
   if (bytes.length - at < headerBytes) return damagedAt(view, position, view.segment.baseOffset);
@@ -148,13 +147,16 @@ function batchAt(view: SegmentView, window: { bytes: Uint8Array; at: number; pos
   return { position, sizeBytes, baseOffset, lastOffset, maxTimestamp: batchMaxTimestamp(bytes, at), isDamaged };
 }
 
-/** Whether the batch says of its leader epoch what the log's history says of its offsets. */
+/** Whether the batch's leader epoch matches the epoch cache. */
 export function hasKnownEpoch(epochs: LeaderEpochCache, bytes: Uint8Array, position: number): boolean {
   const known = epochs.epochForOffset(batchLastOffset(bytes, position));
   return known === null || known === batchLeaderEpoch(bytes, position);
 }
 
-/** A damaged base offset or length looks like a gap too, but then one of the neighbours does not fit. */
+/**
+ * Whether an offset gap is genuine. A corrupt base offset or length also looks like a gap, but conflicts with a neighboring
+ * batch.
+ */
 async function isTrueGap(view: SegmentView, previous: FoundBatch | null, batch: FoundBatch): Promise<boolean> {
   if (previous !== null && !(await isSound(view, previous))) return false;
   const position = batch.position + batch.sizeBytes;
@@ -166,7 +168,7 @@ async function isTrueGap(view: SegmentView, previous: FoundBatch | null, batch: 
   return !next.isDamaged && next.baseOffset > batch.lastOffset;
 }
 
-/** Reads the batch in pieces, so a damaged length costs no memory. */
+/** Verifies the batch's CRC. Reads in chunks, so that a corrupt length cannot cause a large allocation. */
 export async function isSound(view: SegmentView, batch: FoundBatch): Promise<boolean> {
   const range = { start: batch.position, end: batch.position + batch.sizeBytes, verifyCrc: true };
   const end = await scanBatches(view.segment.context.fs, view.segment.file(), range, () => true);

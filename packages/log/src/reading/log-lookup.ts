@@ -1,8 +1,8 @@
 /**
- * Finding offsets by timestamp, for ListOffsets (UnifiedLog.fetchOffsetByTimestamp).
+ * Finds offsets by timestamp for ListOffsets (Kafka's UnifiedLog.fetchOffsetByTimestamp).
  *
- * The time index says where to begin; from there batches are opened, one at a time and within a limit, until a record
- * is late enough.
+ * The time index gives the start position. From there, batches are decoded one at a time, subject to a size limit, until a
+ * record has a high enough timestamp.
  */
 
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
@@ -23,7 +23,7 @@ import { findBatchFrom, viewOf, type FoundBatch, type WalkedLog } from './header
 import { isConfirmedByBatch } from '../segment/segment-indexes.ts';
 import type { Segment } from '../segment/segment.ts';
 
-/** Most bytes that a batch may inflate to in a lookup; of a larger one the base offset is the answer. */
+/** The decompression limit per batch in a lookup. For a larger batch, the lookup returns its base offset. */
 export const maxLookupInflateBytes = 64 << 20;
 
 export interface TimestampOffset {
@@ -32,7 +32,7 @@ export interface TimestampOffset {
   leaderEpoch: LeaderEpoch;
 }
 
-/** What a lookup looks at. */
+/** The parts of a log that a timestamp lookup uses. */
 export interface SearchedLog extends WalkedLog {
   readonly codecs: Codecs | null;
 }
@@ -89,7 +89,7 @@ async function searchSegment(log: SearchedLog, segment: Segment, query: Timestam
   }
 }
 
-/** The record with the largest timestamp in the log, the first of several; null in a log without timestamps. */
+/** Returns the first record with the log's largest timestamp, or null if no record has a timestamp. */
 export async function findMaxTimestamp(log: SearchedLog): Promise<TimestampOffset | null> {
   let best: Segment | null = null;
   for (const segment of log.segments.all) {
@@ -104,7 +104,7 @@ export async function findMaxTimestamp(log: SearchedLog): Promise<TimestampOffse
     if (batch === null) return null;
     const bytes = await readBatch(best, batch);
     const found = recordIn(bytes, log.codecs, (time) => time === timestamp);
-    // Compaction may have taken the record, and leaves its time to the batch.
+    // Compaction may have removed the record while the batch kept its timestamp.
     return found ?? { offset: batch.lastOffset, timestamp, leaderEpoch: batchLeaderEpoch(bytes, 0) };
   } finally {
     best.release();
@@ -133,7 +133,7 @@ function recordIn(
   } catch (error) {
     const isUnreadable = error instanceof CorruptCompressedError || error instanceof CorruptRecordError;
     if (!isUnreadable && !(error instanceof DecompressedTooLargeError)) throw error;
-    // A batch that cannot be opened still has a place: a reader that starts at it misses nothing.
+    // Fall back to the batch's base offset. A consumer that starts there misses nothing.
     return { offset: batchBaseOffset(batch, 0), timestamp: batchMaxTimestamp(batch, 0), leaderEpoch };
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Reading: from the tail cache without waiting, or from a segment's file with one read off the event loop.
+ * The read path: synchronous from the tail cache, or asynchronous from a segment file.
  *
- * Both give whole batches, beginning with the one that contains the fetch offset (A27), and never a batch that reaches
- * `maxOffset`. What comes from disk has its CRC checked before it is served (B3).
+ * Both return whole batches, starting with the one that contains the fetch offset (A27), and exclude any batch that reaches
+ * `maxOffset`. Batches read from disk have their CRC verified before they are served (B3).
  */
 
 import { buggify, sometimes } from '@jackdaw/base';
@@ -17,7 +17,7 @@ import type { ReadEnds } from './read-ends.ts';
 import type { TailCache } from './tail-cache.ts';
 import type { Segment } from '../segment/segment.ts';
 
-/** What a read looks at. */
+/** The parts of a log that a read uses. */
 export interface ReadableLog extends WalkedLog {
   readonly tail: TailCache;
   readonly readEnds: ReadEnds;
@@ -30,18 +30,18 @@ export interface ReadOptions {
   maxBytes: number;
   /** Return the first batch even when it alone is larger than `maxBytes` (KIP-74). */
   minOneBatch: boolean;
-  /** Batches without records are passed over, as long as there are others. Default: they are not. */
+  /** Whether to skip leading empty batches, unless only empty ones remain. Default: false. */
   skipsEmptyBatches?: boolean;
-  /** For `read_committed`: the result names the aborted transactions in it. Default: it does not. */
+  /** Whether to include the aborted transactions in the result, for `read_committed`. Default: false. */
   withAborted?: boolean;
-  /** For what is read from disk, by a reader that gives it back when it has been sent. Default: memory of its own. */
+  /** A buffer pool for disk reads. The caller returns the buffer after sending the data. By default each read allocates. */
   buffers?: ReadBuffers;
 }
 
 export type ReadResult =
   | {
       kind: 'data';
-      /** Whole batches in order; a chunk may hold several. Views: do not change them. */
+      /** Whole batches in order, possibly several per chunk. The chunks are shared views and must not be modified. */
       chunks: Uint8Array[];
       sizeBytes: number;
       /** Offset after the last returned record; `fetchOffset` when nothing was returned. */
@@ -52,15 +52,15 @@ export type ReadResult =
       aborted?: readonly AbortedTransaction[];
     }
   | { kind: 'outOfRange' }
-  /** A batch on disk fails its CRC. It is not served; the log is marked bad (B3). */
+  /** A batch on disk is corrupt. It is not served, and the log records its offset (B3). */
   | { kind: 'corrupt'; baseOffset: Offset };
 
-/** Most bytes that one read from disk brings, unless a single batch is larger: bounds memory and the time for CRCs. */
+/** The most that one disk read returns, unless a single batch is larger. Bounds memory use and CRC time. */
 export const maxDiskReadBytes = 4 << 20;
-/** A smaller read would often end inside its first batch, and be made in vain. */
+/** Smaller reads always search for their first batch, because a speculative read would often end inside it. */
 const leastBytesWithoutSearch = 16 << 10;
 
-/** What can be said without waiting for the disk; null when the tail cache does not have the offset. */
+/** Serves a read without disk I/O if possible. Returns null on a tail cache miss. */
 export function readMemory(log: ReadableLog, options: ReadOptions): ReadResult | null {
   const { startOffset, endOffset } = log.segments;
   const { fetchOffset } = options;
@@ -78,7 +78,7 @@ function readTail(log: ReadableLog, options: ReadOptions): ReadResult | null {
   let nextOffset = options.fetchOffset;
   let startPositionOffset = options.fetchOffset;
   for (let entry = tail.at(index); entry !== undefined; entry = tail.at(++index)) {
-    // After a truncation inside an entry there may be a hole here; the disk has what belongs into it.
+    // A truncation inside a cache entry can leave a gap here, which must be read from disk.
     if (chunks.length > 0 && entry.baseOffset !== nextOffset) break;
     const range = selectBatches(entry.bytes, {
       fetchOffset: options.fetchOffset,
@@ -97,7 +97,7 @@ function readTail(log: ReadableLog, options: ReadOptions): ReadResult | null {
   return withAborted(log, options, { kind: 'data', chunks, sizeBytes, nextOffset, startPositionOffset });
 }
 
-/** In the same turn as the read: a compaction may take aborted records away, and their transactions out of the index. */
+/** Adds the aborted transactions. Must run in the same turn as the read, before a compaction can remove them from the index. */
 function withAborted(log: ReadableLog, options: ReadOptions, result: ReadResult): ReadResult {
   if (options.withAborted !== true || result.kind !== 'data') return result;
   const { fetchOffset } = options;
@@ -120,7 +120,7 @@ export function abortedTransactions(
   return found.length === 0 ? noneAborted : found;
 }
 
-/** The batches in `bytes` that a read may have, as a range of positions. */
+/** Returns the byte range of the batches in `bytes` that satisfy the read's limits. */
 function selectBatches(bytes: Uint8Array, options: ReadOptions): { start: number; end: number; nextOffset: Offset } {
   let start = 0;
   while (start < bytes.length && batchLastOffset(bytes, start) < options.fetchOffset) start = endOfBatch(bytes, start);
@@ -137,7 +137,7 @@ function selectBatches(bytes: Uint8Array, options: ReadOptions): { start: number
   return { start, end, nextOffset };
 }
 
-/** Reads from the segments' files. Starts over when the log was truncated or cleaned meanwhile. */
+/** Reads from the segment files. Retries if the log was truncated or had segments deleted or replaced during the read. */
 export async function readDisk(log: ReadableLog, options: ReadOptions): Promise<ReadResult> {
   const { segments } = log;
   for (;;) {
@@ -148,15 +148,15 @@ export async function readDisk(log: ReadableLog, options: ReadOptions): Promise<
       if (truncations === segments.truncations) return withAborted(log, options, result);
       sometimes('log: read begun again because the log was cut meanwhile');
     } catch (error) {
-      // The file may have been deleted under the read; then the log looks different now (B14).
+      // The file may have been deleted during the read, in which case the read is retried (B14).
       if (truncations === segments.truncations) throw error;
     }
   }
 }
 
 /**
- * Compaction leaves batches without records. A client that is given nothing else may ask for the same again, for ever; only where
- * nothing follows them they are what there is.
+ * Reads past the empty batches that compaction leaves, because a client that receives only those may refetch them forever.
+ * Empty batches are returned only if no records follow them.
  */
 async function readRecords(log: ReadableLog, options: ReadOptions): Promise<ReadResult> {
   let empty: ReadResult | null = null;
@@ -174,7 +174,7 @@ async function readRecords(log: ReadableLog, options: ReadOptions): Promise<Read
 
 type ReadData = Extract<ReadResult, { kind: 'data' }>;
 
-/** Null when no batch has a record. What is read from a file is one chunk. */
+/** Drops the leading empty batches of a disk read, which is always one chunk. Returns null if all batches are empty. */
 function fromFirstRecord(result: ReadData): ReadData | null {
   const bytes = result.chunks[0] as Uint8Array;
   let start = 0;
@@ -186,8 +186,8 @@ function fromFirstRecord(result: ReadData): ReadData | null {
 }
 
 /**
- * What the files hold from the fetch offset on, wherever the log starts for readers. A log that is truncated or cleaned
- * meanwhile may make it wrong, or reject: `truncations` tells.
+ * Reads the segments from the fetch offset, ignoring the log start offset. A concurrent truncation or deletion can cause a
+ * stale result or an error, so the caller must check `truncations`.
  */
 export async function readSegments(log: ReadableLog, options: ReadOptions): Promise<ReadResult> {
   const { segments } = log;
@@ -199,7 +199,7 @@ export async function readSegments(log: ReadableLog, options: ReadOptions): Prom
   }
 }
 
-/** Null when the segment has no batch at or behind the fetch offset. */
+/** Returns null if the segment has no batch at or after the fetch offset. */
 async function readSegment(log: ReadableLog, segment: Segment, options: ReadOptions): Promise<ReadResult | null> {
   const view = viewOf(log, segment);
   const { truncations } = log.segments;
@@ -215,7 +215,7 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
     const position = log.readEnds.take({ segment, offset: options.fetchOffset, truncations });
     if (position !== null && position < view.endPosition && limitBytes >= leastBytesWithoutSearch) {
       const result = await readAt({ position, baseOffset: options.fetchOffset }, limitBytes);
-      // Else the batch is larger than that, comes behind a gap or is damaged: the search tells which.
+      // Otherwise the batch is too large, follows a gap or is corrupt. The search below determines which.
       if (result.kind === 'data') return result;
     }
     const start = await findBatch(view, indexes, options.fetchOffset);
@@ -249,8 +249,8 @@ async function readBatches(
 }
 
 /**
- * The sound batches at the front of `bytes`, as far as the options allow. A batch that does not follow the one before it
- * is left to the next read, which begins with it and looks closer.
+ * Returns the valid batches at the start of `bytes`, within the read's limits. Stops at an offset gap, which the next read
+ * validates.
  */
 function checkedBatches(view: SegmentView, found: { bytes: Uint8Array; baseOffset: Offset }, options: ReadOptions): ReadResult {
   const { bytes } = found;
@@ -268,7 +268,7 @@ function checkedBatches(view: SegmentView, found: { bytes: Uint8Array; baseOffse
     end = batchEnd;
     nextOffset = lastOffset + 1;
   }
-  // What comes before a damaged batch is served; the next read begins with it.
+  // Batches before a corrupt one are served normally. The corruption is reported only when a read starts at it.
   if (end === 0) return { kind: 'corrupt', baseOffset: found.baseOffset };
   return { kind: 'data', chunks: [bytes.subarray(0, end)], sizeBytes: end, nextOffset, startPositionOffset: found.baseOffset };
 }

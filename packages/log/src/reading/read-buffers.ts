@@ -1,24 +1,24 @@
 /**
- * Memory for reads from disk that is used again once its bytes have left.
+ * A pool of reusable buffers for disk reads.
  *
- * A new buffer of a megabyte is a mapping that the system fills with zeros page by page, and that a garbage collection takes
- * back: for a consumer that reads a log from its beginning, that costs more than the read itself. So whoever has sent what was
- * read may give the buffer back. One that is never given back is garbage as any other.
+ * A new 1 MiB buffer is a memory mapping that the kernel zeroes page by page and the garbage collector later frees. For a
+ * consumer that reads a log from the beginning, that costs more than the read itself. Callers may therefore return a buffer
+ * after sending its data. A buffer that is never returned is simply garbage collected.
  */
 
-/** What consumers ask of a partition by default (`max.partition.fetch.bytes`). */
+/** Matches the consumer's default `max.partition.fetch.bytes`. */
 const bufferBytes = 1 << 20;
-/** Smaller reads get a buffer of their own size: they would keep a whole one busy. */
+/** Smaller reads allocate an exact-size buffer rather than tie up a pooled one. */
 const leastBytes = bufferBytes / 4;
-/** At rest they are memory that nobody has use for. */
+/** The maximum number of idle buffers kept in the pool. */
 const maxFree = 8;
 
 export class ReadBuffers {
   readonly #free: ArrayBuffer[] = [];
-  /** Only these may come back, and each of them once. */
+  /** The buffers currently on loan. Only these can be returned, and only once. */
   readonly #lent = new WeakSet<ArrayBufferLike>();
 
-  /** What is in it is left from before. */
+  /** Returns a buffer with uninitialized content. */
   take(sizeBytes: number): Buffer {
     if (sizeBytes < leastBytes || sizeBytes > bufferBytes) return Buffer.allocUnsafeSlow(sizeBytes);
     const memory = this.#free.pop() ?? Buffer.allocUnsafeSlow(bufferBytes).buffer;
@@ -26,7 +26,7 @@ export class ReadBuffers {
     return Buffer.from(memory, 0, sizeBytes);
   }
 
-  /** For any bytes that nobody reads any more; those that do not lie in a buffer from here are left alone. */
+  /** Returns a buffer to the pool once its data is no longer needed. Buffers that did not come from the pool are ignored. */
   giveBack({ buffer }: Uint8Array): void {
     if (this.#lent.delete(buffer) && this.#free.length < maxFree) this.#free.push(buffer as ArrayBuffer);
   }

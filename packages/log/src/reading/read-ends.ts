@@ -1,23 +1,23 @@
 /**
- * Where the last reads of a log ended in its files. A consumer goes on from there, so its next read needs no search for its first
- * batch, which is a second read from the file.
+ * Caches the file positions at which recent reads ended. A consumer's next fetch usually starts there, which saves the extra
+ * disk read that finding its first batch would need.
  */
 import type { BytePosition, Offset } from '@jackdaw/base';
 import type { Segment } from '../segment/segment.ts';
 
-/** With more readers of one log than that, some search as before. */
+/** The number of cached positions per log. Additional readers fall back to searching. */
 const maxEnds = 16;
 
 export interface ReadPlace {
-  /** A compaction puts another one in its place, with the same base offset. */
+  /** Compared by identity, because compaction replaces a segment with one that has the same base offset. */
   readonly segment: Segment;
   readonly offset: Offset;
-  /** Of the log, when the read began: after another truncation the file has something else there. */
+  /** The log's truncation count when the read started. Any later truncation invalidates the position. */
   readonly truncations: number;
 }
 
 export class ReadEnds {
-  /** Oldest first. */
+  /** The cached positions, oldest first. */
   readonly #ends: { readonly place: ReadPlace; readonly position: BytePosition }[] = [];
 
   note(place: ReadPlace, position: BytePosition): void {
@@ -25,7 +25,7 @@ export class ReadEnds {
     this.#ends.push({ place, position });
   }
 
-  /** Where the batch behind a read begins; null unless one has ended at this offset. */
+  /** Removes and returns the file position of `offset`, or null if no recent read ended there. */
   take({ segment, offset, truncations }: ReadPlace): BytePosition | null {
     const at = this.#ends.findIndex(({ place }) => place.offset === offset);
     const [end] = at < 0 ? [] : this.#ends.splice(at, 1);

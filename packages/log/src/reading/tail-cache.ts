@@ -1,17 +1,16 @@
 /**
- * The newest appends of each log, kept in memory: followers and tailing consumers are served from here, synchronously.
+ * Caches each log's latest appends in memory, to serve followers and tailing consumers synchronously.
  *
- * Entries are whole appends by reference, so neither keeping nor reading one costs a copy. Two limits hold at once: bytes of
- * one log, and bytes of all logs together, where whole buffers count: the batches of one request lie in one buffer, which is
- * there as long as one of them is. The oldest entry goes first. Because a log's entries are dropped oldest first too, what is
- * left of a log is always its unbroken end.
+ * Entries reference the appended buffers, so neither caching nor reading copies data. There is a byte limit per log and one for
+ * all logs together. The shared limit counts whole underlying buffers, because one cached batch keeps its request's entire
+ * buffer alive. The oldest entry is evicted first, so a log's cached entries are always a contiguous tail.
  */
 
 import { floorIndex, type Offset } from '@jackdaw/base';
 
-/** An append that is larger than this share of its buffer is kept as a view, however large the buffer is. */
+/** An append that fills at least this fraction of its buffer is cached without copying, whatever the buffer's size. */
 const minShareOfBuffer = 0.5;
-/** So is one of any size in a buffer that is no larger than this share of the limit; what is left is copied out. */
+/** A smaller append is copied out of its buffer, unless the buffer is at most this fraction of the total limit. */
 const maxShareOfLimit = 1 / 16;
 
 export interface TailEntry {
@@ -21,13 +20,13 @@ export interface TailEntry {
   bytes: Uint8Array;
 }
 
-/** A buffer, and how many entries lie in it. Those of one request follow each other, so that they are seen to share it. */
+/** A reference count for a buffer. Sharing is detected only between consecutive entries, such as those of one request. */
 interface Hold {
   readonly buffer: ArrayBufferLike;
   entries: number;
 }
 
-/** Links entries of all logs in the order of their appends. */
+/** A node in the list of all logs' entries, in append order. */
 interface Node extends TailEntry {
   owner: TailCache;
   hold: Hold | null;
@@ -48,7 +47,7 @@ export class TailCacheBudget {
     this.maxBytesPerLog = limits.maxBytesPerLog;
   }
 
-  /** Of the buffers that are held on to. */
+  /** The total size of the buffers that the cached entries keep alive. */
   get totalBytes(): number {
     return this.#totalBytes;
   }
@@ -71,7 +70,7 @@ export class TailCacheBudget {
     if (node.newer === null) this.#newest = node.older;
     else node.newer.older = node.older;
     if (node.hold !== null && --node.hold.entries === 0) this.#totalBytes -= node.hold.buffer.byteLength;
-    // Its log may keep the node for long: it must hold neither its buffer nor all that came after it.
+    // The owning cache may keep this node for a while, so clear its references to the buffer and to other nodes.
     node.hold = null;
     node.older = null;
     node.newer = null;
@@ -87,9 +86,9 @@ export class TailCacheBudget {
 
 export class TailCache {
   readonly #budget: TailCacheBudget;
-  /** Ascending and without gaps in the log between them. */
+  /** The entries, in offset order and contiguous. */
   #nodes: Node[] = [];
-  /** Dropped nodes at the front of `#nodes`; they are removed in bulk. */
+  /** The number of evicted nodes at the front of the array, which are removed in bulk. */
   #dropped = 0;
   #sizeBytes = 0;
 
@@ -132,7 +131,7 @@ export class TailCache {
     return this.#nodes[index];
   }
 
-  /** Forgets entries that reach above `offset`. */
+  /** Evicts the entries that extend above `offset`. */
   truncateTo(offset: Offset): void {
     for (let last = this.#nodes.at(-1); last !== undefined && last.nextOffset > offset; last = this.#nodes.at(-1)) {
       if (this.#dropped === this.#nodes.length) break;
@@ -142,7 +141,7 @@ export class TailCache {
     if (this.#dropped >= this.#nodes.length) this.#compact();
   }
 
-  /** Forgets entries that lie wholly below `offset`: the files have something else there now. */
+  /** Evicts the entries that lie entirely below `offset`, after compaction has rewritten that range. */
   forgetBelow(offset: Offset): void {
     for (let oldest = this.#nodes[this.#dropped]; oldest !== undefined && oldest.nextOffset <= offset;) {
       this.dropOldest();
@@ -154,13 +153,13 @@ export class TailCache {
     this.truncateTo(-1);
   }
 
-  /** @internal Also called by the budget when all logs together hold too much. */
+  /** @internal Evicts the oldest entry. Also called by the budget when the shared limit is exceeded. */
   dropOldest(): void {
     const node = this.#nodes[this.#dropped];
     if (node === undefined) return;
     this.#dropped++;
     this.#release(node);
-    // Let go of the bytes at once; the slot itself goes with the next compaction.
+    // Release the bytes now. The array slot is removed later, in bulk.
     node.bytes = noBytes;
     if (this.#dropped > 64 && this.#dropped * 2 > this.#nodes.length) this.#compact();
   }

@@ -11,7 +11,7 @@ import type { Segment } from '../segment/segment.ts';
 import { decodeTransactionIndex, encodeTransactionIndex, transactionIndexChecksum } from '../segment/transaction-index.ts';
 
 export class AbortedTransactionLoader {
-  /** Segments whose aborted transactions have to be found in the batches again. */
+  /** The segments whose transaction index must be rebuilt from their batches. */
   readonly toRebuild = new Set<Segment>();
   /** Checksums that do not match their index, although it was saved completely. */
   readonly #mismatches = new Map<Segment, Uint8Array>();

@@ -1,10 +1,10 @@
 /**
- * What recovery demands of the order of batches: each continues the one before it (B2, B3).
+ * Checks during recovery that each batch continues the previous one (B2, B3).
  *
- * Offsets follow each other without a gap, except where compaction has been, and epochs never go down. What breaks this
- * is cut off: sound batches that are left of an end that was cut and written again, when a crash undid the cut but kept
- * the writes, and batches whose base offset or epoch is damaged, for the CRC covers neither. Which of two neighbours is
- * wrong, shows only at the second: a batch behind a gap, or one that alone raised the epoch, is in doubt until then.
+ * Offsets must be contiguous, except in a compacted log, and epochs must never decrease. The log is truncated at the first
+ * violation. There are two causes: valid but stale batches, left when a crash undid a truncation but kept later writes, and a
+ * corrupt base offset or epoch, which the CRC does not cover. A batch that follows a gap or raises the epoch is therefore
+ * suspect until the next batch confirms it.
  */
 
 import type { BytePosition, LeaderEpoch, Offset } from '@jackdaw/base';
@@ -20,11 +20,11 @@ export class BatchChain {
   readonly #isCompact: boolean;
   #nextOffset: Offset;
   #epoch: LeaderEpoch;
-  /** The last batch, if it raised the epoch: where, and from which epoch. */
+  /** If the last batch raised the epoch, its location and the previous epoch. */
   #raise: { place: Place; from: LeaderEpoch } | null = null;
-  /** The last batch, if offsets are missing before it and nothing has borne it out yet. */
+  /** The location of the last batch, if it follows an offset gap and no later batch has confirmed it. */
   gap: Place | null = null;
-  /** A batch that was added and that the one which was just refused proves wrong. */
+  /** The location of an earlier accepted batch that the latest rejected batch shows to be invalid. */
   doubt: Place | null = null;
 
   constructor(start: { nextOffset: Offset; epoch: LeaderEpoch; isCompact: boolean }) {
@@ -33,17 +33,17 @@ export class BatchChain {
     this.#isCompact = start.isCompact;
   }
 
-  /** Behind the last batch. */
+  /** The offset after the last accepted batch. */
   get nextOffset(): Offset {
     return this.#nextOffset;
   }
 
-  /** The last batch, if no batch before it has its epoch. */
+  /** The location and epoch of the last batch, if it is the first batch with that epoch. */
   get lastRaise(): { readonly place: Place; readonly epoch: LeaderEpoch } | null {
     return this.#raise === null ? null : { place: this.#raise.place, epoch: this.#epoch };
   }
 
-  /** Whether the segment's name fits to the end of the one before. Only compaction leaves gaps between segments. */
+  /** Whether the segment's base offset continues the previous segment. Only a compacted log may have gaps between segments. */
   canContinueWith(segment: Segment): boolean {
     const isGap = segment.baseOffset > this.#nextOffset;
     if (segment.baseOffset < this.#nextOffset) this.doubt = this.gap;
@@ -53,14 +53,15 @@ export class BatchChain {
     return true;
   }
 
-  /** Takes in the batch at `position` of `bytes`; false when the log ends before it, or before `doubt`. */
+  /** Adds the next batch. Returns false if the log must end before it, or before the batch in `doubt` if that is set. */
   add(bytes: Uint8Array, position: number, place: Place): boolean {
     const baseOffset = batchBaseOffset(bytes, position);
     const epoch = batchLeaderEpoch(bytes, position);
     const isGap = baseOffset > this.#nextOffset;
     if (baseOffset < this.#nextOffset) this.doubt = this.gap;
     if (baseOffset < this.#nextOffset || (isGap && !this.#isCompact)) return false;
-    // What raised the epoch was written after a cut that went before this batch, or is damaged; it is no loss either way.
+    // The batch that raised the epoch is corrupt, or was written after a truncation that a crash undid. Either way it can be
+    // dropped.
     const isLower = epoch < this.#epoch;
     if (isLower && this.#raise !== null && epoch >= this.#raise.from) this.doubt = this.#raise.place;
     if (isLower) return false;

@@ -1,5 +1,5 @@
 /**
- * What the batches of a log say of its leader epochs: whether the epoch file can be believed, and the epochs where it cannot.
+ * Validates the leader epoch checkpoint against a log's batches, and rebuilds it from them if necessary.
  */
 import { sometimes, type LeaderEpoch, type Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch } from '@jackdaw/protocol';
@@ -8,7 +8,10 @@ import { scanBatches } from '../segment/batch-scanner.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import type { Segment } from '../segment/segment.ts';
 
-/** Whether each epoch of the file begins with a batch of it: the file has no checksum, and a digit of it can change (B6). */
+/**
+ * Whether each checkpointed epoch starts at a batch with that epoch. The file has no checksum, so corruption must be detected
+ * this way (B6).
+ */
 export async function epochsFit(
   epochs: LeaderEpochCache,
   segments: SegmentList,
@@ -25,8 +28,8 @@ export async function epochsFit(
 }
 
 /**
- * One batch alone that says otherwise is damaged itself, for its CRC does not cover the epoch either.
- * The epoch at the log start offset may have begun earlier, even in the middle of a batch.
+ * Whether the batches around `startOffset` confirm the entry. A single mismatch is blamed on the batch, since its CRC does not
+ * cover the epoch. The epoch at the log start offset may have begun earlier, even in the middle of a batch.
  */
 async function beginsAt(segment: Segment, { epoch, startOffset }: EpochEntry, isLogStart: boolean): Promise<boolean> {
   const indexes = await segment.acquire();
@@ -47,11 +50,11 @@ async function beginsAt(segment: Segment, { epoch, startOffset }: EpochEntry, is
   return wrong < 2;
 }
 
-/** The epochs of all batches in these segments, the first of a log, when the file is of no use (B6). */
+/** Rebuilds the epoch cache from the batches in the log's leading segments, when the checkpoint is unusable (B6). */
 export async function rebuildEpochs(epochs: LeaderEpochCache, segments: readonly Segment[]): Promise<void> {
   sometimes('log: leader epochs rebuilt from the batches');
   epochs.clear();
-  // A batch that alone raises the epoch is damaged: the next one must confirm it.
+  // An epoch increase counts only if the next batch confirms it, because the field may be corrupt.
   let raise: { epoch: LeaderEpoch; startOffset: Offset } | null = null;
   for (const segment of segments) {
     const range = { start: 0, end: segment.sizeBytes, verifyCrc: false };
@@ -64,7 +67,7 @@ export async function rebuildEpochs(epochs: LeaderEpochCache, segments: readonly
     });
     segment.context.openSegments.touch(segment);
   }
-  // The compiler does not see that a callback has set it.
+  // TypeScript's narrowing does not see the assignment in the callback.
   const last = raise as { epoch: LeaderEpoch; startOffset: Offset } | null;
   if (last !== null) epochs.assign(last.epoch, last.startOffset);
 }

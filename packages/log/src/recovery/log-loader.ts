@@ -1,11 +1,10 @@
 /**
- * Opening a log: finds its segments, recovers what was not known to be synced, and brings up everything in memory.
+ * Opens a log: finds its segments, recovers any unsynced data, and builds the in-memory state.
  *
- * After a clean stop only the end of the last segment is read. Otherwise every segment from the one that holds the
- * recovery point on is walked with its CRCs; the first batch that is not sound ends the log, and later segments go
- * (B2, B3). If that is damage and not a torn write, what is cut off is kept for salvage (`files/salvage-files.ts`).
- * Indexes, epochs, producers and aborted transactions are rebuilt on the way (B4–B6). Nothing here throws
- * because of what a crash did to the files; only a disk that fails does.
+ * After a clean shutdown, only the end of the last segment is read. Otherwise the segments from the recovery point onward are
+ * scanned with CRC checks, and the log is truncated at the first invalid batch (B2, B3). If that batch is corrupt rather than
+ * torn, the truncated data is kept for salvage (`files/salvage-files.ts`). The scan also rebuilds indexes, epochs, producer
+ * state and aborted transactions (B4–B6). Loading throws only if the disk fails, never because of the state that a crash left.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -48,17 +47,17 @@ export interface LoadOptions {
   context: SegmentContext;
   config: LogConfig;
   hadCleanShutdown: boolean;
-  /** From the checkpoint on disk. */
+  /** The checkpointed recovery point. */
   recoveryPoint: Offset;
   /** Every record below it was durable, in the log's files or in the journal. */
   highWatermark: Offset;
-  /** From the checkpoint on disk; records below it are gone even if their bytes are still there. */
+  /** The checkpointed log start offset. Records below it count as deleted even if they are still on disk. */
   logStartOffset: Offset;
   /** `producer.id.expiration.ms`. */
   producerExpirationMs: () => number;
-  /** What the journal has of the log, and puts back once it is open. */
+  /** The offset range that the journal will replay into this log after it is opened. */
   journaled?: JournaledRange | undefined;
-  /** Records that were on disk are damaged or gone; called before anything is cut that would hide it from the next start. */
+  /** Called if durable records are corrupt or missing, before the truncation that would remove the evidence. */
   onDamage?: (() => void) | undefined;
 }
 
@@ -77,7 +76,7 @@ export async function loadLog(options: LoadOptions): Promise<LoadedLog> {
   return loader.load();
 }
 
-/** One opening. Lives as long as `loadLog`. */
+/** Holds the state of one `loadLog` call. */
 class Loader {
   readonly #options: LoadOptions;
   readonly #segments: SegmentList;
@@ -85,9 +84,9 @@ class Loader {
   readonly #producers: ProducerState;
   readonly #report: RecoveryReport;
   readonly #aborted = new AbortedTransactionLoader();
-  /** Where recovery has decided to cut a segment. */
+  /** The positions at which recovery has decided to truncate segments. */
   readonly #ends = new Map<Segment, BytePosition>();
-  /** Sealed segments that have lost all their records. The log is cut at the first. */
+  /** The sealed segments that have lost all their records. The log is truncated at the first of them. */
   #emptied: readonly Segment[] = [];
   #epochsInFile: readonly EpochEntry[] = [];
   #doubtfulEpoch: LeaderEpoch | null = null;
@@ -133,7 +132,7 @@ class Loader {
       await rebuildEpochs(this.#epochs, this.#segments.all.slice(0, firstWalked));
     }
     if (this.#segments.count > 0) {
-      // A log that was closed in order ends where its checkpoint says; else it is not what it was (B3).
+      // After a clean shutdown the log must end at its recovery point. If it does not, run a full recovery (B3).
       if (!isClean || !(await this.#loadCleanly())) await this.#recover();
     }
     this.#findStart();
@@ -141,7 +140,7 @@ class Loader {
     if (this.#report.lostDurableRecords) {
       sometimes('log: records below the recovery point are gone');
       this.#options.onDamage?.();
-      // A clean shutdown records the exact end. Even with nothing to salvage, an only copy must skip the lost offsets.
+      // A clean shutdown records the exact end. Even with nothing to salvage, a sole replica must skip the lost offsets.
       this.#hasSalvage ||= hadCleanShutdown;
     }
     this.#epochs.truncateFromEnd(this.#segments.endOffset);
@@ -160,7 +159,7 @@ class Loader {
   #findStart(): void {
     const segments = this.#segments;
     const startOffset = Math.max(this.#options.logStartOffset, segments.at(0)?.baseOffset ?? 0);
-    // Segments below the log start only; somebody removed the rest (B13).
+    // Only segments below the log start offset remain, so the rest were removed externally (B13).
     if (segments.count > 0 && segments.endOffset < startOffset) this.#dropAll(startOffset);
     if (segments.count === 0) this.#startEmpty(startOffset);
     segments.startOffset = Math.min(startOffset, segments.endOffset);
@@ -203,8 +202,8 @@ class Loader {
   }
 
   /**
-   * After a clean stop: the last segment's indexes and its end; of the others only their largest timestamp. False when
-   * the end is not where the stop left it, or the epochs are not those of the last batch.
+   * Loads a cleanly closed log: the last segment's indexes and end, and the other segments' max timestamps. Returns false if
+   * the log does not end at the recovery point, or if the epoch cache disagrees with the last batch.
    */
   async #loadCleanly(): Promise<boolean> {
     const { context, recoveryPoint, clock } = this.#options;
@@ -212,7 +211,7 @@ class Loader {
     const indexes = await active.acquire();
     const range = { start: indexes.offsets.lastEntry()?.position ?? 0, end: active.sizeBytes, verifyCrc: false };
     let lastEpoch: number | null = null;
-    // As the indexes walk it: behind a batch that has no place here they know nothing, and what were appended would be lost.
+    // Stop at an out-of-order batch, as indexing does. Data appended after such a batch would be unreachable.
     let nextOffset = active.baseOffset;
     const end = await scanBatches(context.fs, active.file(), range, (bytes, position) => {
       if (batchBaseOffset(bytes, position) < nextOffset) return false;
@@ -235,7 +234,7 @@ class Loader {
     return true;
   }
 
-  /** A sealed segment's last time-index entry; the indexes are rebuilt when it is not there (B4). */
+  /** Loads a sealed segment's max timestamp from its last time index entry. Rebuilds the indexes if there is none (B4). */
   async #noteTimestamp(segment: Segment): Promise<void> {
     const { fs } = segment.context;
     if (segment.sizeBytes === 0) return;
@@ -255,13 +254,13 @@ class Loader {
     segment.setKnownTimestamp({ timestamp, offset: segment.baseOffset + view.getInt32(8) });
   }
 
-  /** After a crash: walks from the segment that holds the recovery point to the end of what is sound. */
+  /** Recovers after a crash by scanning from the segment that contains the recovery point to the last valid batch. */
   async #recover(): Promise<void> {
     this.#report.wasUnclean = true;
     const firstWalked = this.#firstToRecover();
     for (const segment of this.#segments.all.slice(0, firstWalked)) await this.#noteTimestamp(segment);
     this.#forgetSnapshotsForReplay();
-    // A batch that later ones prove wrong was taken in already: then all of it again, up to that batch.
+    // If a later batch invalidates one that was already applied, repeat the scan and stop before that batch.
     for (let doubt = await this.#walkFrom(firstWalked); doubt !== null; doubt = await this.#walkFrom(firstWalked)) {
       sometimes('log: batch proved wrong by a later one');
       this.#ends.set(doubt.segment, doubt.position);
@@ -271,11 +270,14 @@ class Loader {
     this.#producers.endOffset = this.#segments.endOffset;
   }
 
-  /** Null when done; or a batch that cannot have been written where it is. */
+  /**
+   * Scans the segments from index `firstWalked`. Returns null on success, or the location of an applied batch that proved
+   * invalid.
+   */
   async #walkFrom(firstWalked: number): Promise<Place | null> {
     const { clock, config } = this.#options;
     const start = this.#segments.at(firstWalked)?.baseOffset ?? 0;
-    // What follows is read from the batches; a stale file must not add to it.
+    // Later epochs are rebuilt from the batches, so drop any stale checkpoint entries.
     this.#epochs.truncateFromEnd(start);
     this.#producers.loadNewestSnapshot(start, this.#segments.first.baseOffset, clock.wallMs());
     await this.#replayProducers(firstWalked, start);
@@ -298,10 +300,10 @@ class Loader {
         break;
       }
       if (end === segment.sizeBytes) continue;
-      // The next segment begins with what was written, and mostly synced, after this one.
+      // A following segment means that this one was complete, and probably synced.
       const hasNext = index + 1 < this.#segments.count;
       const isCovered = this.#isCovered(segment.indexes.nextOffset);
-      // Damage counts even in the last batch, and where the journal has a copy: the records after that copy may be acknowledged.
+      // Corruption counts even in the last batch or if the journal has a copy, since later records may have been acknowledged.
       const isTorn = (await examineDamage(segment.indexedLog(), end)).kind === 'torn';
       this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && (hasNext || (await hasSoundBatch(segment, end))));
       if (this.#report.wasCutInTheMiddle) {
@@ -326,7 +328,7 @@ class Loader {
     this.#dropFrom(index + 1, true);
   }
 
-  /** Returns the last batch if its epoch is damaged. Only a clean stop leaves an epoch file that can prove that. */
+  /** Returns the last batch's location if its epoch is corrupt. Only the epoch checkpoint of a clean shutdown can prove that. */
   #checkLastEpoch({ lastRaise, nextOffset }: BatchChain): Place | null {
     const { hadCleanShutdown, recoveryPoint } = this.#options;
     const inFile = this.#epochsInFile.findLast(({ startOffset }) => startOffset < nextOffset);
@@ -335,7 +337,7 @@ class Loader {
     return isDamaged ? (lastRaise?.place ?? null) : null;
   }
 
-  /** Whether the record at `offset` is known to have been on the disk once. */
+  /** Whether the record at `offset` is known to have been synced. */
   #wasSynced(offset: Offset): boolean {
     return offset < this.#syncedOffset;
   }
@@ -345,7 +347,10 @@ class Loader {
     return Math.max(recoveryPoint, journaled?.from ?? highWatermark);
   }
 
-  /** Rejects when the disk has no room for the copy: the log stays as it is rather than lose records. */
+  /**
+   * Copies the segment's tail to a salvage file. Rejects if the disk is full, so that the log is not truncated and no records
+   * are lost.
+   */
   async #keepEnd(segment: Segment, position: BytePosition): Promise<void> {
     const { fs, directory } = this.#options.context;
     // Salvage must know that a gap below this offset is damage, even if it looks like a torn write.
@@ -358,13 +363,16 @@ class Loader {
     this.#hasSalvage = true;
   }
 
-  /** Whether the journal has what is missing from there on, and puts it back: what lies behind it was on the disk by chance. */
+  /**
+   * Whether the journal will restore the records from `nextOffset`, so that later batches in the segment are not evidence of
+   * corruption.
+   */
   #isCovered(nextOffset: Offset): boolean {
     const { journaled } = this.#options;
     return journaled !== undefined && nextOffset >= journaled.from && nextOffset <= journaled.to;
   }
 
-  /** Checks one segment batch by batch and rebuilds all that is known of it. Returns the end of its sound part. */
+  /** Verifies a segment's batches and rebuilds its indexes and state. Returns the position after the last valid batch. */
   async #walk(segment: Segment, chain: BatchChain): Promise<BytePosition> {
     const { context, config } = this.#options;
     const indexes = new SegmentIndexes(segment.baseOffset);
@@ -391,15 +399,15 @@ class Loader {
     return end;
   }
 
-  /** Aborted transactions are found by a replay of every batch that is still there; the first snapshot knows what went before. */
+  /** If a transaction index must be rebuilt, deletes all but the first snapshot, to force a replay of the whole log. */
   #forgetSnapshotsForReplay(): void {
     const firstBase = this.#segments.first.baseOffset;
     if (this.#aborted.toRebuild.size > 0) this.#producers.snapshots.delete((offset) => offset > firstBase);
   }
 
   /**
-   * A crash may have taken the snapshot at a segment's start, or recovery has, which believes none behind the recovery point.
-   * Without it nobody would know the producers any more once retention has deleted what lies before (C1).
+   * Recreates the producer snapshot at a segment's base offset, which a crash or recovery itself may have removed. Without it,
+   * the producer state would be lost once retention deletes the earlier segments (C1).
    */
   #takeSnapshotAt(index: number): void {
     const baseOffset = this.#segments.at(index)?.baseOffset;
@@ -409,7 +417,7 @@ class Loader {
     try {
       this.#producers.takeSnapshot();
     } catch (error) {
-      // Retention then deletes nothing up to here.
+      // Without the snapshot, retention will not make this segment the first one.
       if (!canWait(error)) throw error;
     }
   }
@@ -442,7 +450,7 @@ class Loader {
     for await (const { kind, bytes } of readIntactBatches(log)) if (kind === 'batch') this.#replay(collecting, bytes, 0);
   }
 
-  /** Takes in one batch; aborted transactions are noted on `segment` when it is given. */
+  /** Replays one batch into the producer state. If `segment` is given, records aborted transactions in it. */
   #replay(segment: Segment | null, bytes: Uint8Array, position: number): void {
     if (batchLastOffset(bytes, position) < this.#producers.endOffset) return;
     for (const completed of this.#producers.replayBatch(bytes, position)) {
@@ -452,10 +460,10 @@ class Loader {
     }
   }
 
-  /** Takes segments from `index` on out of the log: last first, so that a crash leaves a prefix. */
+  /** Removes the segments from `index` onward, last first, so that a crash leaves a prefix of the log. */
   #dropFrom(index: number, isKept = false): void {
     const { fs, directory } = this.#options.context;
-    // The segment before them is the one that is cut.
+    // Include the preceding segment, which is about to be truncated.
     if (isKept)
       for (const { baseOffset } of this.#segments.all.slice(Math.max(0, index - 1)))
         saveTransactionIndex(fs, directory.path, baseOffset);

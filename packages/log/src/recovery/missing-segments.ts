@@ -35,7 +35,7 @@ export interface SyncedRange {
  */
 export function finishDeletions({ fs, directory }: SegmentContext): Set<Offset> {
   const names = new Set(fs.list(directory.path));
-  // Compaction reuses a base offset, so a `.deleted` log that has its `.deleted` time index may be of an earlier segment.
+  // Compaction reuses base offsets, so a `.deleted` log paired with a `.deleted` time index may belong to an earlier segment.
   const unpairedLogs = new Map<Offset, number>();
   for (const name of names) {
     if (!name.endsWith(deletedSuffix)) continue;

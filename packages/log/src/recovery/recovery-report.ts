@@ -1,5 +1,5 @@
 /**
- * What opening a log found and repaired: the broker counts it, and registers as one that has lost records when it has to.
+ * What recovery found and repaired in one log. The broker uses it for metrics, and to report data loss when it registers.
  */
 
 export interface RecoveryReport {
@@ -10,13 +10,13 @@ export interface RecoveryReport {
   deletedSegments: number;
   rebuiltIndexes: number;
   /**
-   * Records below the recovery point, once synced, were lost to damage (B3): this replica must not be electable
-   * until it has fetched them again.
+   * True if synced records below the recovery point were lost (B3). This replica must not be electable until it has fetched
+   * them again.
    */
   lostDurableRecords: boolean;
   /**
-   * The log was cut at a damaged batch although sound ones followed. No stop of this process does that, and a power loss
-   * rarely: rather the disk has lost what was synced, above the recovery point that it knows of (B3).
+   * True if the log was truncated at a corrupt batch that valid batches followed. A process crash cannot cause that and a power
+   * loss rarely does, so the disk has probably lost synced data above the recovery point (B3).
    */
   wasCutInTheMiddle: boolean;
 }

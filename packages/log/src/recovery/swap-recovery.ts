@@ -1,8 +1,9 @@
 /**
- * Finishes or undoes what a crash left of a compaction or a deletion, before a log's segments are loaded (B15).
+ * Completes or rolls back a compaction or deletion that a crash interrupted, before the segments are loaded (B15).
  *
- * The rules are Kafka's (LogLoader): `.deleted` and `.cleaned` files go. A `.swap` file is complete and takes the place
- * of the segments whose offsets it covers, unless a `.cleaned` file at or below it shows that its split never finished.
+ * The rules are those of Kafka's LogLoader. `.deleted` and `.cleaned` files are removed. A `.swap` file is complete and
+ * replaces the segments whose offsets it covers, unless a `.cleaned` file at or below its offset shows that a split was
+ * unfinished.
  */
 
 import { sometimes } from '@jackdaw/base';

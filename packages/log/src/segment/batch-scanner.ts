@@ -1,9 +1,9 @@
 /**
- * Walks the batches of a segment file from a position on, without ever holding more than one chunk of it.
+ * Scans the batches of a segment file, holding at most one chunk in memory.
  *
- * Recovery, index rebuilds and producer-state replay all use this walk. It stops at the first bytes that cannot be a
- * batch; with `verifyCrc` also at the first batch whose checksum is wrong. A batch longer than a chunk is summed in
- * pieces, so a damaged length never leads to a large allocation. Every chunk is an `await`: the loop keeps running.
+ * Recovery, index rebuilds and producer state replay all use this scan. It stops at the first bytes that cannot be a batch and,
+ * with `verifyCrc`, at the first CRC mismatch. A batch larger than a chunk is checksummed incrementally, so a corrupt length
+ * never causes a large allocation. Each chunk is read asynchronously.
  */
 
 import type { BytePosition } from '@jackdaw/base';
@@ -20,23 +20,26 @@ import { readFully, type FileHandle, type Fs } from '../disk/fs.ts';
 
 const headerBytes = 61;
 const crcStartBytes = 21;
-/** Memory of one walk. A control batch, which is read whole, must fit. */
+/** The buffer size of one scan. A control batch is read whole and must fit. */
 const chunkBytes = 1 << 20;
 
 export interface ScanRange {
   start: BytePosition;
-  /** Exclusive; the file's size. */
+  /** The exclusive end position, normally the file size. */
   end: BytePosition;
   verifyCrc: boolean;
 }
 
 /**
- * Sees each batch. `bytes` holds the header at `position`, and the records too if it is a control batch; both are
- * valid only during the call. Return false to stop before this batch.
+ * Called for each batch. `bytes` holds the header at `position`, plus the records for a control batch, and is valid only during
+ * the call. Return false to stop before this batch.
  */
 export type BatchVisitor = (bytes: Uint8Array, position: number, filePosition: BytePosition) => boolean | undefined;
 
-/** Returns the end of the last whole, accepted batch: `range.end` when all is well. */
+/**
+ * Visits each batch in the range. Returns the position after the last accepted batch, which is `range.end` if all were
+ * accepted.
+ */
 export async function scanBatches(fs: Fs, file: FileHandle, range: ScanRange, visit: BatchVisitor): Promise<BytePosition> {
   if (range.start >= range.end) return range.start;
   const window = new FileWindow(fs, file, range.end);
@@ -54,7 +57,7 @@ async function walkWindow(window: FileWindow, range: ScanRange, visit: BatchVisi
     const sizeBytes = batchSizeInBytes(window.bytes, position - window.start);
     if (!isPlausible(window.bytes, position - window.start) || position + sizeBytes > range.end) return position;
     if (range.verifyCrc && !(await hasValidCrc(window, position, sizeBytes))) return position;
-    // Summing a long batch moved the window on.
+    // Checksumming a large batch may have moved the window past the header.
     if (!(await window.ensure(position, headerBytes))) return position;
     if (isControlBatch(window.bytes, position - window.start) && !(await window.ensure(position, sizeBytes))) return position;
     if (visit(window.bytes, position - window.start, position) === false) return position;
@@ -63,7 +66,7 @@ async function walkWindow(window: FileWindow, range: ScanRange, visit: BatchVisi
   return position;
 }
 
-/** Whether the header at `position` can be one: magic 2, a length that holds it, no negative offset delta. */
+/** Whether the bytes look like a batch header: magic 2, a size of at least a header, and a non-negative offset delta. */
 export function isPlausible(bytes: Uint8Array, position: number): boolean {
   return (
     batchMagic(bytes, position) === 2 &&
@@ -86,11 +89,11 @@ async function hasValidCrc(window: FileWindow, start: BytePosition, sizeBytes: n
   return sum === expected;
 }
 
-/** Windows of scans that have ended, for the next: an open of many logs would else clear a chunk of memory for each. */
+/** Buffers reused between scans, so that opening many logs does not allocate and zero a chunk for each. */
 const spareChunks: Uint8Array[] = [];
 const maxSpareChunks = 8;
 
-/** A chunk of a file that moves forward (and back by one batch) on demand. */
+/** A sliding read buffer over a file. */
 class FileWindow {
   readonly bytes: Uint8Array;
   /** File position of the first byte in `bytes`. */
@@ -108,7 +111,7 @@ class FileWindow {
     this.bytes = spareChunks.pop() ?? new Uint8Array(chunkBytes);
   }
 
-  /** Nobody may look at `bytes` from now on. */
+  /** Returns the buffer for reuse. `bytes` must not be accessed afterwards. */
   release(): void {
     if (spareChunks.length < maxSpareChunks) spareChunks.push(this.bytes);
   }
@@ -124,12 +127,12 @@ class FileWindow {
   }
 }
 
-/** Read at once by the synchronous walk. */
+/** The read size of the synchronous scan. */
 const windowBytes = 64 << 10;
 
 /**
- * As `scanBatches`, before returning and without CRCs. Only for short stretches: after a truncation, from the last index
- * entry or the last producer snapshot on. A control batch that does not fit the window is shown by its header alone.
+ * Like `scanBatches`, but synchronous and without CRC checks. Use it only for short ranges, such as from the last index entry
+ * or producer snapshot. For a control batch that does not fit the window, only the header is available.
  */
 export function scanHeadersNow(
   fs: Fs,
@@ -159,8 +162,8 @@ export function scanHeadersNow(
 }
 
 /**
- * Whether a batch of which the header was looked at may be believed in what it says of transactions: a bit that has flipped there
- * would begin one that nobody ends, and hide all that follows from `read_committed` readers (B3). Others are believed unread.
+ * Whether a batch's transaction flags can be trusted. Verifies the CRC of transactional and control batches only. A flipped bit
+ * could otherwise open a transaction that never ends, and block `read_committed` consumers (B3).
  */
 export function isBelievable(
   log: { fs: Fs; file: FileHandle },
@@ -172,7 +175,10 @@ export function isBelievable(
   return isSoundNow(log, batch, at);
 }
 
-/** Whether the CRC of the batch at `at` is right; `batch` has its header. Before returning, so for few batches only. */
+/**
+ * Synchronously verifies the CRC of the batch at file position `at`, given its header. Blocks the event loop, so use it
+ * sparingly.
+ */
 export function isSoundNow(
   log: { fs: Fs; file: FileHandle },
   { bytes, position }: { bytes: Uint8Array; position: number },
@@ -190,5 +196,5 @@ export function isSoundNow(
   return sum === batchCrc(bytes, position);
 }
 
-/** Enough for a transaction marker, whose records are read in this walk too. */
+/** Large enough for a transaction marker, whose record the synchronous scan also reads. */
 const controlBatchBytes = 256;

@@ -22,14 +22,14 @@ import { readFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import { scanBatches } from './batch-scanner.ts';
 import { maxRelativeOffset } from './offset-index.ts';
 
-/** A segment file, or a copy of its end. */
+/** A segment file, or a salvaged copy of its tail. */
 export interface BatchFile {
   readonly fs: Fs;
   readonly file: FileHandle;
   /** The offset at which the first batch should start. */
   readonly baseOffset: Offset;
   readonly sizeBytes: BytePosition;
-  /** For a copy: where its first byte was in the segment, which decides the sector boundaries. Default 0. */
+  /** For a copy, the position of its first byte in the original segment, which determines the sector boundaries. Default: 0. */
   readonly originalPosition?: BytePosition;
 }
 
@@ -51,9 +51,9 @@ const maxExaminedBytes = 16 << 20;
 /** A transaction marker has 78 bytes. At this size, fewer than one correction in two million is wrong. */
 const maxCorrectedBytes = 256;
 const markerBytes = 78;
-/** Coordinator epochs that are tried for a marker that has lost its own. */
+/** The number of coordinator epochs to try when reconstructing a corrupt marker. */
 const triedCoordinatorEpochs = 1024;
-/** Candidates that one search checks. Bytes that are not batches contain almost none. */
+/** The maximum number of candidate headers that one search verifies. Random data contains almost none. */
 const maxCandidates = 1000;
 
 /** Examines the batch at `position`, which a scan has rejected. */
@@ -77,7 +77,7 @@ export async function examineDamage(source: BatchFile, position: BytePosition): 
   return { kind: isTorn ? 'torn' : 'damaged', bytes: unusable, nextPosition };
 }
 
-/** The batch at the start of `bytes` with its length and magic set right, if its CRC matches for one of the sizes. */
+/** Returns the batch with its length and magic byte corrected, if its CRC matches for one of `sizes`. Otherwise returns null. */
 function withValidCrc(bytes: Uint8Array, sizes: readonly number[]): Uint8Array | null {
   const fits = (size: number): boolean => size >= headerBytes && size <= bytes.length;
   const sizeBytes = sizes.find((size) => fits(size) && crc32c(bytes, crcEnd, size) === batchCrc(bytes, 0));
@@ -89,8 +89,8 @@ function withValidCrc(bytes: Uint8Array, sizes: readonly number[]): Uint8Array |
 }
 
 /**
- * Corrects one flipped bit in a control batch, because a lost marker would change the outcome of records in other batches.
- * Records of clients are never corrected: the correction is a guess, however good.
+ * Corrects one flipped bit in a control batch, because a lost marker would change the outcome of other batches. Client records
+ * are never corrected, since a correction is only very likely to be right.
  */
 function correctedMarker(bytes: Uint8Array): Uint8Array | null {
   if (bytes.length < headerBytes || bytes.length > maxCorrectedBytes || batchSizeInBytes(bytes, 0) !== bytes.length) return null;
@@ -124,7 +124,10 @@ function rebuiltMarker(bytes: Uint8Array): Uint8Array | null {
   return null;
 }
 
-/** Prefers the claimed length to a search, which could mistake a record's value for a batch. */
+/**
+ * Returns the position of the next batch. Prefers the header's length to a search, which could mistake a record value for a
+ * batch.
+ */
 async function nextBatchAfter(source: BatchFile, position: BytePosition, claimedBytes: number): Promise<BytePosition> {
   const claimedEnd = position + claimedBytes;
   const isPossible = claimedBytes >= headerBytes && claimedEnd <= source.sizeBytes;

@@ -39,12 +39,12 @@ export async function* readIntactBatches(source: BatchFile): AsyncGenerator<File
 interface Neighbors {
   /** The offset after the last accepted batch. */
   readonly expectedOffset: Offset;
-  /** No bytes were skipped since that batch. */
+  /** True if no bytes were skipped since the last accepted batch. */
   readonly followsBatch: boolean;
   readonly next: FilePart | undefined;
 }
 
-/** Null if the batch does not belong here. */
+/** Returns the batch's base offset, corrected from its neighbors if necessary, or null if the batch does not belong here. */
 function trueBaseOffset({ bytes }: FilePart, { expectedOffset, followsBatch, next }: Neighbors): Offset | null {
   const claimed = batchBaseOffset(bytes, 0);
   if (claimed === expectedOffset) return claimed;

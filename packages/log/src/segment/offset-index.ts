@@ -1,9 +1,9 @@
 /**
- * A segment's sparse offset index: from an offset to the byte position of a batch at or before it.
+ * A segment's sparse offset index, which maps an offset to the position of a batch at or before it.
  *
- * Held in memory in the file's own format (Kafka's OffsetIndex: relative last offset int32, position int32, both big
- * endian), so loading and saving are a read and a write. The file is written when a segment is sealed or the log
- * closes; one that is missing or cannot be true is rebuilt from the log (B4).
+ * It is held in memory in Kafka's OffsetIndex file format (big-endian int32 relative last offset and int32 position), so
+ * loading and saving need no conversion. The file is written when the segment is sealed or the log is closed. A missing or
+ * invalid file is rebuilt from the log (B4).
  */
 
 import { assert, type BytePosition, type Offset } from '@jackdaw/base';
@@ -31,7 +31,7 @@ export class OffsetIndex {
     this.#count = Math.floor(bytes.length / entryBytes);
   }
 
-  /** The index that `bytes` hold, or null when no log of `logBytes` can have made it. */
+  /** Parses an index file. Returns null if it is invalid for a segment of `logBytes` bytes. */
   static load(baseOffset: Offset, bytes: Uint8Array, logBytes: number): OffsetIndex | null {
     if (bytes.length % entryBytes !== 0) return null;
     const index = new OffsetIndex(baseOffset, bytes);
@@ -51,7 +51,7 @@ export class OffsetIndex {
     return this.#count;
   }
 
-  /** Bytes of memory held. */
+  /** The size of the allocated buffer. */
   get capacityBytes(): number {
     return this.#bytes.length;
   }
@@ -69,7 +69,7 @@ export class OffsetIndex {
     this.#count++;
   }
 
-  /** The last entry whose offset is ≤ `offset`, or null: then the search starts at the segment's beginning. */
+  /** Returns the last entry whose offset is ≤ `offset`, or null if the search must start at the beginning of the segment. */
   lookup(offset: Offset): IndexEntry | null {
     let low = 0;
     let high = this.#count;
@@ -93,7 +93,7 @@ export class OffsetIndex {
     else while (this.lastEntry()?.offset !== floor.offset) this.#count--;
   }
 
-  /** The file's content. A view: write it before the next append. */
+  /** Returns a view of the file content, which is valid only until the next append. */
   toBytes(): Uint8Array {
     return this.#bytes.subarray(0, this.#count * entryBytes);
   }

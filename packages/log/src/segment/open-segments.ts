@@ -1,8 +1,8 @@
 /**
- * Bounds what sealed segments cost while nobody reads them: open files and indexes in memory, over all logs.
+ * An LRU cache that limits the open files and in-memory indexes of sealed segments across all logs.
  *
- * A log appends to one segment and keeps that one open. Older ones open when they are read and close again, the least
- * recently read first, once there are too many. A segment that a read holds on to is never closed under it (B14).
+ * Each log keeps its active segment open. Sealed segments are opened on demand, and the least recently used are closed when a
+ * limit is exceeded. A segment that is pinned by a read is never closed (B14).
  */
 
 /** What this cache needs to know of a segment. */
@@ -23,7 +23,7 @@ export const defaultOpenSegmentsLimits: OpenSegmentsLimits = { maxOpenSegments: 
 
 export class OpenSegments {
   readonly #limits: OpenSegmentsLimits;
-  /** Bytes by segment, least recently used first. */
+  /** The index size of each open segment, least recently used first. */
   readonly #sizes = new Map<Evictable, number>();
   #indexBytes = 0;
 
@@ -35,7 +35,7 @@ export class OpenSegments {
     return this.#sizes.size;
   }
 
-  /** Notes a use; may evict others. */
+  /** Marks the segment as most recently used, which may evict others. */
   touch(segment: Evictable): void {
     this.forget(segment);
     this.#sizes.set(segment, segment.indexBytes);
@@ -48,7 +48,7 @@ export class OpenSegments {
     }
   }
 
-  /** The segment is gone, or became the one that is appended to. */
+  /** Stops tracking a segment that was deleted or became active. */
   forget(segment: Evictable): void {
     this.#indexBytes -= this.#sizes.get(segment) ?? 0;
     this.#sizes.delete(segment);

@@ -1,5 +1,5 @@
 /**
- * Keeps the transaction indexes of the segments that recovery cuts off, so that a salvage knows which lost batches were abort
+ * Saves the transaction indexes of the segments that recovery truncates, so that salvage knows which lost batches were abort
  * markers. They are removed with the other salvage files.
  */
 import type { Offset } from '@jackdaw/base';
@@ -16,13 +16,13 @@ import { decodeTransactionIndex, transactionIndexChecksum, type AbortedTransacti
 
 const abortedSuffix = transactionIndexSuffix + salvageSuffix;
 
-/** Keeps the transaction index of a segment that is cut or dropped, if its checksum confirms it. Throws StorageError. */
+/** Saves the transaction index of a segment that is being truncated or dropped, if its checksum is valid. Throws StorageError. */
 export function saveTransactionIndex(fs: Fs, directory: string, baseOffset: Offset): void {
   const pathOf = (suffix: string): string => join(directory, segmentFileName(baseOffset, suffix));
   const index = readSmallFile(fs, pathOf(transactionIndexSuffix));
   const checksum = readSmallFile(fs, pathOf(transactionChecksumSuffix));
   if (index === null || checksum === null || Buffer.compare(transactionIndexChecksum(index), checksum) !== 0) return;
-  // An earlier recovery saved the index from before its cut.
+  // An earlier recovery already saved the index from before its truncation.
   if (fs.stat(pathOf(abortedSuffix)) !== null) return;
   try {
     const file = fs.open(pathOf(abortedSuffix), 'write');

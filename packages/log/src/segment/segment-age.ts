@@ -17,7 +17,7 @@ export function segmentAge(segment: Segment, nowMs: number, retentionMs: number)
   return segment.isTimestampConfirmed || nowMs - segment.lastAppendMs > retentionMs ? 'expired' : 'unconfirmed';
 }
 
-/** Reads the whole segment, once in the life of the process. Rejects with StorageError. */
+/** Determines the segment's max timestamp by reading all its batches, at most once per process. Rejects with StorageError. */
 export async function confirmTimestamp(segment: Segment): Promise<void> {
   const indexed = segment.maxTimestamp.timestamp;
   await segment.acquire();

@@ -1,8 +1,8 @@
 /**
- * The offset and time index of one segment together, with the notes that appends keep for them.
+ * A segment's offset index and time index, with the running state that appends maintain for them.
  *
- * `loadIndexes` reads them from their files and checks them against the log; what is missing or cannot be true is built
- * again from the batch headers (B4). Both ways of getting them, and appending, go through `add`, so they agree.
+ * `loadIndexes` reads the files and checks them against the log, and rebuilds missing or invalid indexes from the batch headers
+ * (B4). Loading, rebuilding and appending all go through `add`, so they produce the same result.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -44,13 +44,16 @@ export class SegmentIndexes {
     return this.offsets.capacityBytes + this.times.capacityBytes;
   }
 
-  /** Whether the batch can come after what was added. A header is not under the CRC where it says so (B3). */
+  /**
+   * Whether the batch's offsets can follow those already added. This guards against a corrupt base offset, which the CRC misses
+   * (B3).
+   */
   canAdd(bytes: Uint8Array, position: number): boolean {
     const lastOffset = batchLastOffset(bytes, position);
     return batchBaseOffset(bytes, position) >= this.nextOffset && lastOffset - this.baseOffset <= maxRelativeOffset;
   }
 
-  /** Notes the batch that lies at `filePosition`; one in about `interval` bytes gets an entry (LogSegment.append). */
+  /** Records a batch, and adds index entries about once per `interval` bytes (Kafka's LogSegment.append). */
   add(bytes: Uint8Array, position: number, at: { filePosition: BytePosition; interval: number }): void {
     const timestamp = batchMaxTimestamp(bytes, position);
     const lastOffset = batchLastOffset(bytes, position);
@@ -68,7 +71,7 @@ export class SegmentIndexes {
     this.nextOffset = lastOffset + 1;
   }
 
-  /** Makes the largest timestamp the last entry: before the index is written for good. */
+  /** Appends the max timestamp as the final time index entry. Call this before the index is saved. */
   complete(): void {
     this.times.maybeAppend(this.maxTimestamp, this.maxTimestampOffset);
   }
@@ -77,13 +80,13 @@ export class SegmentIndexes {
     return this.offsets.isFull(maxIndexBytes) || this.times.isFull(maxIndexBytes);
   }
 
-  /** Where a search for `offset` starts. */
+  /** Returns the file position at which to start searching for `offset`. */
   positionBefore(offset: Offset): BytePosition {
     return this.offsets.lookup(offset)?.position ?? 0;
   }
 }
 
-/** The log whose indexes are loaded. */
+/** The segment file whose indexes are being loaded. */
 export interface IndexedLog {
   fs: Fs;
   file: FileHandle;
@@ -96,7 +99,7 @@ export interface IndexedLog {
 
 export interface LoadedIndexes {
   indexes: SegmentIndexes;
-  /** The files were no use; they have to be written again. */
+  /** True if the index files were unusable and must be rewritten. */
   wereRebuilt: boolean;
 }
 
@@ -108,7 +111,7 @@ export async function loadIndexes(log: IndexedLog): Promise<LoadedIndexes> {
   if (indexes === null || !(await agreesWithLog(log, indexes))) return { indexes: await rebuildIndexes(log), wereRebuilt: true };
   if (!(await isConfirmedByBatch(log, indexes, indexes.times.lastEntry())))
     return { indexes: await rebuildIndexes(log), wereRebuilt: true };
-  // The walk began near the end of the segment.
+  // The validation scan started near the end of the segment, so read the first timestamp separately.
   indexes.firstTimestamp = await firstTimestampOf(log);
   return { indexes, wereRebuilt: false };
 }
@@ -131,8 +134,8 @@ export async function rebuildIndexes(log: IndexedLog): Promise<SegmentIndexes> {
 }
 
 /**
- * Indexes the batches before `end`. One that lies behind a gap is doubtful until the next one goes on after it: its base
- * offset may be damaged, and an index that has it would lead readers past the batch that is really there (B3).
+ * Indexes the batches before `end`. A batch after an offset gap is doubtful until the next batch confirms it: its base offset
+ * may be corrupt, and indexing it would make readers skip records (B3).
  */
 async function indexUpTo(
   log: IndexedLog,
@@ -152,8 +155,8 @@ async function indexUpTo(
 }
 
 /**
- * Checks what is cheap to check: the last entry points at the batch that it names, and the batches behind it have no
- * timestamp that the time index lacks, as they would if that file had lost its end.
+ * Runs cheap consistency checks: the last entry must match its batch, and no later batch may have a timestamp that is missing
+ * from the time index, which would indicate a truncated file.
  */
 async function agreesWithLog(log: IndexedLog, indexes: SegmentIndexes): Promise<boolean> {
   const last = indexes.offsets.lastEntry();
@@ -167,7 +170,7 @@ async function agreesWithLog(log: IndexedLog, indexes: SegmentIndexes): Promise<
     { start, end: log.sizeBytes, verifyCrc: false },
     (bytes, position, filePosition) => {
       if (!indexes.canAdd(bytes, position)) return false;
-      // The batch that the last entry points at is in the index already.
+      // The batch at the last index entry is already indexed.
       const interval = isFirst && last !== null ? Number.POSITIVE_INFINITY : log.interval;
       isFirst = false;
       const entriesBefore = indexes.offsets.count;
@@ -175,7 +178,7 @@ async function agreesWithLog(log: IndexedLog, indexes: SegmentIndexes): Promise<
       return indexes.offsets.count === entriesBefore;
     },
   );
-  // The file stops early, or there is room for an entry that is missing: the index lost its end.
+  // The scan stopped early, at an invalid batch or at an entry that is missing from a truncated index.
   if (end !== log.sizeBytes) return false;
   return indexes.maxTimestamp === indexedTimestamp && indexes.times.count > 0 === indexes.maxTimestamp >= 0;
 }
@@ -204,7 +207,7 @@ async function pointsAtBatch(log: IndexedLog, entry: IndexEntry): Promise<boolea
 
 async function readFile(log: IndexedLog, suffix: string): Promise<Uint8Array> {
   const path = log.path(suffix);
-  // Absent: as good as garbage, unless the log is empty too.
+  // Return invalid content for a missing file, to force a rebuild, unless the segment is empty.
   if (log.fs.stat(path) === null) return log.sizeBytes === 0 ? new Uint8Array(0) : new Uint8Array(1);
   const file = log.fs.open(path, 'read');
   try {

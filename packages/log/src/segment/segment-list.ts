@@ -1,7 +1,7 @@
 /**
- * The segments of a log in order, found by offset, and what is known of the records in them.
+ * A log's ordered list of segments, and its start and end offsets.
  *
- * There is always at least one once a log is open, and the last one is active.
+ * An open log always has at least one segment. The last one is the active segment.
  */
 
 import { assert, floorIndex, type Offset } from '@jackdaw/base';
@@ -10,23 +10,23 @@ import type { Segment, SegmentContext } from './segment.ts';
 
 export interface SegmentTime {
   readonly baseOffset: Offset;
-  /** Wall clock. */
+  /** The wall-clock time of the last append. */
   readonly lastAppendMs: number;
 }
 
 export class SegmentList {
   readonly context: SegmentContext;
-  /** Readers find nothing below, though the first segment may have it; ≤ `endOffset`, and never goes back (B14). */
+  /** The log start offset. Records below it are hidden even if still on disk. Only a truncation can lower it (B14). */
   startOffset: Offset = 0;
   /** Next offset to write. */
   endOffset: Offset = 0;
-  /** Among the records below it each key is there once, or was when they were compacted last. */
+  /** The offset up to which the log has been compacted. */
   compactedOffset: Offset = 0;
-  /** Of the first batch that failed its CRC on a read. */
+  /** The base offset of the first corrupt batch that a read encountered, or null. */
   corruptOffset: Offset | null = null;
-  /** Counts truncations and deletions: what was read before one may not be believed after it. */
+  /** Counts truncations and segment deletions. If it changes during a read, the result may be stale. */
   truncations = 0;
-  /** Ascends by base offset. */
+  /** Sorted by base offset. */
   #segments: Segment[] = [];
 
   constructor(context: SegmentContext) {
@@ -59,7 +59,7 @@ export class SegmentList {
     return total;
   }
 
-  /** Index of the segment that holds `offset`; of the first when it lies below all. */
+  /** Returns the index of the segment that contains `offset`, or 0 if the offset precedes all segments. */
   indexFor(offset: Offset): number {
     return Math.max(
       0,
@@ -77,40 +77,40 @@ export class SegmentList {
     this.#segments.push(segment);
   }
 
-  /** Puts `segment` in the place of `count` segments, of which the first begins where it does. */
+  /** Replaces `count` segments, starting with the one that has the same base offset as `segment`. */
   replace(count: number, segment: Segment): void {
     const index = this.indexFor(segment.baseOffset);
     assert(this.#segments[index]?.baseOffset === segment.baseOffset, 'no segment begins there', segment.baseOffset);
     this.#segments.splice(index, count, segment);
   }
 
-  /** Takes the first `count` segments out. */
+  /** Removes and returns the first `count` segments. */
   removeFirst(count: number): Segment[] {
     return this.#segments.splice(0, count);
   }
 
-  /** Takes the segments from `index` on out. */
+  /** Removes and returns the segments from `index` onward. */
   removeFrom(index: number): Segment[] {
     return this.#segments.splice(index);
   }
 
   /**
-   * The files of segments that have been taken out are renamed, one segment after the other, and go from `dueMs` on, by the wall
-   * clock. Throws StorageError.
+   * Renames the files of removed segments, in order, and schedules their deletion for wall-clock time `dueMs`. Throws
+   * StorageError.
    */
   deleteFiles(segments: readonly Segment[], dueMs: number): void {
     const { directory } = this.context;
     const removal = { dueMs, removal: ++this.truncations };
     for (const segment of segments) {
       segment.markDeleted();
-      // The log itself is renamed last: without its indexes it can still be opened, they without it cannot.
+      // Rename the `.log` file last. A segment can be opened without its indexes, but not the reverse.
       for (const suffix of segmentSuffixes) directory.removeLater(segment.path(suffix), removal);
     }
   }
 
   /**
-   * Looks through the files off the event loop, and begins again when the log was truncated or deleted from meanwhile: then the
-   * answer may be wrong, and an error be due to a file that has gone (B14).
+   * Runs an asynchronous read, and retries it if the log was truncated or had segments deleted meanwhile, since the result or
+   * error may be stale (B14).
    */
   async consistently<T>(look: () => Promise<T>): Promise<T> {
     for (;;) {
