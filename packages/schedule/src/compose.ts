@@ -8,12 +8,12 @@ import {
   encodeBatch,
   type CodecId,
   type Codecs,
-  type DecodedRecord,
   type RecordHeader,
   type RecordToWrite,
 } from '@jackdaw/protocol';
 import type { RoundNote, Shipment } from './notes.ts';
 import { attemptHeader, attemptOf, scheduleHeaders } from './plan-record.ts';
+import type { StoredRecord } from './stored-record.ts';
 
 /** The partition where records waited. */
 export interface DeadLetterOrigin {
@@ -23,7 +23,7 @@ export interface DeadLetterOrigin {
 }
 
 export interface ComposedFrom {
-  readonly records: ReadonlyMap<Offset, DecodedRecord>;
+  readonly records: ReadonlyMap<Offset, StoredRecord>;
   readonly origin: DeadLetterOrigin;
   /** Of a batch, as the target takes it. */
   readonly maxBytes: number;
@@ -52,9 +52,10 @@ function recordFor(
   how: { readonly reason: string | undefined; readonly withContent: boolean; readonly atMs: number; readonly from: ComposedFrom },
 ): RecordToWrite {
   const { reason, withContent, atMs: timestamp, from } = how;
-  const { key = null, value = null, headers = [] } = from.records.get(offset) ?? {};
+  const { key = null, value = null, headers = [], omitted } = from.records.get(offset) ?? {};
   if (reason === undefined) return { key, value, timestamp, headers: headersOf(headers, from.origin) };
-  const why = deadLetterHeaders({ offset, message: reason, attempts: attemptOf(headers) }, from.origin);
+  const message = omitted === undefined ? reason : `${reason} Its content is omitted: ${omitted.reason}.`;
+  const why = deadLetterHeaders({ offset, message, attempts: attemptOf(headers) }, from.origin);
   // Consumers of a dead-letter topic trust these headers, so only the broker's own may arrive.
   const kept = headers.filter((header) => !header.key.startsWith('__dlq.'));
   return withContent

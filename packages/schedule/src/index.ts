@@ -22,3 +22,4 @@ export {
 export { attemptOf, planRecord, type SchedulePlan, type ScheduleSettings } from './plan-record.ts';
 export { SchedulePartition, type Route, type WaitingRecord, type Work } from './schedule-partition.ts';
 export { plannedBytes } from './memory-estimate.ts';
+export { copyRecord, headerCountProblem, scanHeaders, type StoredRecord } from './stored-record.ts';

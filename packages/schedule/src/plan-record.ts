@@ -19,6 +19,8 @@ export type SchedulePlan = PlannedRecord | string;
 export const attemptHeader = 'retry-attempt';
 export const scheduleHeaders: ReadonlySet<string> = new Set(['deliver-at', 'deliver-after', 'deliver-to', 'deliver-id']);
 
+/** Longer values of the headers that the broker interprets are never decoded. */
+export const maxScheduleHeaderBytes = 1_024;
 const maxIdLength = 200;
 const maxTextLength = 300;
 /** Later than that is a mistake of units. */
@@ -47,6 +49,10 @@ export function attemptOf(headers: readonly RecordHeader[]): number {
 }
 
 function planDelivery({ value, headers }: GivenRecord, nowMs: number): SchedulePlan {
+  for (const name of scheduleHeaders) {
+    const length = headers.findLast(({ key }) => key === name)?.value?.length ?? 0;
+    if (length > maxScheduleHeaderBytes) return `${name} has ${length} bytes, and can have at most ${maxScheduleHeaderBytes}`;
+  }
   const id = textOf(headers, 'deliver-id');
   if (id !== null && (id === '' || id.length > maxIdLength))
     return `deliver-id has 1 to ${maxIdLength} characters, not ${id.length}`;
@@ -84,5 +90,5 @@ function shown(text: string): string {
 
 function textOf(headers: readonly RecordHeader[], name: string): string | null {
   const value = headers.findLast(({ key }) => key === name)?.value ?? null;
-  return value === null ? null : utf8Decode(value);
+  return value === null || value.length > maxScheduleHeaderBytes ? null : utf8Decode(value);
 }

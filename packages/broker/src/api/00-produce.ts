@@ -17,6 +17,7 @@ import {
   ErrorCode,
   errorName,
   isTransactionalBatch,
+  uncompressedRecords,
   validateBatches,
 } from '@jackdaw/protocol';
 import type { ProduceRequest, ProduceResponseDraft, RecordError, ValidBatches } from '@jackdaw/protocol';
@@ -326,7 +327,14 @@ function appendPartition(broker: BrokerServices, append: PartitionAppend): Parti
   }
   const settings = broker.topicConfigs.scheduledOf(found.name);
   if (settings === null) return appendChecked(broker, append, { led, valid });
-  const schedules = planSchedules(broker, valid.batches, { hosted: led.hosted, settings, client: context });
+  work.addScheduledRecords(valid.recordsCount);
+  const uncompressed = uncompressedRecords(records, work, { maxDecompressedBytes: config.maxDecompressedMessageBytes });
+  const schedules = planSchedules(broker, valid.batches, {
+    hosted: led.hosted,
+    settings,
+    client: context,
+    records: uncompressed,
+  });
   if (schedules instanceof Uint8Array) return appendChecked(broker, { ...append, schedules }, { led, valid });
   traffic.bytesRejected += records.length;
   return rejected(append, schedules);

@@ -28,7 +28,7 @@ import type { BrokerServices } from './broker-services.ts';
 import type { Connection, ConnectionHandler, ResponseSlot } from '../net/connection.ts';
 import { ControllerError } from '../quorum/controller-driver.ts';
 import type { Admission } from './request-admission.ts';
-import { FairTaskQueue } from './task-queue.ts';
+import { FairTaskQueue } from '../time/task-queue.ts';
 import { apiVersionsForUnknownVersion } from './18-api-versions.ts';
 import { closeConnection, noResponse, type Answer, type ApiHandler, type Refusal, type RequestContext } from './handler.ts';
 

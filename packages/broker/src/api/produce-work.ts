@@ -14,12 +14,14 @@ import {
   type Codecs,
 } from '@jackdaw/protocol';
 import type { Platform } from '../platform/platform.ts';
-import { FairTaskQueue, TaskQueue } from './task-queue.ts';
+import { FairTaskQueue, TaskQueue } from '../time/task-queue.ts';
 
 /** The bytes that one request may validate or decompress per turn. A batch that decompresses to more counts as large. */
 const maxBytesPerTurn = 4 * 1024 * 1024;
 /** The fixed cost of one partition, expressed as the number of bytes that take as long to validate. */
 const partitionBytes = 2048;
+/** The cost of planning the delivery of one scheduled record, in the same unit. */
+const scheduledRecordBytes = 256;
 /** Compressing takes about this many times as long as decompressing. */
 const compressionFactor = 8;
 /** A request may decompress to this many bytes, plus `maxCompressionRatio` times its own size. */
@@ -98,6 +100,10 @@ export class ProduceWork implements Codecs {
   addPartition(records: Uint8Array): void {
     this.#turnBytes += partitionBytes + records.length;
     this.#maxDecompressedBytes += maxCompressionRatio * records.length;
+  }
+
+  addScheduledRecords(count: number): void {
+    this.#turnBytes += count * scheduledRecordBytes;
   }
 
   async nextTurn(): Promise<void> {

@@ -4,8 +4,8 @@
  * not be parsed again.
  */
 import { clientHost, type ScheduledTopic } from '@jackdaw/metadata';
-import { batchCrc, decodeRecords, ErrorCode, isTransactionalBatch, maxRecordErrors, type RecordError } from '@jackdaw/protocol';
-import { encodeWritten, plannedBytes, planRecord, type PlannedRecord } from '@jackdaw/schedule';
+import { batchCrc, ErrorCode, isTransactionalBatch, maxRecordErrors, RecordCursor, type RecordError } from '@jackdaw/protocol';
+import { encodeWritten, headerCountProblem, plannedBytes, planRecord, scanHeaders, type PlannedRecord } from '@jackdaw/schedule';
 import type { Connection } from '../net/connection.ts';
 import type { Partition } from '../replica/partition.ts';
 import { targetProblem } from '../schedule/delivery-targets.ts';
@@ -13,13 +13,24 @@ import { to, type AccessGuard } from '../security/access-guard.ts';
 import { principalText } from '../security/principal.ts';
 import type { BrokerServices } from './broker-services.ts';
 
-type Broker = Pick<BrokerServices, 'clock' | 'codecs' | 'image' | 'topicConfigs' | 'schedules'>;
+type Broker = Pick<BrokerServices, 'clock' | 'image' | 'topicConfigs' | 'schedules'>;
 
 /** The producing client. The fields are absent if the producer is another broker, which cannot schedule records. */
 export interface SchedulingClient {
   readonly access?: AccessGuard;
   readonly connection: Partial<Pick<Connection, 'principal' | 'remoteAddress'>>;
 }
+
+interface ScheduledBatch {
+  readonly hosted: Partition;
+  readonly settings: ScheduledTopic;
+  readonly client: SchedulingClient;
+  /** The batch's validated records, uncompressed. */
+  readonly records: Uint8Array;
+}
+
+/** Ids and targets are stored uncompressed ahead of the batch, so their total length is limited. */
+const maxPlannedTextLength = 4 * 1024 * 1024;
 
 export interface SchedulesRefused {
   readonly error: number;
@@ -31,11 +42,7 @@ export interface SchedulesRefused {
 export function planSchedules(
   broker: Broker,
   batch: Uint8Array,
-  {
-    hosted,
-    settings,
-    client,
-  }: { readonly hosted: Partition; readonly settings: ScheduledTopic; readonly client: SchedulingClient },
+  { hosted, settings, client, records }: ScheduledBatch,
 ): Uint8Array | SchedulesRefused {
   const topic = hosted.topicName;
   const { access } = client;
@@ -44,13 +51,16 @@ export function planSchedules(
     return { error: ErrorCode.INVALID_REQUEST, message: `records wait in ${topic} until they are due`, recordErrors: [] };
   }
   const nowMs = broker.clock.wallMs();
-  const maxDecompressedBytes = broker.topicConfigs.of(topic).maxDecompressedMessageBytes;
   const planned: PlannedRecord[] = [];
   const errors: RecordError[] = [];
   const targets = new Map<string, string | null>([['', null]]);
   let mayWriteDeadLetters = settings.deadLetterTopic === '';
-  for (const [batchIndex, record] of decodeRecords(batch, broker.codecs, { maxDecompressedBytes }).entries()) {
-    const plan = planRecord(record, settings, nowMs);
+  let textLength = 0;
+  const cursor = new RecordCursor(records);
+  for (let batchIndex = 0; !cursor.isAtEnd() && errors.length < maxRecordErrors; batchIndex++) {
+    cursor.advance();
+    const plan =
+      headerCountProblem(cursor) ?? planRecord({ value: cursor.value(), headers: scanHeaders(cursor).headers }, settings, nowMs);
     const target = typeof plan === 'string' ? '' : plan.target;
     const isDeadLetter = typeof plan !== 'string' && plan.target === '' && plan.dueMs >= 0;
     if (isDeadLetter && !mayWriteDeadLetters) {
@@ -70,8 +80,14 @@ export function planSchedules(
       targets.set(target, problem === null ? null : `the record cannot go to the topic ${target}: ${problem}`);
     }
     const message = typeof plan === 'string' ? plan : (targets.get(target) ?? null);
-    if (message !== null && errors.length < maxRecordErrors) errors.push({ batchIndex, message });
-    if (typeof plan !== 'string') planned.push(plan);
+    if (message !== null) errors.push({ batchIndex, message });
+    if (typeof plan === 'string') continue;
+    textLength += (plan.id?.length ?? 0) + (target === planned.at(-1)?.target ? 0 : target.length);
+    if (textLength > maxPlannedTextLength) {
+      const tooLong = `deliver-id and deliver-to total more than ${maxPlannedTextLength} characters; send smaller batches`;
+      return { error: ErrorCode.MESSAGE_TOO_LARGE, message: tooLong, recordErrors: [] };
+    }
+    planned.push(plan);
   }
   const [first] = errors;
   if (first !== undefined) return { error: ErrorCode.INVALID_RECORD, message: first.message, recordErrors: errors };

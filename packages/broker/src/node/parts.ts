@@ -17,6 +17,8 @@ import type { BrokerServices } from '../api/broker-services.ts';
 import { maxShareSessions, shareGroupConfigOf } from '../groups/share-groups.ts';
 import { memoryTotalsOf } from '../platform/memory-totals.ts';
 import { memoryLimitOf } from '../platform/platform.ts';
+import { RecordCache } from '../schedule/record-cache.ts';
+import { RecordCopier } from '../share/record-copier.ts';
 import { ScheduleService } from '../schedule/schedule-service.ts';
 import { to } from '../security/access-guard.ts';
 import { takesDeadLetters } from '../share/dead-letter-place.ts';
@@ -80,6 +82,7 @@ export class NodeParts {
   /** Null for a node without the controller role. */
   readonly ownVote: OwnVote | null;
   readonly #directoryFailures: DirectoryFailures;
+  readonly #copier: RecordCopier;
 
   constructor(environment: NodeEnvironment, storage: NodeStorage) {
     this.environment = environment;
@@ -91,6 +94,11 @@ export class NodeParts {
     this.peers = this.#newPeerClient();
     this.replica = this.#newReplicaCore();
     this.membership = this.#newMembership();
+    this.#copier = new RecordCopier({
+      loop: environment.platform,
+      codecs: nodeCodecs,
+      largeBatches: { run: (owner, task) => this.services.produceQueues.largeBatches.run(owner, task) },
+    });
     this.services = this.#newServices();
     this.peerService = peerServiceOf(this.services, (error, apiKey) =>
       environment.log.error(error, 'request of a broker failed', { apiKey }),
@@ -295,8 +303,11 @@ export class NodeParts {
   #newSchedules(): ScheduleService {
     const { config, log, platform } = this.environment;
     const maxBytes = memoryTotalsOf(config.view, platform).schedules;
+    const recordCache = new RecordCache();
     return new ScheduleService({ maxBytes, clock: platform.clock }, () => ({
       ...this.services,
+      copier: this.#copier,
+      recordCache,
       view: config.view,
       nextProducerId: () => this.services.producerIds.next(),
       createTopic: (name) => this.services.topicCreation.create([name], ofDeadLetters),
@@ -313,7 +324,10 @@ export class NodeParts {
     const { peers, replica } = this;
     const { config, log } = this.environment;
     return {
-      ...{ view: config.view, codecs: nodeCodecs, peers, topicConfigs: replica.topicConfigs },
+      view: config.view,
+      copier: this.#copier,
+      peers,
+      topicConfigs: replica.topicConfigs,
       nextProducerId: () => this.services.producerIds.next(),
       createTopic: (name) => this.services.topicCreation.create([name], ofDeadLetters),
       onWaiting: (group, topic, reason) =>

@@ -183,7 +183,8 @@ class BrokerRegistryHost implements RegistryHost {
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
     if (errorCode !== ErrorCode.NONE) return errorCode;
     const chunks = records instanceof Uint8Array ? [records] : records;
-    return { records: recordsIn(chunks, from, this.#options.codecs), next: nextOffset, isEnd };
+    const read = recordsIn(chunks, from, this.#options.codecs);
+    return { records: read.records, next: read.stoppedAt ?? nextOffset, isEnd: isEnd && read.stoppedAt === null };
   }
 
   async #ask(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> {

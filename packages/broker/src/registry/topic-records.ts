@@ -22,17 +22,30 @@ interface Batch {
 
 /** Of a batch in the topic, which others can write, too. */
 const maxDecompressedBytes = 256 * 1024 * 1024;
+/** One read can hold hundreds of batches that each decompress to many megabytes. */
+const maxBytesPerRead = 16 * 1024 * 1024;
+
+interface RecordsRead {
+  readonly records: Iterable<RegistryRecord>;
+  /** The offset of the first batch that was left for the next read, or null if all were decompressed. */
+  readonly stoppedAt: number | null;
+}
 
 /** Those with a key, from an offset on. Throws at once if a batch is damaged, so that nobody replays a part of them. */
-export function recordsIn(chunks: readonly Uint8Array[], from: number, codecs: Codecs): Iterable<RegistryRecord> {
+export function recordsIn(chunks: readonly Uint8Array[], from: number, codecs: Codecs): RecordsRead {
   const batches: Batch[] = [];
+  let sizeBytes = 0;
   for (const chunk of chunks) {
     for (const position of eachBatch(chunk)) {
       if (isControlBatch(chunk, position)) continue;
-      batches.push(checkedBatch(chunk.subarray(position, position + batchSizeInBytes(chunk, position)), codecs));
+      const baseOffset = batchBaseOffset(chunk, position);
+      if (sizeBytes > maxBytesPerRead && baseOffset > from) return { records: eachRecord(batches, from), stoppedAt: baseOffset };
+      const batch = checkedBatch(chunk.subarray(position, position + batchSizeInBytes(chunk, position)), codecs);
+      batches.push(batch);
+      sizeBytes += batch.records.length;
     }
   }
-  return eachRecord(batches, from);
+  return { records: eachRecord(batches, from), stoppedAt: null };
 }
 
 function checkedBatch(batch: Uint8Array, codecs: Codecs): Batch {

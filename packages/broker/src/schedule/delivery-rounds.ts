@@ -7,7 +7,7 @@
  */
 import type { Offset } from '@jackdaw/base';
 import { partitionForKey } from '@jackdaw/client';
-import { ErrorCode, errorName, type DecodedRecord } from '@jackdaw/protocol';
+import { ErrorCode, errorName } from '@jackdaw/protocol';
 import {
   compose,
   encodeNotes,
@@ -17,6 +17,7 @@ import {
   type RoundNote,
   type ScheduleNote,
   type Shipment,
+  type StoredRecord,
   type Work,
 } from '@jackdaw/schedule';
 import { peerApis } from '../peers/peer-apis.ts';
@@ -69,7 +70,8 @@ export class DeliveryRounds {
     return work.kind === 'begin' ? this.#begin(work) : this.#send(work.route, work.round);
   }
 
-  async #begin({ route, offsets, reasons }: Work & { readonly kind: 'begin' }): Promise<number | null> {
+  async #begin(work: Work & { readonly kind: 'begin' }): Promise<number | null> {
+    const { route, offsets } = work;
     const { hosted, broker } = this.#options;
     const found = await findTarget(route.name, this.#options);
     if (found.kind === 'later') {
@@ -78,11 +80,21 @@ export class DeliveryRounds {
     }
     const atMs = broker.clock.wallMs();
     if (found.kind === 'never') return this.#note({ kind: 'failed', route: route.name, atMs, offsets, reason: found.reason });
-    const { records, missing } = await this.#records.read(offsets);
-    if (missing.length > 0) return this.#note({ kind: 'dropped', route: route.name, offsets: missing });
     const key = JSON.stringify([route.name, found.topicId]);
     const producer = await this.#producerFor(key);
     if (producer === null) return soonMs;
+    return await broker.copier.read(found.maxMessageBytes, () => this.#beginRound(work, found, { key, producer, atMs }));
+  }
+
+  async #beginRound(
+    { route, offsets, reasons }: Work & { readonly kind: 'begin' },
+    found: Target,
+    { key, producer, atMs }: { readonly key: string; readonly producer: Producer; readonly atMs: number },
+  ): Promise<number | null> {
+    const { records, missing } = await this.#records.read(offsets, { maxMessageBytes: found.maxMessageBytes });
+    if (missing.length > 0) return this.#note({ kind: 'dropped', route: route.name, offsets: missing });
+    const tooLarge = route.name.target === '' ? null : firstTooLarge(records, found.topic);
+    if (tooLarge !== null) return this.#note({ kind: 'failed', route: route.name, atMs, ...tooLarge });
     const shipments = this.#shipments(found, { offsets, reasons, records, producer });
     this.#records.keep(records);
     const { topic, topicId } = found;
@@ -95,7 +107,7 @@ export class DeliveryRounds {
   #shipments(
     { partitions, partition, maxMessageBytes }: Target,
     from: Pick<Work & { kind: 'begin' }, 'offsets' | 'reasons'> & {
-      readonly records: ReadonlyMap<Offset, DecodedRecord>;
+      readonly records: ReadonlyMap<Offset, StoredRecord>;
       readonly producer: Producer;
     },
   ): Shipment[] {
@@ -144,25 +156,38 @@ export class DeliveryRounds {
 
   /** Sends one batch. Returns null if it was delivered, a rejection, or a string with the reason to retry. */
   async #ship(round: RoundNote, shipment: Shipment): Promise<Refusal | string | null> {
-    const { hosted, broker } = this.#options;
+    const { broker } = this.#options;
     const { offsets, partition } = shipment;
     const { topic, topicId } = round;
-    const { records, missing } = await this.#records.read(offsets, { isComplete: true });
-    if (missing.length > 0) return { offsets, reason: 'Some of these records were deleted.', isFinal: false };
     const target = broker.image().topicsById.get(topicId);
     if (target === undefined) return { offsets, reason: `The topic ${topic} does not exist any more.`, isFinal: true };
     const leader = target.partitions.get(partition)?.leader ?? -1;
     if (leader < 0) return `${topic}-${partition} has no leader`;
-    const isRetry = broker.topicConfigs.scheduledOf(hosted.topicName)?.kind === 'retry';
-    const bytes = compose(round, shipment, {
-      ...{ records, codecs: broker.codecs, maxBytes: broker.topicConfigs.of(topic).maxMessageBytes },
-      origin: { topic: hosted.topicName, partition: hosted.partition, isRetry },
-    });
-    const { errorCode, errorMessage = null } = await this.#produce(leader, { topicId, partition, bytes });
+    const { maxMessageBytes } = broker.topicConfigs.of(topic);
+    const outcome = await broker.copier.copy(
+      maxMessageBytes,
+      () => this.#buildBatch(round, shipment, maxMessageBytes),
+      (bytes) => this.#produce(leader, { topicId, partition, bytes }),
+    );
+    if ('reason' in outcome) return outcome;
+    const { errorCode, errorMessage = null } = outcome;
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) return null;
     if (passing.has(errorCode)) return `${topic}-${partition} takes nothing: ${errorName(errorCode)}`;
     const why = errorMessage === null ? errorName(errorCode) : `${errorName(errorCode)}, ${errorMessage}`;
     return { offsets, reason: `${topic} does not take it: ${why}`, isFinal: !ofNumbers.has(errorCode) };
+  }
+
+  async #buildBatch(round: RoundNote, shipment: Shipment, maxMessageBytes: number): Promise<Uint8Array | { skipped: Refusal }> {
+    const { hosted, broker } = this.#options;
+    const { offsets } = shipment;
+    const { records, missing } = await this.#records.read(offsets, { isComplete: true, maxMessageBytes });
+    if (missing.length > 0) return { skipped: { offsets, reason: 'Some of these records were deleted.', isFinal: false } };
+    // An older release may have begun this round, or max.message.bytes may have been lowered since.
+    const tooLarge = shipment.reasons === undefined ? firstTooLarge(records, round.topic) : null;
+    if (tooLarge !== null) return { skipped: { offsets, reason: tooLarge.reason, isFinal: true } };
+    const isRetry = broker.topicConfigs.scheduledOf(hosted.topicName)?.kind === 'retry';
+    const origin = { topic: hosted.topicName, partition: hosted.partition, isRetry };
+    return compose(round, shipment, { records, codecs: broker.codecs, maxBytes: maxMessageBytes, origin });
   }
 
   async #produce(
@@ -211,4 +236,12 @@ export class DeliveryRounds {
     const result = hosted.append(leader, encodeNotes([note], broker.clock.wallMs()));
     return result.kind === 'appended' ? null : soonMs;
   }
+}
+
+/** Finds a record that is too large to copy, and so cannot be delivered. */
+function firstTooLarge(records: ReadonlyMap<Offset, StoredRecord>, topic: string): Omit<Refusal, 'isFinal'> | null {
+  for (const { offset, omitted } of records.values()) {
+    if (omitted !== undefined) return { offsets: [offset], reason: `Delivery to ${topic} failed: ${omitted.reason}.` };
+  }
+  return null;
 }

@@ -1,88 +1,133 @@
 /**
  * Reads due records back from the log. Only their due times and targets are kept in memory.
  */
-import { Slices, type Offset } from '@jackdaw/base';
-import { batchSizeInBytes, decodeRecordsAt, eachBatch, isControlBatch, type DecodedRecord } from '@jackdaw/protocol';
-import { sizeOf } from '@jackdaw/schedule';
+import type { Offset } from '@jackdaw/base';
+import { batchBaseOffset, batchLastOffset, batchSizeInBytes, eachBatch, isControlBatch, RecordCursor } from '@jackdaw/protocol';
+import { copyRecord, sizeOf, type StoredRecord } from '@jackdaw/schedule';
+import { maxCopiedRecordBytes, maxDecompressedBytesPerTask } from '../share/record-copier.ts';
 import type { LedScheduleOptions } from './led-schedule.ts';
+import { memoryOf } from './record-cache.ts';
 
 /** The maximum size of the records in one round. */
 const maxRoundBytes = 1 << 20;
+/** Limits the decoded records of a round, and again those that are read ahead. */
+const maxRoundMemoryBytes = 4 << 20;
 const maxReadBytes = 64 << 10;
 /** If no other requested record is within this many offsets, only the record's own batch is read. */
 const nearOffsets = 32;
 
 export interface ReadRecords {
-  readonly records: ReadonlyMap<Offset, DecodedRecord>;
+  readonly records: ReadonlyMap<Offset, StoredRecord>;
   /** The offsets that have been deleted from the log. A partial read then returns no records. */
   readonly missing: readonly Offset[];
 }
 
+/** The progress of one read. */
+interface Scan {
+  /** Offsets that have not been decoded yet. */
+  readonly wanted: Set<Offset>;
+  /** Decoded and not yet returned. Records that were written together are often due together. */
+  readonly nearby: Map<Offset, StoredRecord>;
+  readonly maxRecordBytes: number;
+  nearbyBytes: number;
+  decompressedBytes: number;
+}
+
+/** Call `read` within a task of the broker's `RecordCopier`, which bounds the memory of all partitions together. */
 export class PendingRecords {
   readonly #options: LedScheduleOptions;
-  /** The records of the most recently started round, cached until they are sent. */
-  #kept = new Map<Offset, DecodedRecord>();
+  readonly #cacheKey = Symbol('pending records');
 
   constructor(options: LedScheduleOptions) {
     this.#options = options;
   }
 
   /** Caches the records for their next complete read. */
-  keep(records: ReadonlyMap<Offset, DecodedRecord>): void {
-    this.#kept = new Map(records);
+  keep(records: ReadonlyMap<Offset, StoredRecord>): void {
+    this.#options.broker.recordCache.put(this.#cacheKey, records);
   }
 
   /** Reads the records in order, up to one round's size, or all of them if `isComplete` is set. */
-  async read(offsets: readonly Offset[], { isComplete = false } = {}): Promise<ReadRecords> {
-    const found = new Map<Offset, DecodedRecord>();
-    /** Other requested records from the same reads. Records that were written together are often due together. */
-    const nearby = new Map<Offset, DecodedRecord>();
-    const wanted = new Set(offsets);
-    const start = this.#options.hosted.log?.logStartOffset ?? 0;
+  async read(offsets: readonly Offset[], { isComplete = false, maxMessageBytes = 0 } = {}): Promise<ReadRecords> {
+    const { hosted, broker } = this.#options;
+    const found = new Map<Offset, StoredRecord>();
+    const start = hosted.log?.logStartOffset ?? 0;
     const missing = offsets.filter((offset) => offset < start);
     if (missing.length > 0 && !isComplete) return { records: found, missing };
+    const maxRecordBytes = Math.max(maxMessageBytes, maxCopiedRecordBytes);
+    const scan: Scan = { wanted: new Set(offsets), nearby: new Map(), maxRecordBytes, nearbyBytes: 0, decompressedBytes: 0 };
     let sizeBytes = 0;
-    const slices = new Slices('scheduled records', this.#options.broker);
+    let memoryBytes = 0;
     for (const offset of offsets) {
       if (offset < start) continue;
-      let record = nearby.get(offset) ?? (isComplete ? this.#takeKept(offset) : undefined);
+      const mayStop = found.size > 0 && !isComplete;
+      let record = takeNearby(scan, offset) ?? (isComplete ? broker.recordCache.take(this.#cacheKey, offset) : undefined);
       if (record === undefined) {
-        if (slices.isOver) await new Promise<void>(slices.next);
-        for (const one of await this.#recordsFrom(offset, wanted)) nearby.set(one.offset, one);
-        record = nearby.get(offset);
+        if (mayStop && scan.decompressedBytes > maxDecompressedBytesPerTask) break;
+        await this.#scanFrom(offset, scan);
+        record = takeNearby(scan, offset);
       }
-      if (record === undefined) throw new Error(`${this.#options.hosted.name} has no record at offset ${offset}`);
+      if (record === undefined) throw new Error(`${hosted.name} has no record at offset ${offset}`);
+      scan.wanted.delete(offset);
       sizeBytes += sizeOf(record);
-      if (sizeBytes > maxRoundBytes && found.size > 0 && !isComplete) break;
+      memoryBytes += memoryOf(record);
+      if (mayStop && (sizeBytes > maxRoundBytes || memoryBytes > maxRoundMemoryBytes)) break;
       found.set(offset, record);
     }
     return { records: found, missing };
   }
 
-  #takeKept(offset: Offset): DecodedRecord | undefined {
-    const record = this.#kept.get(offset);
-    this.#kept.delete(offset);
-    return record;
-  }
-
-  /** Reads at `offset`, and returns the requested records that the read contains. */
-  async #recordsFrom(offset: Offset, wanted: ReadonlySet<Offset>): Promise<DecodedRecord[]> {
+  /** Decodes the record at `offset`, and other wanted records from the same read while there is room for them. */
+  async #scanFrom(offset: Offset, scan: Scan): Promise<void> {
     const { hosted, leader, broker } = this.#options;
-    const records: DecodedRecord[] = [];
     let maxBytes = 1;
-    for (let next = offset + 1; next <= offset + nearOffsets; next++) if (wanted.has(next)) maxBytes = maxReadBytes;
+    for (let next = offset + 1; next <= offset + nearOffsets; next++) if (scan.wanted.has(next)) maxBytes = maxReadBytes;
     const read = await hosted.read(leader, (log) => {
       return log.read({ fetchOffset: offset, maxOffset: leader.highWatermark, maxBytes, minOneBatch: true });
     });
-    if (typeof read === 'number' || read.kind !== 'data') return records;
+    if (typeof read === 'number' || read.kind !== 'data') return;
     const maxDecompressedBytes = broker.topicConfigs.of(hosted.topicName).maxDecompressedMessageBytes;
+    const ascending = [...scan.wanted].toSorted((one, other) => one - other);
     for (const chunk of read.chunks) {
       for (const position of eachBatch(chunk)) {
         const batch = chunk.subarray(position, position + batchSizeInBytes(chunk, position));
         if (isControlBatch(batch, 0)) continue;
-        records.push(...decodeRecordsAt(batch, wanted, { codecs: broker.codecs, maxDecompressedBytes }));
+        const baseOffset = batchBaseOffset(batch, 0);
+        const isFull = scan.nearbyBytes > maxRoundMemoryBytes || scan.decompressedBytes > maxDecompressedBytesPerTask;
+        if (isFull && baseOffset > offset) return;
+        const endOffset = batchLastOffset(batch, 0);
+        const lastOffset = ascending.findLast((one) => one <= endOffset) ?? -1;
+        if (lastOffset < baseOffset) continue;
+        await broker.copier.withRecords(batch, maxDecompressedBytes, (records) => {
+          scanBatch(records, { baseOffset, lastOffset, neededOffset: offset }, scan);
+        });
       }
     }
-    return records;
   }
+}
+
+function scanBatch(
+  records: Uint8Array,
+  { baseOffset, lastOffset, neededOffset }: Readonly<Record<'baseOffset' | 'lastOffset' | 'neededOffset', Offset>>,
+  scan: Scan,
+): void {
+  scan.decompressedBytes += records.length;
+  for (const cursor = new RecordCursor(records); !cursor.isAtEnd();) {
+    cursor.advance();
+    const offset = baseOffset + cursor.offsetDelta;
+    const hasRoom = scan.nearbyBytes + cursor.recordEnd - cursor.recordStart <= maxRoundMemoryBytes;
+    if ((hasRoom || offset === neededOffset) && scan.wanted.delete(offset)) {
+      const record = copyRecord(cursor, offset, scan.maxRecordBytes);
+      scan.nearby.set(offset, record);
+      scan.nearbyBytes += memoryOf(record);
+    }
+    if (offset >= lastOffset) return;
+  }
+}
+
+function takeNearby(scan: Scan, offset: Offset): StoredRecord | undefined {
+  const record = scan.nearby.get(offset);
+  if (record !== undefined) scan.nearbyBytes -= memoryOf(record);
+  scan.nearby.delete(offset);
+  return record;
 }

@@ -6,12 +6,16 @@ import type { Writer } from '@jackdaw/schedule';
 import type { PeerClient } from '../peers/peer-client.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
+import type { RecordCopier } from '../share/record-copier.ts';
+import type { RecordCache } from './record-cache.ts';
 
 export interface SchedulingBroker extends EventLoop {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly view: ConfigView;
   readonly codecs: Codecs;
+  readonly copier: RecordCopier;
+  readonly recordCache: RecordCache;
   readonly peers: PeerClient;
   readonly replicas: ReplicaManager;
   readonly topicConfigs: TopicConfigs;

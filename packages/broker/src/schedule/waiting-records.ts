@@ -4,11 +4,11 @@
  * Like every delivery step, such a decision is a control record in the log, so it survives a leader change.
  */
 import type { Offset } from '@jackdaw/base';
-import { ErrorCode, type DecodedRecord } from '@jackdaw/protocol';
-import { attemptOf, encodeDecision, type SchedulePartition, type WaitingRecord } from '@jackdaw/schedule';
+import { ErrorCode } from '@jackdaw/protocol';
+import { attemptOf, encodeDecision, type SchedulePartition, type StoredRecord, type WaitingRecord } from '@jackdaw/schedule';
 import { sleep } from '../time/sleep.ts';
 import type { LedScheduleOptions } from './led-schedule.ts';
-import { PendingRecords } from './pending-records.ts';
+import { PendingRecords, type ReadRecords } from './pending-records.ts';
 
 export interface ListedRecord extends WaitingRecord {
   /** The number of the upcoming retry, or 0 in a topic without retries. */
@@ -56,7 +56,7 @@ export class WaitingRecords {
     const found = new Map(state.soonest(limit).map((record) => [record.offset, record]));
     const listed: ListedRecord[] = [];
     for (let rest = [...found.keys()].toSorted((one, other) => one - other); rest.length > 0;) {
-      const { records, missing } = await this.#records.read(rest);
+      const { records, missing } = await this.#read(rest);
       for (const [offset, record] of records) {
         const attempt = isRetry ? attemptOf(record.headers) + 1 : 0;
         listed.push({ ...(found.get(offset) as WaitingRecord), attempt, sizeInBytes: sizeInBytes(record) });
@@ -88,6 +88,10 @@ export class WaitingRecords {
     return { refused, endOffset: result.lastOffset + 1 };
   }
 
+  #read(offsets: readonly Offset[]): Promise<ReadRecords> {
+    return this.#options.broker.copier.read(0, () => this.#records.read(offsets));
+  }
+
   #refusalOf(offset: Offset, isLeaving: boolean): RefusedRecord {
     const { name, log } = this.#options.hosted;
     const end = log?.logEndOffset ?? 0;
@@ -113,7 +117,8 @@ export class WaitingRecords {
   }
 }
 
-function sizeInBytes({ key, value, headers }: DecodedRecord): number {
+function sizeInBytes({ key, value, headers, omitted }: StoredRecord): number {
+  if (omitted !== undefined) return omitted.sizeInBytes;
   const ofHeaders = headers.reduce((sum, header) => sum + Buffer.byteLength(header.key) + (header.value?.length ?? 0), 0);
   return (key?.length ?? 0) + (value?.length ?? 0) + ofHeaders;
 }

@@ -9,6 +9,7 @@ import type { Clock, NodeId, Timers } from '@jackdaw/base';
 import { partitionFor, type ShareStateKey, shareStateKeyText, type StateBatch } from '@jackdaw/coordinator';
 import { coordinatorTopics, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, type ReadShareGroupStateSummaryResponse } from '@jackdaw/protocol';
+import { TaskQueue } from '../time/task-queue.ts';
 import { type PeerApi, peerApis } from '../peers/peer-apis.ts';
 import { type PeerClient, PeerError } from '../peers/peer-client.ts';
 import { sleep } from '../time/sleep.ts';
@@ -77,6 +78,8 @@ export interface WrittenShareState extends KnownShareState {
 
 const firstPauseMs = 20;
 const maxPauseMs = 1_000;
+/** A request with more partitions than this is a bulk request. Each coordinator gets one of those at a time. */
+const maxSmallRequestPartitions = 100;
 
 const passing: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -90,6 +93,7 @@ const passing: ReadonlySet<number> = new Set([
 
 export class ShareStateClient {
   readonly #options: ShareStateClientOptions;
+  readonly #bulkRequests = new Map<NodeId, TaskQueue>();
   #isClosed = false;
 
   constructor(options: ShareStateClientOptions) {
@@ -156,7 +160,7 @@ export class ShareStateClient {
   }
 
   async #askOnce<Asked extends OfPartition, Answer extends Answered>(
-    { api, groupId, partitions }: Question<Asked, Answer>,
+    { api, groupId, partitions, isWanted = always }: Question<Asked, Answer>,
     answers: Map<string, Answer | number>,
   ): Promise<void> {
     const { image, createTopic, peers, timeoutMs } = this.#options;
@@ -170,7 +174,7 @@ export class ShareStateClient {
       else if (ofLeader === undefined) byLeader.set(leader, [one]);
       else ofLeader.push(one);
     }
-    const asked = Array.from(byLeader, async ([leader, ofLeader]) => {
+    const send = async (leader: NodeId, ofLeader: readonly (Asked & OfTopic)[]): Promise<void> => {
       try {
         const request = { groupId, topics: topicsOf(ofLeader) };
         const { results } = await peers.call(leader, api, { request, timeoutMs: timeoutMs() });
@@ -181,6 +185,15 @@ export class ShareStateClient {
         if (!(error instanceof PeerError)) throw error;
         for (const one of ofLeader) answers.set(nameOf(one), error.errorCode);
       }
+    };
+    const asked = Array.from(byLeader, ([leader, ofLeader]) => {
+      if (ofLeader.length <= maxSmallRequestPartitions) return send(leader, ofLeader);
+      const queue = this.#bulkRequests.get(leader) ?? new TaskQueue();
+      this.#bulkRequests.set(leader, queue);
+      return queue.run(async () => {
+        if (isWanted() && !this.#isClosed) await send(leader, ofLeader);
+        else for (const one of ofLeader) answers.set(nameOf(one), ErrorCode.COORDINATOR_NOT_AVAILABLE);
+      });
     });
     await Promise.all(asked);
   }

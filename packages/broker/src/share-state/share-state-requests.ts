@@ -13,6 +13,7 @@ import type {
   ReadShareGroupStateSummaryRequest,
   WriteShareGroupStateRequest,
 } from '@jackdaw/protocol';
+import { startInSlices } from '../time/start-in-slices.ts';
 import type { ShareStateService } from './share-state-service.ts';
 
 interface OfPartition {
@@ -82,9 +83,12 @@ async function answerEach<Asked extends OfPartition, Result extends object>(
     const result = await new Promise<Result>((reply) => ask(shard, { key, asked, now: states.now(), reply }));
     return { ...result, partition };
   };
-  const results = topics.map(async ({ topicId, partitions }) => ({
-    topicId,
-    partitions: await Promise.all(partitions.map((asked) => answerOne(topicId, asked))),
-  }));
-  return { results: await Promise.all(results) };
+  const all = topics.flatMap(({ topicId, partitions }) => partitions.map((asked) => ({ topicId, asked })));
+  const answers = await startInSlices({ work: 'share state', loop: states.loop }, all, (one) =>
+    answerOne(one.topicId, one.asked),
+  );
+  let end = 0;
+  return {
+    results: topics.map(({ topicId, partitions }) => ({ topicId, partitions: answers.slice(end, (end += partitions.length)) })),
+  };
 }

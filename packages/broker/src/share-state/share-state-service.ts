@@ -2,6 +2,7 @@
  * This broker's share coordinators. Maps each group and topic partition to a partition of `__share_group_state` and to the
  * shard for it. The common coordinator runtime (`coordinators/coordinator-runtime.ts`) does the rest.
  */
+import type { EventLoop } from '@jackdaw/base';
 import {
   partitionFor,
   type ShareStateConfig,
@@ -60,6 +61,10 @@ export class ShareStateService implements Coordinator {
   /** Yields the share partitions in this broker's shards that have records waiting to be dead-lettered. */
   *owingLetters(): Generator<ShareStateKey, void> {
     for (const shard of this.#runtime.loadedShards()) yield* shard.owingLetters();
+  }
+
+  get loop(): EventLoop {
+    return this.#options;
   }
 
   now(): Now {

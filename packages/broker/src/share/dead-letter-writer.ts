@@ -11,13 +11,11 @@ import {
   batchHeaderBytes,
   CorruptCompressedError,
   CorruptRecordError,
-  decodeRecords,
   DecompressedTooLargeError,
   encodeBatch,
   ErrorCode,
   errorName,
-  type Codecs,
-  type DecodedRecord,
+  RecordCursor,
   type RecordToWrite,
 } from '@jackdaw/protocol';
 import { logBatches, type DeadLetters, type SharePartitionKey } from '@jackdaw/share';
@@ -28,12 +26,13 @@ import type { TopicConfigs } from '../replica/topic-configs.ts';
 import type { LedPartition } from '../replica/topic-lookup.ts';
 import { sleep } from '../time/sleep.ts';
 import { deadLetterPlace, type DeadLetterPlace } from './dead-letter-place.ts';
+import { maxDecompressedBytesPerTask, type RecordCopier } from './record-copier.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
 
 /** The broker services shared by all dead-letter writers. */
 export interface DeadLetterOffice {
   readonly view: ConfigView;
-  readonly codecs: Codecs;
+  readonly copier: RecordCopier;
   readonly peers: PeerClient;
   readonly topicConfigs: TopicConfigs;
   readonly nextProducerId: () => Promise<number>;
@@ -53,11 +52,7 @@ export interface DeadLetterWriterOptions extends DeadLetterOffice {
   readonly isWanted: () => boolean;
 }
 
-interface Shipment {
-  readonly place: DeadLetterPlace;
-  readonly records: Uint8Array;
-  readonly count: number;
-}
+type Content = Pick<RecordToWrite, 'key' | 'value'>;
 
 interface Producer {
   readonly id: number;
@@ -92,8 +87,8 @@ export const passing: ReadonlySet<number> = new Set([
 export class DeadLetterWriter {
   readonly #options: DeadLetterWriterOptions;
   #producer: Producer | null = null;
-  /** The batch to resend, because its response was lost or was a retriable error. */
-  #open: Shipment | null = null;
+  /** The record count of the batch in flight. A retry builds it again, so that waiting partitions hold no records. */
+  #openCount: number | null = null;
   /** The number of dead-letter records written by this writer. */
   written = 0;
 
@@ -113,7 +108,7 @@ export class DeadLetterWriter {
     while (remaining.length > 0 && isWanted()) {
       const { deadLetterTopic } = config();
       if (deadLetterTopic === null) break;
-      const outcome = await this.#writeSome(deadLetterTopic, remaining);
+      const outcome = await this.#writeSome(deadLetterTopic, remaining).catch((error: unknown) => String(error));
       if (typeof outcome === 'number') {
         const { head, tail } = splitAfter(remaining, outcome);
         await onWritten(head);
@@ -125,7 +120,7 @@ export class DeadLetterWriter {
         pauseMs = Math.min(2 * pauseMs, maxPauseMs);
       }
     }
-    this.#open = null;
+    this.#openCount = null;
   }
 
   /** Writes one batch. Returns the number of records written, or the reason for the failure. */
@@ -136,37 +131,44 @@ export class DeadLetterWriter {
     if (place === null) return 'it is being created';
     if (typeof place === 'string') return place;
     if (place.leader < 0) return 'it has no leader';
-    const shipment = await this.#shipmentTo(place, { topic, letters });
-    if (shipment === null) return 'the controller gives no producer id';
-    this.#open = shipment;
-    const errorCode = await this.#send(place, shipment.records);
+    const producer = await this.#producerFor(place);
+    if (producer === null) return 'the controller gives no producer id';
+    const { maxMessageBytes } = this.#options.topicConfigs.of(topic);
+    const errorCode = await this.#options.copier.copy(
+      maxMessageBytes,
+      () => this.#buildBatch(letters, producer, maxMessageBytes),
+      (batch) => this.#send(place, batch),
+    );
+    const count = this.#openCount ?? 0;
     if (errorCode === ErrorCode.NONE) {
-      this.#open = null;
-      if (this.#producer !== null) this.#producer.nextSequence += shipment.count;
-      this.written += shipment.count;
-      return shipment.count;
+      this.#openCount = null;
+      if (this.#producer !== null) this.#producer.nextSequence += count;
+      this.written += count;
+      return count;
     }
     if (!passing.has(errorCode)) this.#producer = null;
     return errorName(errorCode);
   }
 
-  /** Returns the pending batch if it has the same target partition, or else builds a new one. */
-  async #shipmentTo(
-    place: DeadLetterPlace,
-    { topic, letters }: { readonly topic: string; readonly letters: readonly DeadLetters[] },
-  ): Promise<Shipment | null> {
-    const { topicId, partition } = place;
-    const isSame = this.#producer?.topicId === topicId && this.#producer.partition === partition;
-    if (isSame && this.#open !== null) return this.#open;
-    if (!isSame) this.#producer = null;
-    if (this.#producer === null) {
-      const id = await this.#nextProducerId();
-      if (id === null) return null;
-      this.#producer = { id, topicId, partition, nextSequence: 0 };
-    }
-    const records = await this.#compose(letters, this.#options.topicConfigs.of(topic).maxMessageBytes);
-    const { id: producerId, nextSequence: baseSequence } = this.#producer;
-    return { place, records: encodeBatch({ records, producerId, producerEpoch: 0, baseSequence }), count: records.length };
+  async #producerFor({ topicId, partition }: DeadLetterPlace): Promise<Producer | null> {
+    if (this.#producer?.topicId === topicId && this.#producer.partition === partition) return this.#producer;
+    const id = await this.#nextProducerId();
+    this.#openCount = null;
+    this.#producer = id === null ? null : { id, topicId, partition, nextSequence: 0 };
+    return this.#producer;
+  }
+
+  async #buildBatch(
+    letters: readonly DeadLetters[],
+    { id: producerId, nextSequence: baseSequence }: Producer,
+    maxBytes: number,
+  ): Promise<Uint8Array | { skipped: number }> {
+    const retried = this.#openCount;
+    const records = await this.#compose(retried === null ? letters : splitAfter(letters, retried).head, maxBytes);
+    // Retention or a config change has altered the batch. Its sequence numbers may be used up, so it needs a new producer id.
+    if (retried !== null && records.length !== retried) return { skipped: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER };
+    this.#openCount = records.length;
+    return encodeBatch({ records, producerId, producerEpoch: 0, baseSequence });
   }
 
   async #nextProducerId(): Promise<number | null> {
@@ -191,7 +193,7 @@ export class DeadLetterWriter {
 
   /** Builds as many dead-letter records as fit in one batch. A record that is too large is written without its key and value. */
   async #compose(ranges: readonly DeadLetters[], maxBytes: number): Promise<RecordToWrite[]> {
-    const { records: originals, endOffset } = await this.#originals(ranges);
+    const { records: originals, endOffset } = await this.#originals(ranges, maxBytes);
     const timestamp = this.#options.clock.wallMs();
     const records: RecordToWrite[] = [];
     let sizeBytes = batchHeaderBytes;
@@ -221,13 +223,16 @@ export class DeadLetterWriter {
     return Object.entries(texts).map(([name, value]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(String(value)) }));
   }
 
-  /** Reads the original records with a single log read. Records already deleted by retention are omitted. */
-  async #originals(ranges: readonly DeadLetters[]): Promise<{ records: ReadonlyMap<Offset, DecodedRecord>; endOffset: Offset }> {
+  /** Copies the keys and values that fit in one batch, with a single log read. Deleted and oversized records are omitted. */
+  async #originals(
+    ranges: readonly DeadLetters[],
+    maxBytes: number,
+  ): Promise<{ records: ReadonlyMap<Offset, Content>; endOffset: Offset }> {
     const { firstOffset, lastOffset: lastOfFirstRange } = ranges[0] as DeadLetters;
     const { lastOffset } = ranges.at(-1) as DeadLetters;
-    const { led, config, codecs, topicConfigs } = this.#options;
+    const { led, config, copier, topicConfigs } = this.#options;
     const { hosted, leader, log } = led;
-    const records = new Map<Offset, DecodedRecord>();
+    const records = new Map<Offset, Content>();
     const endOffset = lastOffset + 1;
     if (!config().copiesDeadLetters) return { records, endOffset };
     if (firstOffset < log.logStartOffset) return { records, endOffset: Math.min(endOffset, log.logStartOffset) };
@@ -241,9 +246,30 @@ export class DeadLetterWriter {
       return { records, endOffset: lastOfFirstRange + 1 };
     }
     const maxDecompressedBytes = topicConfigs.of(hosted.topicName).maxDecompressedMessageBytes;
+    let copiedBytes = 0;
+    let decompressedBytes = 0;
+    // Returns the offset of the first record that has to wait for the next batch, or null. Headers are not copied.
+    const copyFrom = (uncompressed: Uint8Array, baseOffset: Offset): Offset | null => {
+      decompressedBytes += uncompressed.length;
+      for (const cursor = new RecordCursor(uncompressed); !cursor.isAtEnd();) {
+        cursor.advance();
+        const offset = baseOffset + cursor.offsetDelta;
+        if (offset > lastOffset) break;
+        const sizeBytes = sizeOf({ key: cursor.key(), value: cursor.value() });
+        if (sizeBytes > maxBytes || !includes(ranges, offset)) continue;
+        if (copiedBytes + sizeBytes > maxBytes) return offset;
+        copiedBytes += sizeBytes;
+        records.set(offset, { key: copyOf(cursor.key()), value: copyOf(cursor.value()) });
+      }
+      return null;
+    };
     for (const { bytes, firstOffset: first } of logBatches(read.chunks, null)) {
       if (first > lastOffset) break;
-      for (const record of readable(bytes, codecs, maxDecompressedBytes)) records.set(record.offset, record);
+      if (decompressedBytes > maxDecompressedBytesPerTask && first > firstOffset) return { records, endOffset: first };
+      const stopOffset = await copier
+        .withRecords(bytes, maxDecompressedBytes, (all) => copyFrom(all, first))
+        .catch(skipUnreadable);
+      if (stopOffset !== null) return { records, endOffset: stopOffset };
     }
     return { records, endOffset: Math.min(endOffset, read.nextOffset) };
   }
@@ -273,21 +299,29 @@ function splitAfter(ranges: readonly DeadLetters[], count: number): { head: Dead
   return { head, tail };
 }
 
-/** Returns no records for an unreadable batch, which may be the very reason why they are being dead-lettered. */
-function readable(batch: Uint8Array, codecs: Codecs, maxDecompressedBytes: number): DecodedRecord[] {
-  try {
-    return decodeRecords(batch, codecs, { maxDecompressedBytes });
-  } catch (error) {
-    const isUnreadable = [CorruptRecordError, CorruptCompressedError, DecompressedTooLargeError].some(
-      (one) => error instanceof one,
-    );
-    if (isUnreadable) return [];
-    throw error;
+/** Ignores an unreadable batch, which may be the very reason why its records are being dead-lettered. */
+function skipUnreadable(error: unknown): null {
+  if ([CorruptRecordError, CorruptCompressedError, DecompressedTooLargeError].some((one) => error instanceof one)) return null;
+  throw error;
+}
+
+/** Whether one of the ascending ranges contains the offset. */
+function includes(ranges: readonly DeadLetters[], offset: Offset): boolean {
+  let low = 0;
+  for (let high = ranges.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if ((ranges[middle] as DeadLetters).lastOffset < offset) low = middle + 1;
+    else high = middle;
   }
+  return (ranges[low]?.firstOffset ?? Infinity) <= offset;
+}
+
+function copyOf(bytes: Uint8Array | null): Uint8Array | null {
+  return bytes === null ? null : new Uint8Array(bytes);
 }
 
 /** Returns an upper bound for a record's encoded size. */
-function sizeOf({ key, value, headers = [] }: RecordToWrite): number {
+function sizeOf({ key, value, headers = [] }: Omit<RecordToWrite, 'timestamp'>): number {
   const fixedBytes = 40;
   const ofHeaders = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0) + 10, 0);
   return fixedBytes + (key?.length ?? 0) + (value?.length ?? 0) + ofHeaders;

@@ -45,6 +45,8 @@ interface Destination {
  * others.
  */
 const maxRequests = 4;
+/** Bounds the markers in flight: many transactions with thousands of partitions each can end at the same time. */
+const maxMarkersPerRequest = 1_000;
 const firstPauseMs = 10;
 const maxPauseMs = 250;
 
@@ -147,9 +149,8 @@ export class MarkerSender {
   }
 
   #request(brokerId: NodeId, destination: Destination): void {
-    const batches = destination.waiting;
-    if (batches.length === 0 || this.#isClosed) return;
-    destination.waiting = [];
+    if (destination.waiting.length === 0 || destination.requests >= maxRequests || this.#isClosed) return;
+    const batches = takeRequest(destination);
     destination.requests++;
     const { peers, timeoutMs, onFailure } = this.#options;
     const asked = peers.call(brokerId, peerApis.writeTxnMarkers, { request: requestOf(batches), timeoutMs: timeoutMs() });
@@ -164,6 +165,7 @@ export class MarkerSender {
       destination.requests--;
       this.#request(brokerId, destination);
     });
+    if (destination.waiting.length > 0) this.#options.scheduler.defer(() => this.#request(brokerId, destination));
   }
 
   #onResponse(batches: readonly MarkerBatch[], { markers }: WriteTxnMarkersResponse): void {
@@ -212,4 +214,23 @@ function errorsOf(marker: WriteTxnMarkersResponse['markers'][number] | undefined
     for (const { partitionIndex, errorCode } of partitions) errors.set(`${partitionIndex}-${name}`, errorCode);
   }
   return errors;
+}
+
+/** Removes the markers of one request from the queue. Small transactions go first, so they do not wait behind large ones. */
+function takeRequest(destination: Destination): MarkerBatch[] {
+  const queued = destination.waiting.toSorted((one, other) => one.partitions.length - other.partitions.length);
+  const taken: MarkerBatch[] = [];
+  destination.waiting = [];
+  let room = maxMarkersPerRequest;
+  for (const batch of queued) {
+    const { partitions } = batch;
+    if (room === 0) destination.waiting.push(batch);
+    else if (partitions.length <= room) taken.push(batch);
+    else {
+      taken.push({ ...batch, partitions: partitions.slice(0, room) });
+      destination.waiting.push({ ...batch, partitions: partitions.slice(room) });
+    }
+    room = Math.max(0, room - partitions.length);
+  }
+  return taken;
 }

@@ -1,5 +1,5 @@
 /** The parts of the broker that transaction handling needs, besides the coordinator itself. */
-import type { Clock, Timers } from '@jackdaw/base';
+import type { Clock, EventLoop, Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { GroupService } from '../groups/group-service.ts';
@@ -8,7 +8,7 @@ import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
 import type { TransactionService } from './transaction-service.ts';
 
-export interface TransactionalBroker {
+export interface TransactionalBroker extends EventLoop {
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly timers: Timers;

@@ -9,29 +9,38 @@
 import type { EndOfTransaction } from '@jackdaw/coordinator';
 import { encodeEndTxnMarker, ErrorCode, type WriteTxnMarkersRequest, type WriteTxnMarkersResponseDraft } from '@jackdaw/protocol';
 import { findLedPartition, findTopic, type LedPartition } from '../replica/topic-lookup.ts';
+import { startInSlices } from '../time/start-in-slices.ts';
 import type { TransactionalBroker } from './transactional-broker.ts';
 import { offsetsTopic } from '../groups/group-service.ts';
 
 type Marker = WriteTxnMarkersRequest['markers'][number];
 
+interface PartitionResult {
+  readonly partitionIndex: number;
+  errorCode: number;
+}
+
 export async function writeMarkers(
   broker: TransactionalBroker,
   { markers }: WriteTxnMarkersRequest,
 ): Promise<WriteTxnMarkersResponseDraft> {
-  const answers = markers.map(async (marker) => ({
-    producerId: marker.producerId,
-    topics: await Promise.all(
-      marker.topics.map(async ({ name, partitionIndexes }) => ({
-        name,
-        partitions: await Promise.all(
-          [...new Set(partitionIndexes)].map(async (partitionIndex) => {
-            return { partitionIndex, errorCode: await writeMarker(broker, marker, { topic: name, partition: partitionIndex }) };
-          }),
-        ),
+  const answers = markers.map((marker) => ({
+    marker,
+    topics: marker.topics.map(({ name, partitionIndexes }) => ({
+      name,
+      partitions: Array.from(new Set(partitionIndexes), (partitionIndex): PartitionResult => ({
+        partitionIndex,
+        errorCode: ErrorCode.NONE,
       })),
-    ),
+    })),
   }));
-  return { markers: await Promise.all(answers) };
+  const writes = answers.flatMap(({ marker, topics }) =>
+    topics.flatMap(({ name, partitions }) => partitions.map((result) => ({ marker, topic: name, result }))),
+  );
+  await startInSlices({ work: 'transaction markers', loop: broker }, writes, async ({ marker, topic, result }) => {
+    result.errorCode = await writeMarker(broker, marker, { topic, partition: result.partitionIndex });
+  });
+  return { markers: answers.map(({ marker, topics }) => ({ producerId: marker.producerId, topics })) };
 }
 
 function writeMarker(

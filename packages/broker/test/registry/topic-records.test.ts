@@ -18,7 +18,7 @@ test('records come from the wanted offset on, with tombstones, and without those
     Buffer.concat([batchAt(4, ['a', '1'], ['b', 'größe']), batchAt(6, [null, '2'])]),
     batchAt(9, ['c', null], ['d', '']),
   ];
-  assert.deepEqual(Array.from(recordsIn(chunks, 5, nodeCodecs)), [
+  assert.deepEqual(Array.from(recordsIn(chunks, 5, nodeCodecs).records), [
     { key: 'b', value: 'größe' },
     { key: 'c', value: null },
     { key: 'd', value: '' },
@@ -30,4 +30,10 @@ test('a damaged batch is refused before the first record is given', () => {
   const countPosition = 57;
   damaged.writeInt32BE(2, countPosition);
   assert.throws(() => recordsIn([batchAt(0, ['a', '1']), damaged], 0, nodeCodecs), /offset 1 claims 2 records, and has 1/);
+});
+
+test('a read stops after 16 MiB of records, and says where to continue', () => {
+  const chunks = [0, 1, 2].map((offset) => batchAt(offset, ['a', 'x'.repeat(9 << 20)]));
+  const { records, stoppedAt } = recordsIn(chunks, 0, nodeCodecs);
+  assert.deepEqual([Array.from(records).length, stoppedAt], [2, 2]);
 });

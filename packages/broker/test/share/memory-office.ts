@@ -12,6 +12,8 @@ import {
 } from '@jackdaw/protocol';
 import { nodeCodecs } from '../../src/codecs/codecs.ts';
 import type { DeadLetterOffice } from '../../src/share/dead-letter-writer.ts';
+import { FairTaskQueue } from '../../src/time/task-queue.ts';
+import { RecordCopier } from '../../src/share/record-copier.ts';
 
 export interface Letter {
   readonly value: string | null;
@@ -36,7 +38,11 @@ export class MemoryOffice {
   get office(): DeadLetterOffice {
     const office: unknown = {
       view: new ConfigView(this.settings),
-      codecs: nodeCodecs,
+      copier: new RecordCopier({
+        loop: { clock: { monotonicMs: () => 0, wallMs: () => 0 }, scheduler: { defer: queueMicrotask } },
+        codecs: nodeCodecs,
+        largeBatches: new FairTaskQueue(),
+      }),
       peers: {
         call: async (_leader: number, { apiKey }: { apiKey: number }, { request }: { request: object }) =>
           apiKey === ApiKey.Produce

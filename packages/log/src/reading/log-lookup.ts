@@ -8,13 +8,16 @@
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import {
   batchBaseOffset,
+  batchBaseTimestamp,
   batchLeaderEpoch,
   batchMaxTimestamp,
+  batchTimestampType,
   CorruptCompressedError,
   CorruptRecordError,
   DecompressedTooLargeError,
-  decodeRecords,
   isValidCrc,
+  RecordCursor,
+  uncompressedRecords,
   type Codecs,
 } from '@jackdaw/protocol';
 import { readFully, StorageError } from '../disk/fs.ts';
@@ -127,9 +130,15 @@ function recordIn(
 ): TimestampOffset | null {
   const leaderEpoch = batchLeaderEpoch(batch, 0);
   try {
-    const records = decodeRecords(batch, codecs ?? noCodecs, { maxDecompressedBytes: maxLookupInflateBytes });
-    const record = records.find(({ timestamp, offset }) => matches(timestamp, offset));
-    return record === undefined ? null : { offset: record.offset, timestamp: record.timestamp, leaderEpoch };
+    const records = uncompressedRecords(batch, codecs ?? noCodecs, { maxDecompressedBytes: maxLookupInflateBytes });
+    const appendTime = batchTimestampType(batch, 0) === 'LogAppendTime' ? batchMaxTimestamp(batch, 0) : null;
+    for (const cursor = new RecordCursor(records); !cursor.isAtEnd();) {
+      cursor.advance();
+      const offset = batchBaseOffset(batch, 0) + cursor.offsetDelta;
+      const timestamp = appendTime ?? batchBaseTimestamp(batch, 0) + cursor.timestampDelta;
+      if (matches(timestamp, offset)) return { offset, timestamp, leaderEpoch };
+    }
+    return null;
   } catch (error) {
     const isUnreadable = error instanceof CorruptCompressedError || error instanceof CorruptRecordError;
     if (!isUnreadable && !(error instanceof DecompressedTooLargeError)) throw error;

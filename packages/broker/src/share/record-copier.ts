@@ -1,0 +1,122 @@
+/**
+ * Bounds the memory and CPU time that a broker spends on copying stored records to other topics: scheduled deliveries and dead
+ * letters. A few stored bytes can decompress to 100 MiB, and thousands of partitions can have records to copy at the same time.
+ */
+import { Slices, type EventLoop } from '@jackdaw/base';
+import { DecompressedTooLargeError, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
+import type { FairTaskQueue } from '../time/task-queue.ts';
+
+/** A record up to this size is copied even if its target only accepts it compressed. */
+export const maxCopiedRecordBytes = 8 * 1024 * 1024;
+/** A task should return what it has after decompressing this much, so that other partitions get a turn. */
+export const maxDecompressedBytesPerTask = 64 * 1024 * 1024;
+/** The total for records that are being read, and again for batches that are being sent. */
+const maxCopyBytes = 32 * 1024 * 1024;
+const largeBatchBytes = 4 * 1024 * 1024;
+
+export interface RecordCopierOptions {
+  readonly loop: EventLoop;
+  readonly codecs: Codecs;
+  /** Shared with Produce, so that the broker holds one large batch at a time. */
+  readonly largeBatches: Pick<FairTaskQueue, 'run'>;
+}
+
+export class RecordCopier {
+  readonly #options: RecordCopierOptions;
+  readonly #reading = new ByteSemaphore(maxCopyBytes);
+  readonly #sending = new ByteSemaphore(maxCopyBytes);
+  #slices: Slices | null = null;
+
+  constructor(options: RecordCopierOptions) {
+    this.#options = options;
+  }
+
+  /** Runs a task that holds records of up to `maxRecordBytes`, once there is memory for it. */
+  async read<T>(maxRecordBytes: number, task: () => Promise<T>): Promise<T> {
+    const release = await this.#reading.acquire(Math.max(maxRecordBytes, maxCopiedRecordBytes));
+    try {
+      await this.#yieldIfDue();
+      return await task();
+    } finally {
+      release();
+    }
+  }
+
+  /**
+   * Builds a batch as a {@link read} task, and sends it. While it is in flight only its actual size is counted, so a slow target
+   * does not hold up other readers. `send` is skipped if `build` returns something other than a batch.
+   */
+  async copy<Skipped, Sent>(
+    maxRecordBytes: number,
+    build: () => Promise<Uint8Array | { readonly skipped: Skipped }>,
+    send: (batch: Uint8Array) => Promise<Sent>,
+  ): Promise<Skipped | Sent> {
+    const built = await this.read(maxRecordBytes, async () => {
+      const batch = await build();
+      return batch instanceof Uint8Array ? { batch, release: await this.#sending.acquire(batch.length) } : batch;
+    });
+    if ('skipped' in built) return built.skipped;
+    try {
+      return await send(built.batch);
+    } finally {
+      built.release();
+    }
+  }
+
+  /** Decompresses a batch for `use`, which must copy the bytes that it keeps. Throws what `uncompressedRecords` throws. */
+  async withRecords<T>(batch: Uint8Array, maxDecompressedBytes: number, use: (records: Uint8Array) => T): Promise<T> {
+    const { codecs, largeBatches } = this.#options;
+    await this.#yieldIfDue();
+    try {
+      return use(uncompressedRecords(batch, codecs, { maxDecompressedBytes: Math.min(maxDecompressedBytes, largeBatchBytes) }));
+    } catch (error) {
+      if (!(error instanceof DecompressedTooLargeError) || maxDecompressedBytes <= largeBatchBytes) throw error;
+    }
+    return await largeBatches.run('record copies', async () => {
+      await new Promise<void>(this.#newSlices().next);
+      return use(uncompressedRecords(batch, codecs, { maxDecompressedBytes }));
+    });
+  }
+
+  /** All tasks share one time slice, so many short ones cannot add up to a long turn. */
+  async #yieldIfDue(): Promise<void> {
+    this.#slices ??= this.#newSlices();
+    if (this.#slices.isOver) await new Promise<void>(this.#slices.next);
+  }
+
+  #newSlices(): Slices {
+    return new Slices('record copies', this.#options.loop);
+  }
+}
+
+/** Grants bytes in FIFO order. A request for more than the total is granted when nothing else is held. */
+class ByteSemaphore {
+  readonly #maxBytes: number;
+  readonly #waiting: { readonly bytes: number; readonly grant: () => void }[] = [];
+  #usedBytes = 0;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Resolves to the function that releases the bytes. */
+  acquire(bytes: number): Promise<() => void> {
+    const release = (): void => {
+      this.#usedBytes -= bytes;
+      this.#grant();
+    };
+    return new Promise((resolve) => {
+      this.#waiting.push({ bytes, grant: () => resolve(release) });
+      this.#grant();
+    });
+  }
+
+  #grant(): void {
+    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
+      if (this.#usedBytes > 0 && this.#usedBytes + next.bytes > this.#maxBytes) return;
+      this.#waiting.shift();
+      this.#usedBytes += next.bytes;
+      next.grant();
+    }
+  }
+}
