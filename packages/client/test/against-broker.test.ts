@@ -1,7 +1,7 @@
 /**
- * The client against a real cluster: set JACKDAW_TEST_BOOTSTRAP to its bootstrap servers, Jackdaw's or Apache Kafka's.
+ * Tests the client against a running Jackdaw or Apache Kafka cluster, whose bootstrap servers are in JACKDAW_TEST_BOOTSTRAP.
  *
- * Every test makes topics and groups with names of its own and deletes them, so that they can run against a cluster in use.
+ * Each test creates and deletes its own uniquely named topics and groups, so the cluster may be in use.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -63,7 +63,7 @@ async function readAll(
   return records;
 }
 
-/** The first answer that fits, or the last one of ten seconds. */
+/** Polls until the result satisfies `fits`. After ten seconds, returns the last result. */
 async function eventually<T>(ask: () => Promise<T>, fits: (answer: T) => boolean): Promise<T> {
   const deadlineMs = performance.now() + 10_000;
   for (;;) {
@@ -77,7 +77,7 @@ test('topics are created, described, changed and deleted, with errors for each b
   const again = await createTopics(cluster, [{ name, partitions: 1, replicationFactor: 1 }]);
   assert.equal(again[0]?.error?.codeName, 'TOPIC_ALREADY_EXISTS');
   assert.equal((await createPartitions(cluster, [{ name, partitions: 4 }]))[0]?.error, undefined);
-  // Another broker may learn a little later what the controller has answered.
+  // Metadata reaches the other brokers asynchronously.
   const describe = () => describeTopics(cluster, [name, `${name}-missing`]);
   const [described, missing] = await eventually(describe, ([one]) => one?.topic?.partitions.length === 4);
   assert.equal(described?.topic?.partitions.length, 4);
@@ -208,7 +208,7 @@ test(
   async () => {
     const later = `client-test-${randomUUID()}`;
     const groupId = `client-test-group-${randomUUID()}`;
-    // As old as a heartbeat is metadata old enough to be looked at again.
+    // Refresh the metadata with every heartbeat.
     const members = await Cluster.connect({ bootstrapServers, metadataMaxAgeMs: 100 });
     const consumer = new GroupConsumer(members, {
       ...{ groupId, topics: [later], autoOffsetReset: 'earliest', heartbeatIntervalMs: 100, sessionTimeoutMs: 10_000 },

@@ -1,5 +1,5 @@
 /**
- * Brokers that are gone, or take a question and say nothing, hold up nobody who asks several.
+ * Tests that a dead or unresponsive broker does not block a request that is sent to several brokers.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -11,7 +11,7 @@ import { Cluster } from '../src/cluster.ts';
 import { systemClientPlatform } from '../src/system-client-platform.ts';
 import { startFakeBroker, type FakeBroker, type FakeRequest } from './fake-broker.ts';
 
-/** What is overdue after seconds is so at once. */
+/** Timers run 50 times faster, so that timeouts of several seconds expire quickly. */
 const { scheduler } = systemClientPlatform;
 const hurried = { ...scheduler, setTimer: (delayMs: number, callback: () => void) => scheduler.setTimer(delayMs / 50, callback) };
 const options = {
@@ -20,7 +20,7 @@ const options = {
   connectTimeoutMs: 1_000_000,
 };
 
-/** Takes connections, and says nothing. */
+/** Starts a server that accepts connections but never responds. */
 async function startMute(context: TestContext): Promise<string> {
   const server: Server = createServer((socket) => socket.on('error', () => undefined));
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -36,7 +36,7 @@ test('the answers of the living are there although a broker hangs and another on
       const { header, respond } = request;
       const nodes = brokers.map(({ port }, i) => ({ nodeId: i + 1, host: '127.0.0.1', port }));
       if (header.apiKey === ApiKey.Metadata) respond({ brokers: nodes, clusterId: 'fake', controllerId: 1, topics: [] });
-      // The second one takes the question, and nothing comes of it.
+      // Broker 2 never responds.
       else if (header.apiKey === ApiKey.DescribeLogDirs && number !== 2) respond({ errorCode: 0, results: [] });
       return header.apiKey === ApiKey.Metadata || header.apiKey === ApiKey.DescribeLogDirs;
     };
@@ -62,7 +62,7 @@ test('a bootstrap server that takes connections and says nothing is passed over,
   const cluster = await Cluster.connect({ bootstrapServers: [mute, broker.address], ...options });
   assert.equal(cluster.clusterId, 'fake');
   await cluster.close();
-  // The only one gets all the time that there is; whoever closes the client does not wait for it.
+  // If it is the only bootstrap server, the client waits for the full connect timeout.
   const connecting = Cluster.connect({ bootstrapServers: mute, ...options, connectTimeoutMs: 5_000 });
   await assert.rejects(connecting, /did not answer ApiVersions within 5000 ms/);
 });

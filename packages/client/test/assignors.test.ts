@@ -1,5 +1,5 @@
 /**
- * Range and roundrobin, on the examples of Kafka's own documentation of them.
+ * Tests the range and roundrobin assignors.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

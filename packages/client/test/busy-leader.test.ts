@@ -1,4 +1,4 @@
-/** A producer whose leader takes fewer requests than it could make: no partition starves, and batches grow meanwhile. */
+/** Tests a producer that is limited by its in-flight requests: no partition starves, and batches keep growing while they wait. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { ApiKey, readBatchHeader, type ProduceRequest } from '@jackdaw/protocol';
@@ -17,7 +17,10 @@ const partitions = [0, 1, 2, 3].map((partitionIndex) => ({
   ...{ replicaNodes: [1], isrNodes: [1], offlineReplicas: [] },
 }));
 
-/** One request at a time. `next` waits for one, and says what it holds; it is answered when the next one is asked for. */
+/**
+ * Starts a producer with one request in flight. `next` responds to the previous request, waits for another and describes its
+ * batches.
+ */
 async function start(context: TestContext, options: ProducerOptions) {
   const held: FakeRequest[] = [];
   const broker = await startFakeBroker((request) => {

@@ -1,5 +1,5 @@
 /**
- * The view of a cluster against fake brokers: bootstrap, fail-over between addresses, retries with a deadline.
+ * Tests Cluster against fake brokers: bootstrapping, failover between addresses, and retries with a deadline.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -55,7 +55,7 @@ test('F10: a broker that took a request and fell silent is the last to be asked 
     if (header.apiKey === ApiKey.Metadata) respond(both());
     return header.apiKey === ApiKey.Metadata;
   };
-  // Paused, it takes connections and requests and answers nothing, like a stopped process.
+  // While paused, the broker accepts connections and requests but never responds, like a stopped process.
   const paused = await startFakeBroker((request) => isPaused || answer(request));
   const other = await startFakeBroker(answer);
   const cluster = await Cluster.connect({ bootstrapServers: [paused.address, other.address], ...quick, requestTimeoutMs: 100 });

@@ -1,5 +1,5 @@
 /**
- * One connection against a fake broker: negotiation, pipelining, timeouts, and everything that can break.
+ * Tests a connection against a fake broker: version negotiation, pipelining, timeouts and failures.
  */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';

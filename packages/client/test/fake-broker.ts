@@ -1,5 +1,5 @@
 /**
- * A broker of a few lines inside a test: a TCP server that answers each request as a function says.
+ * A fake broker for tests: a TCP server that passes each request to a handler function.
  */
 import { createServer, type Socket } from 'node:net';
 import { ApiKey, apiDefinitions, decodeBody, encodeResponseFrame, Reader, readRequestHeader } from '@jackdaw/protocol';
@@ -10,19 +10,19 @@ export interface FakeRequest {
   readonly header: RequestHeader;
   readonly socket: Socket;
   readonly body: () => unknown;
-  /** Answers with a draft of the API's response, in the request's version unless told otherwise. */
+  /** Sends a response. The version defaults to that of the request. */
   readonly respond: (draft: unknown, version?: number) => void;
 }
 
 export interface FakeBroker {
   readonly address: string;
   readonly port: number;
-  /** API keys of the requests, in order. */
+  /** The API keys of the requests received, in order. */
   readonly seen: number[];
   close(): Promise<void>;
 }
 
-/** Versions that the fake offers, unless the test answers ApiVersions itself. */
+/** The API versions that the fake broker advertises, unless the test handles ApiVersions itself. */
 const offered = [
   { apiKey: ApiKey.Metadata, minVersion: 0, maxVersion: 12 },
   { apiKey: ApiKey.ApiVersions, minVersion: 0, maxVersion: 3 },
@@ -30,7 +30,7 @@ const offered = [
   { apiKey: ApiKey.DescribeLogDirs, minVersion: 1, maxVersion: 5 },
 ];
 
-/** `onRequest` returns false to leave a request to the fake: it knows ApiVersions and Metadata (itself, as broker 1). */
+/** Starts a fake broker with ID 1. If `onRequest` returns false, ApiVersions and Metadata get a default response. */
 export async function startFakeBroker(onRequest: (request: FakeRequest) => boolean): Promise<FakeBroker> {
   const seen: number[] = [];
   const sockets = new Set<Socket>();

@@ -1,5 +1,5 @@
 /**
- * Fetched bytes into records: positions, transactions, damage.
+ * Tests decoding fetched batches: fetch offsets, transactions and corruption.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

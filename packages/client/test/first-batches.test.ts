@@ -1,6 +1,6 @@
 /**
- * A broker takes any sequence number as the first of a producer that it does not know. What follows a producer's first batch
- * waits for its acknowledgement, so that a leader which refuses the first cannot take the next.
+ * Tests that the producer waits for its first batch to be acknowledged before sending more. A broker accepts any sequence
+ * number from an unknown producer, so it could otherwise reject the first batch and accept the second.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -18,7 +18,7 @@ const offered = [
 ];
 const topicIds = ['AAAAAAAAAAAAAAAAAAAAAQ', 'AAAAAAAAAAAAAAAAAAAAAg'];
 
-/** Leads t-0 with Kafka's rule for sequence numbers, from the second request on that it is asked to. */
+/** A fake leader of t-0 that validates sequence numbers like Kafka. It rejects the first request with NOT_LEADER_OR_FOLLOWER. */
 class NewLeader {
   readonly accepted: number[] = [];
   topicId = topicIds[0];
@@ -26,7 +26,7 @@ class NewLeader {
   isLeading = false;
   #next: number | undefined;
 
-  /** The topic is deleted and created again: nobody is known in it. */
+  /** Simulates deleting and recreating the topic, which discards the producer state. */
   createAgain(): void {
     this.topicId = topicIds[1];
     this.#next = undefined;

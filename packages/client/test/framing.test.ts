@@ -1,5 +1,5 @@
 /**
- * Frames out of a stream that is cut anywhere.
+ * Tests decoding frames from a stream that is split at arbitrary positions.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

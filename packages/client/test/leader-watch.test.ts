@@ -1,6 +1,6 @@
 /**
- * A request whose answer is overdue: the client asks the other brokers who leads, and waits no longer once it is somebody else.
- * The time after which an answer is overdue passes quickly here.
+ * Tests overdue requests: the client refreshes its metadata from other brokers and stops waiting once the leader has changed.
+ * The tests shorten the time after which a request is overdue.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -22,12 +22,12 @@ const hasty = {
 };
 
 interface Led {
-  /** Of partition t-0, as both brokers say. */
+  /** The leader of partition t-0 that both brokers report. */
   leader: { id: number; epoch: number };
   questions: number;
-  /** The request that broker 1 has taken and not answered. */
+  /** The request that broker 1 has received but not responded to. */
   waiting: FakeRequest | undefined;
-  /** What answers the questions, kept back while it is set. */
+  /** While set, Metadata responses are queued here instead of being sent. */
   answerLater: (() => void)[] | undefined;
 }
 
@@ -59,7 +59,7 @@ async function startTwo(context: TestContext): Promise<{ cluster: Cluster; led: 
   return { cluster, led };
 }
 
-/** Any request does: it is the broker's silence that counts. */
+/** Sends a request to broker 1. The API is irrelevant, because only the missing response matters. */
 function askFirst(cluster: Cluster): Promise<unknown> {
   const hasMoved = (): boolean => cluster.cachedTopic('t')?.partitions[0]?.leaderId !== 1;
   const draft = { key: 'g', keyType: 0, coordinatorKeys: ['g'] };

@@ -1,5 +1,5 @@
 /**
- * The hash against values that Kafka's own client computes (Kafka `UtilsTest.testMurmur2`).
+ * Tests murmur2 against the values of the Java client (Kafka's `UtilsTest.testMurmur2`).
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,6 +1,6 @@
 /**
- * KIP-951: a broker that does not lead a partition says who does, and the client turns to that one at once. A pause would last a
- * minute here, and nobody answers a second question for metadata.
+ * Tests KIP-951: the client immediately retries at the new leader named in a NOT_LEADER_OR_FOLLOWER response. The backoff is a
+ * minute and metadata refreshes get no response, so nothing else could make these tests pass.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -25,8 +25,8 @@ interface Named {
 }
 
 /**
- * Two brokers, of which the first is taken for the leader of t-0 and the second leads it; `answer` is asked with their ids and
- * with where the second is. The second has joined since the client has asked for metadata.
+ * Starts two brokers. The client's metadata lists only broker 1, as the leader of t-0, but broker 2 is the real leader. The
+ * handler receives the ID of the broker that got the request and the endpoint of broker 2.
  */
 async function startTwo(
   context: TestContext,

@@ -1,4 +1,4 @@
-/** Opening a connection leaves nothing behind at the signal that could have ended it. */
+/** Tests that opening a connection does not leak listeners on its abort signal. */
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { createServer } from 'node:net';

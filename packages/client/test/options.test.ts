@@ -1,5 +1,5 @@
 /**
- * Addresses as people write them.
+ * Tests parsing broker addresses.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

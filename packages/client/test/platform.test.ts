@@ -1,5 +1,5 @@
 /**
- * A client keeps to the time and the sockets that it is given: with timers that a test fires, and no others.
+ * Tests that the client uses only the injected clock, timers and sockets.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -17,11 +17,11 @@ import { sleepUnlessAborted } from '../src/sleep.ts';
 import { systemClientPlatform } from '../src/system-client-platform.ts';
 import { startFakeBroker } from './fake-broker.ts';
 
-/** Timers that pass when the test says so. */
+/** A scheduler whose timers are fired manually by the test. */
 class FiredTimers implements Scheduler {
   readonly #set = new Map<() => void, number>();
 
-  /** Delays of the timers that are set. */
+  /** The delays of all pending timers. */
   get delays(): number[] {
     return [...this.#set.values()];
   }
@@ -71,7 +71,7 @@ test('connecting is given up when the given timer says so', async () => {
 });
 
 test('the real network stops connecting when it is told to', async () => {
-  // Takes connections and says nothing: a TLS handshake with it ends only because of the signal.
+  // The server never responds, so only the signal can end the TLS handshake.
   const server = createServer((socket) => socket.on('error', () => undefined));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const to = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };

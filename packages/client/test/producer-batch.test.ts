@@ -1,5 +1,5 @@
 /**
- * The order in which a partition's batches may leave, above all when some have to go again.
+ * Tests the order in which a partition's batches are sent, especially during retries.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

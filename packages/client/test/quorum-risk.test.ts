@@ -1,5 +1,5 @@
 /**
- * When a quorum would stop with the next voter (fault E5): a removal from three voters leaves two.
+ * Tests the warning for a quorum that cannot tolerate a voter failure.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

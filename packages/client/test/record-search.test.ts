@@ -1,5 +1,5 @@
 /**
- * What a search finds: the places that it names in the bytes of many records leave out none that matches.
+ * Tests record search, including that the byte-level prefilter never misses a matching record.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * Two processes under one id: who is the node, and what becomes of the other one (duplicates.ts).
+ * Tests how the leader handles two processes that use the same node ID (see duplicates.ts).
  */
 
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ function voterIn(directoryId: string): Voter {
   return { directoryId, data: new Uint8Array(0), isVacant: false };
 }
 
-/** Its log says who votes, from which directories. */
+/** Creates a leader whose log records the voters and their directory IDs. */
 function newLeader(): NodeUnderTest {
   const entries: Entry[] = [...logOf([1, 1]), { kind: 'voters', term: 1, index: 3, voters }];
   const leader = new NodeUnderTest({ entries, hardState: { term: 1, commitIndex: 3 } });
@@ -31,7 +31,7 @@ function ackFrom(from: number, directoryId: string, matchIndex: number): RaftMes
   return { ...ackOf(from, 2, matchIndex), directoryId };
 }
 
-/** Time passes while these answer. */
+/** Advances the leader by `ticks`, with the given processes acknowledging after each tick. */
 function pass(leader: NodeUnderTest, ticks: number, answering: readonly (readonly [from: number, directoryId: string])[]): void {
   for (let tick = 0; tick < ticks; tick++) {
     leader.tick(1);
@@ -98,7 +98,7 @@ test('E9: the other process takes the place when the voter has been silent for l
     assert.equal(leader.node.voters?.get(2)?.directoryId, 'd2');
     pass(leader, isGone ? 2 : 2 * electionTicks, answering);
     assert.deepEqual(leader.node.voters?.get(2), voterIn('new disk'), `is gone: ${isGone}`);
-    // It stood still, and goes on: the id is another one's now.
+    // The original process was only paused and now resumes, but it has lost the node ID.
     leader.step(observeOf(2, 'd2'));
     pass(leader, 8 * electionTicks, [...answering, [2, 'd2']]);
     assert.deepEqual(leader.node.voters?.get(2), voterIn('new disk'), `is gone: ${isGone}`);

@@ -1,5 +1,5 @@
 /**
- * A leader whose process is known to be gone: no need to wait for the election timeout, and no less safety.
+ * Tests that followers skip the election timeout, without losing safety, when the leader's process is known to have exited.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

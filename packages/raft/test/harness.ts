@@ -1,5 +1,5 @@
 /**
- * One node under test, spoken to by hand: `drain` makes everything durable and returns what was sent.
+ * A test harness for a single Raft node. `drain` persists all pending state and returns the messages that the node sent.
  */
 
 import { Prng, utf8Encode } from '@jackdaw/base';
@@ -23,7 +23,7 @@ export function entryOf(term: number, index: number, text = `${term}/${index}`):
   return { kind: 'normal', term, index, data: utf8Encode(text) };
 }
 
-/** A log with one entry for each of `terms`, from index 1 on. */
+/** Creates a log with one entry per element of `terms`, starting at index 1. */
 export function logOf(terms: readonly number[]): Entry[] {
   return terms.map((term, i) => entryOf(term, i + 1));
 }
@@ -75,7 +75,7 @@ export class NodeUnderTest {
     return sent;
   }
 
-  /** Steps the messages, then drains. */
+  /** Delivers the messages to the node, then drains it. */
   step(...messages: RaftMessage[]): RaftMessage[] {
     for (const message of messages) this.node.step(message);
     return this.drain();
@@ -86,7 +86,7 @@ export class NodeUnderTest {
     return this.drain();
   }
 
-  /** Makes the node the leader of the next term by the votes of the other voters of a majority. */
+  /** Makes the node win an election for the next term with the votes of `voters`. */
   becomeLeader(voters: readonly number[] = [2, 3]): RaftMessage[] {
     this.node.campaign();
     this.drain();

@@ -1,5 +1,6 @@
 /**
- * Wiped disks: which promises count, and when a voter is taken in again (statement E9, admission.ts has the argument).
+ * Tests voters with wiped disks: which votes and acknowledgements count, and when a voter is readmitted (invariant E9,
+ * explained in admission.ts).
  */
 
 import assert from 'node:assert/strict';
@@ -18,7 +19,7 @@ function identitiesAt(index: number, identities: Identities, term = 1): Entry {
   return { kind: 'identities', term, index, identities };
 }
 
-/** A node whose log ends with a committed record of all three voters at index 3. */
+/** Creates a node whose log ends with a committed entry, at index 3, that records the directory IDs of all three voters. */
 function settledNode(): NodeUnderTest {
   const entries = [...logOf([1, 1]), identitiesAt(3, known)];
   return new NodeUnderTest({ entries, hardState: { term: 1, commitIndex: 3 } });
@@ -85,7 +86,7 @@ test('E9: a wiped voter is taken in again only when it has caught up, one at a t
   const { commitIndex, lastIndex, voters } = leader.node.status();
   assert.deepEqual([commitIndex, lastIndex], [5, 6], 'committed by the known ones, and the next proposed');
   assert.deepEqual([voters[3]?.directoryId, voters[4]?.directoryId], ['x4', 'd5']);
-  // 4 counts now: the leader, 2 and 4 are a majority.
+  // Node 4 counts again, so the leader, 2 and 4 form a majority.
   leader.step(ackOf(2, 2, 6), { ...ackOf(4, 2, 6), directoryId: 'x4' });
   assert.equal(leader.node.status().commitIndex, 6);
 });

@@ -1,5 +1,5 @@
 /**
- * The rules of the Raft paper and thesis, one test each, with the section that states the rule.
+ * Tests the rules of the Raft paper and thesis. Each title cites the section that states the rule.
  */
 
 import assert from 'node:assert/strict';

@@ -1,5 +1,5 @@
 /**
- * What must be durable before what: the contract between a Ready's two lists of messages and the driver's writes.
+ * Tests which messages of a Ready may be sent immediately, and which must wait until the driver has persisted its state.
  */
 
 import assert from 'node:assert/strict';

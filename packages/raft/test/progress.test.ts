@@ -1,5 +1,5 @@
 /**
- * What a leader makes of a peer's refusals.
+ * Tests how a leader handles rejected appends.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -9,7 +9,7 @@ test('a peer that refuses what it had acknowledged is asked for less, not for th
   const progress = new Progress(21, { maxInflightMessages: 8, maxInflightBytes: 1_000 });
   progress.onContact('disk', 20);
   assert.equal(progress.onAccepted(20, 1), true);
-  // Its disk is yesterday's; the stream broke meanwhile.
+  // The peer's disk was restored from an old backup, and its stream was interrupted.
   progress.becomeProbe();
   assert.equal(progress.nextIndex, 21);
   assert.equal(progress.onRejected(20, 12), true);

@@ -1,6 +1,6 @@
 /**
- * Golden scripts: testdata/*.txt, commands and what they print. REWRITE=1 writes what they print now into the files;
- * commit a rewrite only if you can explain each changed line.
+ * Runs the scripts in testdata/*.txt and compares their output with the expected text. REWRITE=1 updates the files instead.
+ * Commit such an update only if you can explain every changed line.
  */
 
 import assert from 'node:assert/strict';

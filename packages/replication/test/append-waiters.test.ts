@@ -1,7 +1,7 @@
 /**
- * Waiting produce requests: order, exactly one answer, cancellation.
+ * Tests the queue of produce requests that wait for replication: ordering, single completion and cancellation.
  *
- * The queue knows nothing of leaders; what releases or fails it is tested in partition-leader.test.ts.
+ * When the leader completes or fails them is tested in partition-leader.test.ts.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,12 +1,12 @@
 /**
- * The visible end of a delayed partition: it moves as far as everybody knows who could lead next.
+ * Tests delayed delivery: a record becomes visible only after every replica that could become leader has stored that it is due.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryLog } from './memory-log.ts';
 import { lagTimeMaxMs, leaderFixture, type LeaderFixtureOptions } from './partition-fixture.ts';
 
-/** Five committed records, of which three have just fallen due. */
+/** Creates a leader with five committed records, three of which have just become due. */
 function withDueRecords(options: LeaderFixtureOptions = {}) {
   const fixture = leaderFixture({ log: MemoryLog.of(0, 0, 0, 0, 0), highWatermark: 5, ...options });
   const delivery = {

@@ -1,7 +1,7 @@
 /**
- * What makes a follower caught up: time behind, not records behind (A16).
+ * Tests when a follower counts as caught up. Lag is measured in time, not in records (A16).
  *
- * Reports are pipelined, so several lie within one round trip; quiet partitions have none at all.
+ * Position reports are pipelined, so a busy partition has several per round trip and an idle one has none.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -37,7 +37,7 @@ test('A16: a follower of a quiet partition is not behind in the moment after the
 
 test('A16: steady load with many reports within one round trip keeps a follower caught up', () => {
   const progress = new FollowerProgress(2, 0);
-  // Ten records each ms; a report each ms shows what the leader had 20 ms ago. Never is everything there.
+  // The leader appends ten records per millisecond. The follower is always 20 ms behind, so it never reaches the log end.
   for (let nowMs = 1; nowMs < 10_000; nowMs++) {
     const leaderEnd = nowMs * 10;
     progress.onReport(positionAt(Math.max(0, leaderEnd - 200)), leaderEnd, nowMs);

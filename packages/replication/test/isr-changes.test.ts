@@ -1,7 +1,7 @@
 /**
- * Who joins and leaves the ISR, and what the leader believes while the controller has not answered.
+ * Tests ISR expansion and shrinking, and the leader's behavior while a change awaits the controller's response.
  *
- * Each condition of A14 has a test in which it alone is not met.
+ * Each condition of invariant A14 has a test in which it is the only one that is not met.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -14,7 +14,7 @@ function members(proposal: IsrProposal | null): number[] | null {
   return proposal === null ? null : proposal.isr.map(({ brokerId }) => brokerId);
 }
 
-/** Broker 3 is outside the ISR; five records of older epochs, high watermark 4, own epoch from 5 on. */
+/** Creates a leader with broker 3 outside the ISR. The log has five records from older epochs, and the high watermark is 4. */
 function withOutsider(): LeaderFixture {
   const fixture = leaderFixture({ log: MemoryLog.of(0, 0, 0, 0, 0), state: { isr: [1, 2] }, highWatermark: 4 });
   fixture.report(2, 5);
@@ -231,7 +231,7 @@ test('A16: a member that fell silent is left out once, and is not let in again b
   const late = lagTimeMaxMs + 1;
   assert.deepEqual(members(leader.maybeProposeIsr(late)), [1]);
   leader.onIsrAnswer({ isr: [1], partitionEpoch: 11, leaderEpoch: 5 }, late);
-  // It is at the high watermark, which waits for min.insync.replicas; but nobody has heard of it.
+  // The follower is at the high watermark, which is held back by min.insync.replicas, but it has not reported since.
   assert.equal(leader.maybeProposeIsr(late), null);
   report(2, 3);
   assert.deepEqual(members(leader.maybeProposeIsr(late)), [1, 2]);
@@ -239,7 +239,7 @@ test('A16: a member that fell silent is left out once, and is not let in again b
 
 test('A15: an answer in the known partition epoch settles a change that changed nothing, and the next one can be made', () => {
   const { leader, report } = withOutsider();
-  // The metadata that ends the recovery has not come yet, so the leader says so a second time.
+  // The metadata that ends the recovery has not arrived yet, so the leader reports it again.
   assert.deepEqual(members(leader.maybeProposeIsr(0, { isRecovering: true })), [1, 2]);
   leader.onIsrAnswer({ isr: [1, 2], partitionEpoch: 10, leaderEpoch: 5 }, 0);
   assert.equal(leader.pendingProposal(), null);
@@ -254,7 +254,7 @@ test('A16: one that is stuck at a high watermark that stands still is left out o
   const late = lagTimeMaxMs + 1;
   assert.deepEqual(members(leader.maybeProposeIsr(late)), [1]);
   leader.onIsrAnswer({ isr: [1], partitionEpoch: 11, leaderEpoch: 5 }, late);
-  // Its disk is full: it is heard, and gets no further.
+  // The follower's disk is full, so it keeps reporting without making progress.
   for (let nowMs = late; nowMs < late + 100; nowMs += 10) {
     report(2, 2, { nowMs });
     assert.equal(leader.maybeProposeIsr(nowMs), null);

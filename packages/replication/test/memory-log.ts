@@ -1,8 +1,8 @@
 /**
- * A partition log in memory: records, a durable prefix, and leader epochs with exactly Kafka's rules.
+ * An in-memory partition log for tests, with a durable prefix and Kafka's leader epoch rules.
  *
- * The answers of `endOffsetForEpoch` are worked out from a plain list each time, by the wording of KIP-101/279, so that
- * they check `@jackdaw/log`'s cache as a second opinion. Tests append to it directly and read `records`.
+ * `endOffsetForEpoch` is computed directly from the rules of KIP-101 and KIP-279, so it is an independent check of the epoch
+ * cache in `@jackdaw/log`.
  */
 import assert from 'node:assert/strict';
 import type { EpochEndOffset, ReplicaLog } from '../src/index.ts';
@@ -21,12 +21,12 @@ interface EpochStart {
 export class MemoryLog implements ReplicaLog {
   logStartOffset = 0;
   durableOffset = 0;
-  /** Contiguous, the first one at `#baseOffset`. */
+  /** The records, with consecutive offsets starting at `#baseOffset`. */
   #records: MemoryRecord[] = [];
   #baseOffset = 0;
   #epochs: EpochStart[] = [];
 
-  /** A log whose n-th record has the n-th of these epochs, all durable: `MemoryLog.of(0, 0, 1)`. */
+  /** Creates a fully durable log with one record per given leader epoch, as in `MemoryLog.of(0, 0, 1)`. */
   static of(...epochs: number[]): MemoryLog {
     const log = new MemoryLog();
     for (const epoch of epochs) log.append(epoch, log.logEndOffset);
@@ -54,14 +54,14 @@ export class MemoryLog implements ReplicaLog {
     return this.#records[offset - this.#baseOffset];
   }
 
-  /** As leader: the next record of an epoch. */
+  /** Appends a new record as the leader of `epoch`. */
   append(epoch: number, value: number): MemoryRecord {
     const record = { offset: this.logEndOffset, epoch, value };
     this.appendRecord(record);
     return record;
   }
 
-  /** As follower: exactly the next record of the leader's log. */
+  /** Appends a replicated record, which must be at the log end offset. */
   appendRecord(record: MemoryRecord): void {
     assert.equal(record.offset, this.logEndOffset, 'an appended record continues the log');
     const latest = this.latestEpoch();
@@ -74,20 +74,20 @@ export class MemoryLog implements ReplicaLog {
     this.durableOffset = Math.max(this.durableOffset, Math.min(upTo, this.logEndOffset));
   }
 
-  /** The machine loses power: what is not durable is gone, and epochs are found again in the records. */
+  /** Simulates a power failure: unsynced records are lost, and the epochs are rebuilt from the remaining ones. */
   crash(): void {
     this.#records = this.#records.slice(0, this.durableOffset - this.#baseOffset);
     this.#epochs = [];
     for (const { epoch, offset } of this.#records) this.assignEpochStartOffset(epoch, offset);
   }
 
-  /** A disk that lied, or a part of the log that was damaged: durable records go too. */
+  /** Simulates corruption or a disk that ignores fsync: durable records from `offset` on are lost too. */
   loseDurableFrom(offset: number): void {
     this.durableOffset = Math.min(this.durableOffset, Math.max(offset, this.logStartOffset));
     this.crash();
   }
 
-  /** Retention, or DeleteRecords. */
+  /** Advances the log start offset, as retention or DeleteRecords does. */
   deleteBelow(offset: number): void {
     assert.ok(offset <= this.logEndOffset);
     this.#records = this.#records.slice(Math.max(0, offset - this.#baseOffset));
@@ -135,7 +135,7 @@ export class MemoryLog implements ReplicaLog {
     this.durableOffset = offset;
   }
 
-  /** `0:0 0:1 1:2`, epoch and value of each record; for comparing and for messages. */
+  /** Formats the records as `epoch:value` pairs, such as `0:0 0:1 1:2`. */
   toString(): string {
     return this.#records.map(({ epoch, value }) => `${epoch}:${value}`).join(' ');
   }

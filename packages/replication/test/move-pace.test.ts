@@ -1,4 +1,4 @@
-/** The pace of moving replicas: rules that hold for any latencies, and what comes out beside a broker that slows down. */
+/** Tests the adaptive reassignment throttle with arbitrary latencies and with a simulated broker that slows down under load. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -34,8 +34,8 @@ test('without producers there is no limit', () => {
 });
 
 /**
- * Copies for so long on a broker whose latency doubles when `capacity` bytes a second are copied, and is 5 ms without any. The
- * percentile is that of the slowest of the last seconds.
+ * Simulates a reassignment on a broker whose latency is `baseMs` when idle and doubles at `capacity` bytes per second. The
+ * reported p99 is the highest latency of the last ten seconds.
  */
 function copy({ capacity, seconds, baseMs }: { capacity: number; seconds: number; baseMs: (second: number) => number }) {
   let pace: MovePace | null = null;
@@ -45,7 +45,7 @@ function copy({ capacity, seconds, baseMs }: { capacity: number; seconds: number
     const recent = latencies.slice(-10);
     const p99Ms = recent.length === 0 ? baseMs(0) : Math.max(...recent);
     pace = nextPace(pace, { nowMs: second * 1_000, p99: exactly(p99Ms), sentBytes: rates.at(-1) ?? 0 });
-    // The disk gives no more, however much it may.
+    // The disk limits the rate, regardless of the throttle.
     const rate = Math.min(pace?.bytesPerSecond ?? 0, 4 * capacity);
     rates.push(rate);
     latencies.push(baseMs(second) * (1 + (rate / capacity) ** 2));

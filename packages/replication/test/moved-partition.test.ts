@@ -1,4 +1,4 @@
-/** The leader of a partition that moves: newcomers count late, and a leader that stays keeps its promises. */
+/** Tests the leader during a reassignment: when new replicas start to count, and what happens to pending produce requests. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -18,7 +18,7 @@ test('A24: a partition with one replica takes records while two more catch up, a
     proposal?.isr.map(({ brokerId }) => brokerId),
     [1, 2, 3],
   );
-  // The change of the ISR has ended the move. The metadata tells it later; a follower may be lost before that.
+  // This ISR change completed the reassignment. A follower may fail before the new metadata arrives.
   leader.onIsrAnswer({ isr: [1, 2, 3], partitionEpoch: 11, leaderEpoch: 5 }, 0);
   assert.equal(leader.effectiveMinIsr, 2);
   leader.onIsrAnswer({ isr: [1], partitionEpoch: 12, leaderEpoch: 5 }, 0);

@@ -1,6 +1,6 @@
 /**
- * One partition with three replicas for unit tests: a leader object over a memory log, and shorthands for what
- * followers say. Everything has a default, so that a test names only what it is about.
+ * A test fixture for the leader of a partition with three replicas and an in-memory log. Every option has a default, so tests
+ * specify only what they need.
  */
 import { PartitionFollower, PartitionLeader } from '../src/index.ts';
 import type { BrokerFacts, FetchStartAnswer, PartitionState } from '../src/index.ts';
@@ -16,12 +16,12 @@ export interface LeaderFixture {
   readonly log: MemoryLog;
   readonly leader: PartitionLeader;
   readonly brokers: Map<number, BrokerFacts>;
-  /** Offsets passed to `onHighWatermark`. */
+  /** The offsets that were passed to `onHighWatermark`. */
   readonly highWatermarks: number[];
-  /** How often the leader has asked to be looked at by the clock again. */
+  /** Returns how many times the leader has called `onUnsettled` to resume its periodic ISR checks. */
   readonly timesUnsettled: () => number;
   readonly append: (count: number, nowMs?: number) => void;
-  /** A follower's position; durable unless told otherwise. */
+  /** Reports a follower's position to the leader. The durable offset defaults to the fetch offset. */
   readonly report: (
     brokerId: number,
     fetchOffset: number,
@@ -38,7 +38,7 @@ export interface LeaderFixtureOptions {
   readonly predecessor?: PartitionLeader;
 }
 
-/** Broker n is registered under broker epoch 100 + n. */
+/** Creates the fixture. Broker n is registered with broker epoch 100 + n. */
 export function leaderFixture(options: LeaderFixtureOptions = {}): LeaderFixture {
   const log = options.log ?? new MemoryLog();
   const brokers = new Map<number, BrokerFacts>(
@@ -90,12 +90,12 @@ export function leaderFixture(options: LeaderFixtureOptions = {}): LeaderFixture
 }
 
 export interface Reconciliation {
-  /** Where each round truncated to. */
+  /** The offset to which the follower truncated in each round. */
   readonly truncatedTo: number[];
   readonly follower: PartitionFollower;
 }
 
-/** Lets a follower (broker 2) fetch from a new leader until its start is accepted, as the driver does. */
+/** Makes broker 2 follow a new leader, truncating until the leader accepts its fetch offset, as the replication driver does. */
 export function reconcile(leaderLog: MemoryLog, followerLog: MemoryLog, highWatermark = 0): Reconciliation {
   const state = stateOf({ leaderEpoch: 1 + Math.max(leaderLog.latestEpoch() ?? 0, followerLog.latestEpoch() ?? 0) });
   const { leader } = leaderFixture({ log: leaderLog, state });

@@ -1,7 +1,7 @@
 /**
- * The follower: where it truncates, in which order, and what it gives up by that.
+ * Tests follower truncation.
  *
- * Logs are written as lists of leader epochs, one for each record, so that a case can be read at a glance.
+ * For readability, a log is written as a list with the leader epoch of each record.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -13,11 +13,11 @@ interface Case {
   readonly name: string;
   readonly leader: readonly number[];
   readonly follower: readonly number[];
-  /** Log end of the follower after the last truncation; null when nothing has to go. */
+  /** The follower's log end offset after the last truncation, or null if it should not truncate. */
   readonly truncatesTo: number | null;
 }
 
-// Each list has the epochs of a log's records, by offset.
+// Each list contains the leader epochs of a log's records, in offset order.
 const cases: Case[] = [
   { name: 'A, equal logs', leader: [0, 0, 1], follower: [0, 0, 1], truncatesTo: null },
   { name: 'B, a follower that lacks the newest epoch', leader: [0, 0, 1, 1], follower: [0, 0], truncatesTo: null },
@@ -73,7 +73,7 @@ test('A3: any two logs that grew from a common history agree, and keep only comm
   }
 });
 
-/** Two records of epoch −, then up to three of each of the own epochs, as the bits say. */
+/** Builds a log with zero to three records for each epoch in `own`. Two bits per epoch give the count. */
 function epochsFrom(bits: number, own: readonly number[]): number[] {
   const epochs: number[] = [];
   own.forEach((epoch, i) => {

@@ -1,7 +1,7 @@
 /**
- * The leader: high watermark, produce requests, and who may fetch from where.
+ * Tests the partition leader: the high watermark, produce requests and validation of follower fetch offsets.
  *
- * ISR changes have a file of their own, isr-changes.test.ts; whole lives are the simulator's.
+ * ISR changes are tested in isr-changes.test.ts, and complete failover scenarios in the simulator.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -59,7 +59,8 @@ test('A20: a follower whose log parts from ours below our start starts over ther
   const log = MemoryLog.of(0, 0, 3, 3, 3);
   log.deleteBelow(3);
   const { leader } = leaderFixture({ log });
-  // Its offsets 2 and 3 are of epoch 0: cut to our start it would keep another record than we had at 2.
+  // The follower's offsets 2 and 3 are from epoch 0. Truncating to the leader's start offset would keep a divergent record at
+  // 2.
   const answer = leader.checkFetchStart({ ...start, fetchOffset: 4, lastFetchedEpoch: 0 });
   assert.deepEqual(answer, { kind: 'error', error: ErrorCode.OFFSET_OUT_OF_RANGE });
 });

@@ -1,4 +1,4 @@
-/** KIP-392: where a consumer reads, by the cases of Kafka's `ReplicaSelectorTest`. */
+/** Tests rack-aware replica selection for consumers (KIP-392). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { replicaInRack, type ReadableReplica } from '../src/index.ts';

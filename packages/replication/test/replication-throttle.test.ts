@@ -1,4 +1,4 @@
-/** The limit on replicas that catch up, on a clock that the test moves. */
+/** Tests the replication throttle with a manual clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReplicationThrottle } from '../src/index.ts';
@@ -19,7 +19,7 @@ test('what a replica that lags takes over a minute is the limit, whatever the si
       throttle.record(readBytes, { nowMs, ...lagging });
       taken += readBytes;
     }
-    // One second's worth goes at once in the beginning, and the last read may be ahead of its time.
+    // The initial burst is one second's worth of bytes, and the last read may exceed the limit.
     assert.ok(taken >= 6_000_000 && taken <= 6_100_000 + readBytes, `${taken} bytes in reads of ${readBytes}`);
   }
 });

@@ -1,12 +1,12 @@
 /**
- * When nobody has to look at a leader by the clock, and what makes it worth a look again. The measure is always the one that
- * looks all the time: it must come to the same ISR.
+ * Tests when a leader can skip its periodic ISR checks (it is "settled") and what resumes them. Skipping the checks must never
+ * change the resulting ISR.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lagTimeMaxMs, leaderFixture, stateOf, type LeaderFixture } from './partition-fixture.ts';
 
-/** Three records, which everybody has. */
+/** Creates a settled leader with three fully replicated records. */
 function settled(): LeaderFixture {
   const fixture = leaderFixture();
   fixture.append(3);

@@ -1,13 +1,13 @@
 /**
- * Access tokens for OAUTHBEARER: asked for with a client's id and secret (RFC 6749, 4.4), or read from a file that something else
- * keeps fresh. A token is used again until little of its time is left.
+ * Provides OAUTHBEARER access tokens, either through the client credentials grant (RFC 6749, 4.4) or from a file that another
+ * process keeps up to date. A token is cached until it is close to expiry.
  */
 import { Buffer } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { requestJson } from './http-json.ts';
 
 export interface TokenSource {
-  /** `https://…/token`, or `file:///…` for a file with the token in it. */
+  /** The token endpoint (`https://…/token`), or the `file:` URL of a file that contains the token. */
   readonly url: string;
   readonly clientId: string;
   readonly clientSecret: string;
@@ -16,10 +16,10 @@ export interface TokenSource {
 }
 
 const answerTimeoutMs = 10_000;
-/** Of its lifetime; then a new one is fetched, as Kafka's clients do (`sasl.login.refresh.window.factor`). */
+/** The fraction of its lifetime after which a token is refreshed, like Kafka's `sasl.login.refresh.window.factor`. */
 const usedShare = 0.8;
 
-/** A function that gives a token which is still good for a while. */
+/** Returns a function that resolves to a valid token, refreshing it when necessary. */
 export function accessTokens(source: TokenSource): () => Promise<string> {
   let token = '';
   let freshUntilMs = 0;
@@ -53,7 +53,7 @@ async function askForToken({ url, clientId, clientSecret, scope, ca }: TokenSour
   return { token, lifetimeMs: typeof seconds === 'number' ? seconds * 1_000 : 0 };
 }
 
-/** Read each time: whoever writes it knows when. */
+/** Reads the token from a file. It is never cached, because the file can be replaced at any time. */
 async function tokenInFile(url: string): Promise<FreshToken> {
   return { token: (await readFile(new URL(url), 'utf8')).trim(), lifetimeMs: 0 };
 }

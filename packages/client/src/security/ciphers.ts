@@ -1,9 +1,12 @@
 /**
- * Names of protocols and cipher suites: Kafka's configurations have Java's, Node has OpenSSL's.
+ * Translates TLS protocol and cipher suite names from Java's form, which Kafka configs use, to OpenSSL's.
  */
 import { getCiphers, type SecureVersion } from 'node:tls';
 
-/** `TLSv1.2,TLSv1.3` as the lowest and highest version. Older ones are broken, and left out; null when nothing is left. */
+/**
+ * Converts a list of protocols to a minimum and maximum version. Versions before TLS 1.2 are ignored; returns null if none
+ * remains.
+ */
 export function protocolRange(names: readonly string[]): { minVersion: SecureVersion; maxVersion: SecureVersion } | null {
   const has12 = names.includes('TLSv1.2');
   const has13 = names.includes('TLSv1.3');
@@ -11,7 +14,10 @@ export function protocolRange(names: readonly string[]): { minVersion: SecureVer
   return { minVersion: has12 ? 'TLSv1.2' : 'TLSv1.3', maxVersion: has13 ? 'TLSv1.3' : 'TLSv1.2' };
 }
 
-/** `TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384` is OpenSSL's `ECDHE-RSA-AES256-GCM-SHA384`; null for what OpenSSL does not have. */
+/**
+ * Converts a name such as `TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384` to `ECDHE-RSA-AES256-GCM-SHA384`. Returns null if OpenSSL
+ * does not support the suite.
+ */
 export function openSslCipher(name: string): string | null {
   const known = new Set(getCiphers().map((cipher) => cipher.toUpperCase()));
   const upper = name.toUpperCase();

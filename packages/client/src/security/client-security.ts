@@ -1,7 +1,6 @@
 /**
- * Kafka's client properties (security.protocol, sasl.*, ssl.*) into the options of this program's client.
- *
- * Key stores are read whatever their format is: PEM, PKCS#12 or JKS. The command and mirrors read them.
+ * Converts Kafka client properties (security.protocol, sasl.*, ssl.*) to client options, for the CLI and for mirrors. Keystores
+ * may be PEM, PKCS#12 or JKS.
  */
 import type { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -13,7 +12,7 @@ import { JaasError, parseJaasLine } from './jaas.ts';
 import { KeyStoreError, readKeyStore, readPem, type KeyStore } from './key-store.ts';
 import { trustOptions } from './trust.ts';
 
-/** A property that says nothing usable: its name, and what is wrong with it. Values are not quoted where they may be secret. */
+/** An invalid security property. The message names the property, but never includes a value that could be secret. */
 export class ClientSecurityError extends Error {
   override readonly name = 'ClientSecurityError';
   readonly hint: string | undefined;
@@ -26,7 +25,7 @@ export class ClientSecurityError extends Error {
 
 type Properties = ReadonlyMap<string, string>;
 
-/** Throws ClientSecurityError. */
+/** Returns the TLS and SASL options that the properties describe. Throws a ClientSecurityError if they are invalid. */
 export function clientSecurity(properties: Properties): Pick<ClientOptions, 'tls' | 'sasl'> {
   const protocol = (properties.get('security.protocol') ?? 'PLAINTEXT').toUpperCase();
   if (!['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'].includes(protocol)) {
@@ -146,7 +145,9 @@ function jaasOptions(properties: Properties): ReadonlyMap<string, string> {
   }
 }
 
-/** The client's id and secret stand in keys of their own since Kafka 4.1, before in the JAAS line. */
+/**
+ * Creates the token provider. The client ID and secret have their own properties since Kafka 4.1, and were JAAS options before.
+ */
 function tokens(properties: Properties, options: ReadonlyMap<string, string>, tls?: ConnectionOptions): () => Promise<string> {
   const credentials = 'sasl.oauthbearer.client.credentials';
   const url = properties.get('sasl.oauthbearer.token.endpoint.url');

@@ -1,8 +1,9 @@
 /**
- * Kafka's config providers: `${provider:path:key}` in a value stands for a secret that is kept elsewhere (KIP-297, KIP-421).
+ * Config providers (KIP-297, KIP-421): `${provider:path:key}` in a value refers to an externally stored secret.
  *
- * Kafka's own three are built in, under the names that `config.providers` gives them; `env`, `file` and `directory` are there
- * without it. A reference that leads nowhere is an error: Kafka leaves it as it is, and so it becomes the password.
+ * Kafka's three providers are built in. They are available under the names in `config.providers`, and by default as `env`,
+ * `file` and `directory`. A reference that cannot be resolved is an error. Kafka leaves it in place instead, where it silently
+ * becomes the password.
  */
 import { isAbsolute, normalize, sep } from 'node:path';
 import { javaProperties } from './java-properties.ts';
@@ -15,14 +16,14 @@ export interface ProviderSources {
 }
 
 export type Resolved =
-  /** `isSame`: there was nothing to replace. */
+  /** `isSame` is true if the text contained no references. */
   { readonly ok: true; readonly value: string; readonly isSame: boolean } | { readonly ok: false; readonly error: string };
 
 type Found = { readonly ok: true; readonly value: string } | { readonly ok: false; readonly error: string };
 type Provider = (argument: string) => Found;
 
 const providersKey = 'config.providers';
-/** Kafka's switch for files that others may write: only these classes count. */
+/** The Java system property with which Kafka restricts the allowed provider classes. */
 const allowedClassesProperty = 'org.apache.kafka.automatic.config.providers';
 const kafkasPackage = 'org.apache.kafka.common.config.provider.';
 
@@ -32,34 +33,34 @@ const defaultClasses: ReadonlyMap<string, string> = new Map([
   ['directory', `${kafkasPackage}DirectoryConfigProvider`],
 ]);
 
-/** Shorter ones are numbers and words such as `true`, and stand in sentences anyway. */
+/** Shorter values are not redacted from messages: they are usually numbers or words such as `true`, which occur there anyway. */
 const minSecretLength = 6;
 const maxComparedLength = 64;
 
-/** A name that `config.providers` can have, and anything behind a colon. */
+/** Matches a reference, capturing the provider name and everything after the first colon. */
 const reference = /\$\{([\w.-]+):([^}]*)\}/g;
 
 export class ConfigProviders {
-  /** What is set, for `config.providers` and the keys behind it. */
+  /** The configuration, from which `config.providers` and `config.providers.*` are read. */
   readonly #settings: ReadonlyMap<string, string>;
   readonly #sources: ProviderSources;
   readonly #hasDefaults: boolean;
   readonly #providers = new Map<string, Provider>();
-  /** What references stood for, and how they are written. */
+  /** Maps each resolved value to its reference, so that messages can be redacted. */
   readonly #revealed = new Map<string, string>();
 
-  /** `hasDefaults: false` leaves only the providers that are declared: for text that does not come from the operator. */
+  /** With `hasDefaults: false`, only declared providers are available. Use this for text that does not come from the operator. */
   constructor(settings: ReadonlyMap<string, string>, sources: ProviderSources, { hasDefaults = true } = {}) {
     this.#settings = settings;
     this.#sources = sources;
     this.#hasDefaults = hasDefaults;
   }
 
-  /** The text with the provider's value for each reference. What a provider returns is not looked at again. */
+  /** Replaces each reference in the text with its value. Values are not resolved recursively. */
   resolve(text: string): Resolved {
     let error: string | null = null;
     let isSame = true;
-    // Behind the last brace there is no reference; a search that goes on there looks at the rest again from every `${`.
+    // No reference can start after the last closing brace. Searching that part would take quadratic time.
     const end = text.lastIndexOf('}') + 1;
     const value = text.slice(0, end).replaceAll(reference, (whole: string, name: string, argument: string) => {
       isSame = false;
@@ -71,7 +72,7 @@ export class ConfigProviders {
     return error === null ? { ok: true, value: value + text.slice(end), isSame } : { ok: false, error };
   }
 
-  /** A sentence for people, in which references stand again where their values were, whole or cut. */
+  /** Redacts a message by replacing resolved values, including truncated ones, with their references. */
   hide(sentence: string): string {
     let shown = sentence;
     for (const [value, written] of this.#revealed) {
@@ -104,7 +105,7 @@ export class ConfigProviders {
       const full = `${providersKey}.${name}.param.${key}`;
       return { name: full, value: isDeclared ? this.#settings.get(full) : undefined };
     };
-    // Strimzi had one before Kafka had its own.
+    // Strimzi's environment provider predates Kafka's and is treated as the same class.
     switch (className.replace(/^io\.strimzi\.kafka\.(?=EnvVar)/, kafkasPackage)) {
       case defaultClasses.get('env'):
         return (argument) => fromEnvironment(argument, this.#sources, param('allowlist.pattern'));
@@ -123,7 +124,10 @@ export class ConfigProviders {
     return this.#hasDefaults ? defaultClasses.get(name) : undefined;
   }
 
-  /** What stands behind the colon is not repeated: it may be a part of a password that looks like a reference. */
+  /**
+   * Explains why a provider is unknown. The argument is omitted, because it may be part of a password that resembles a
+   * reference.
+   */
   #whyUnknown(name: string, argument: string, isDeclared: boolean): string {
     if (isDeclared) return `${providersKey}.${name}.class is not set; ${kafkasPackage}FileConfigProvider is one such class`;
     if (!this.#hasDefaults) return `${providersKey} of the broker's own configuration names no provider ${name}`;
@@ -154,9 +158,9 @@ function fromEnvironment(argument: string, { env }: ProviderSources, pattern: Pa
   return value === undefined ? failure(`${what}: the environment variable ${name} is not set`) : { ok: true, value };
 }
 
-/** Java's `matches`: the whole name. Null where JavaScript would read the expression in another way, or not at all. */
+/** Compiles a Java pattern that must match the whole string. Returns null if JavaScript cannot interpret it the same way. */
 function wholePattern(text: string): RegExp | null {
-  // Signs may have needless backslashes in Java.
+  // Java allows a backslash before any punctuation character; JavaScript's Unicode mode does not.
   const signs = text.replaceAll(/\\([^a-zA-Z0-9])/g, (_whole, sign: string) => `\\u{${(sign.codePointAt(0) ?? 0).toString(16)}}`);
   try {
     return new RegExp(`^(?:${signs})$`, 'u');
@@ -165,7 +169,7 @@ function wholePattern(text: string): RegExp | null {
   }
 }
 
-/** `/path:key` is one entry of a properties file; `/path` alone, which Kafka does not have, is the whole file. */
+/** Resolves `/path:key` to an entry of a properties file. Unlike in Kafka, `/path` alone resolves to the whole file. */
 function fromFile(argument: string, sources: ProviderSources, allowed: Param): Found {
   const what = `\${file:${argument}}`;
   const places = placesIn(argument);
@@ -181,7 +185,7 @@ function fromFile(argument: string, sources: ProviderSources, allowed: Param): F
   return firstGood(entries);
 }
 
-/** `/path:name` is what the file of that name in the directory holds, as secrets are mounted into containers. */
+/** Resolves `/path:name` to the contents of a file in a directory, which is how secrets are mounted into containers. */
 function fromDirectory(argument: string, sources: ProviderSources, allowed: Param): Found {
   const what = `\${directory:${argument}}`;
   const places = placesIn(argument);
@@ -198,7 +202,10 @@ interface Place {
   readonly key: string;
 }
 
-/** Kafka ends the path at the first colon; a path may have some itself, as `C:/secrets` has, and so may a key. */
+/**
+ * Returns the possible splits into path and key. Kafka splits at the first colon, but a path (`C:/secrets`) or a key may
+ * contain one.
+ */
 function placesIn(argument: string): Place[] {
   const colons = [...argument.matchAll(/:/g)].flatMap(({ index }) => (index > 1 ? [index] : []));
   const ends = new Set([colons[0], colons.at(-1)].filter((at) => at !== undefined));
@@ -209,7 +216,7 @@ function firstGood(found: readonly Found[]): Found {
   return found.find(({ ok }) => ok) ?? found[0] ?? failure('there is nothing to look for');
 }
 
-/** A secret's file, without the newline that editors put at its end. */
+/** Reads a secret from a file, dropping the trailing newline. */
 function secretIn({ what, path }: { what: string; path: string }, { readFile }: ProviderSources, allowed: Param): Found {
   if (!isWithin(path, allowed.value)) return failure(`${what}: ${allowed.name}=${allowed.value} does not allow ${path}`);
   try {

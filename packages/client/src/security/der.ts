@@ -1,12 +1,12 @@
 /**
- * DER, the bytes that certificates, keys and PKCS#12 stores are made of: values with a tag, a length and contents.
+ * Reads and writes DER, the tag-length-value encoding of certificates, keys and PKCS#12 keystores.
  *
- * Read strictly and without copies; a length is checked against what is there before anything is taken. Written by the few
- * functions below, for certificates of one's own.
+ * The reader is strict and does not copy. It checks every length against the available bytes. The writer supports only what
+ * issuing a certificate requires.
  */
 import { Buffer } from 'node:buffer';
 
-/** What was read is no DER, or not what should stand there. */
+/** The input is not valid DER, or does not have the expected structure. */
 export class DerError extends Error {
   override readonly name = 'DerError';
 }
@@ -28,13 +28,13 @@ export const tags = {
 export interface DerValue {
   readonly tag: number;
   readonly contents: Buffer;
-  /** With tag and length. */
+  /** The complete encoding, including the tag and length. */
   readonly whole: Buffer;
 }
 
 const constructedBit = 0x20;
 
-/** The values that stand one after the other. */
+/** Reads consecutive values until the end of the buffer. */
 export function readValues(bytes: Buffer): DerValue[] {
   const values: DerValue[] = [];
   for (let at = 0; at < bytes.length;) {
@@ -45,7 +45,7 @@ export function readValues(bytes: Buffer): DerValue[] {
   return values;
 }
 
-/** The first value; what follows it is left alone. */
+/** Reads the first value and ignores any trailing bytes. */
 export function readValue(bytes: Buffer): DerValue {
   return valueAt(bytes, 0);
 }
@@ -55,20 +55,20 @@ export function expectTag(value: DerValue | undefined, tag: number): DerValue {
   throw new DerError(`a value with tag ${tag} is expected, not ${value?.tag ?? 'the end'}`);
 }
 
-/** The parts of a sequence, set or other constructed value. */
+/** Returns the elements of a sequence, set or other constructed value. */
 export function partsOf(value: DerValue | undefined): DerValue[] {
   if (value === undefined || (value.tag & constructedBit) === 0) throw new DerError('a value with parts is expected');
   return readValues(value.contents);
 }
 
-/** A small number, such as a count of iterations. */
+/** Reads an INTEGER of up to six bytes, such as an iteration count. */
 export function smallInteger(value: DerValue | undefined): number {
   const { contents } = expectTag(value, tags.integer);
   if (contents.length === 0 || contents.length > 6) throw new DerError('a small integer is expected');
   return contents.readIntBE(0, contents.length);
 }
 
-/** `1.2.840.113549.1.7.1` */
+/** Reads an object identifier in dotted form, such as `1.2.840.113549.1.7.1`. */
 export function oidText(value: DerValue | undefined): string {
   const arcs: number[] = [];
   let arc = 0;
@@ -83,7 +83,7 @@ export function oidText(value: DerValue | undefined): string {
   return arcs.join('.');
 }
 
-/** An octet string; old stores write long ones in pieces (BER). */
+/** Reads an OCTET STRING. Also accepts the chunked BER form that old keystores use. */
 export function octets(value: DerValue | undefined): Buffer {
   if (value?.tag === (tags.octetString | constructedBit)) return Buffer.concat(partsOf(value).map(octets));
   return expectTag(value, tags.octetString).contents;
@@ -123,7 +123,7 @@ export function oid(text: string): Buffer {
   return der(tags.oid, Buffer.from([first * 40 + second, ...rest].flatMap(base128)));
 }
 
-/** `[number]` around the contents, as ASN.1 writes it. */
+/** Wraps the contents in the context-specific tag `[number]`. */
 export function tagged(number: number, ...contents: readonly Uint8Array[]): Buffer {
   return der(0xa0 | number, ...contents);
 }

@@ -1,8 +1,8 @@
 /**
- * The subject of a certificate as Java writes it (`X500Principal.getName`, RFC 2253): `CN=alice,OU=sales,O=Example`.
+ * Formats X.500 names as Java's `X500Principal.getName` does (RFC 2253): `CN=alice,OU=sales,O=Example`.
  *
- * Kafka's access control lists and `ssl.principal.mapping.rules` are written against this text, so it must be the same to the
- * last character: attributes without a short name in RFC 2253 appear by number, with their value in hexadecimal.
+ * ACLs and `ssl.principal.mapping.rules` match against this string, so it must be identical to Java's. Attributes without a
+ * short name in RFC 2253 are written as an OID with a hexadecimal value.
  */
 import type { Buffer } from 'node:buffer';
 import { expectTag, oidText, partsOf, readValue, tags, type DerValue } from './der.ts';
@@ -19,7 +19,7 @@ const shortNames: ReadonlyMap<string, string> = new Map([
   ['0.9.2342.19200300.100.1.1', 'UID'],
 ]);
 
-/** The types of strings that Java writes as text; others appear in hexadecimal. */
+/** Decoders for the ASN.1 string types that Java prints as text. Other types are printed in hexadecimal. */
 const decoders: ReadonlyMap<number, (bytes: Buffer) => string> = new Map([
   [0x0c, (bytes) => bytes.toString('utf8')],
   [0x13, (bytes) => bytes.toString('latin1')],
@@ -29,24 +29,27 @@ const decoders: ReadonlyMap<number, (bytes: Buffer) => string> = new Map([
   [0x1e, (bytes) => utf16(bytes)],
 ]);
 
-/** The subject of a certificate in DER. */
+/** Returns the subject name of a DER-encoded certificate. */
 export function subjectOf(certificate: Buffer): string {
   return distinguishedName(fieldsOf(certificate)[4]);
 }
 
-/** The name of whoever has signed it. */
+/** Returns the issuer name of a DER-encoded certificate. */
 export function issuerOf(certificate: Buffer): string {
   return distinguishedName(fieldsOf(certificate)[2]);
 }
 
-/** Serial number, signature, issuer, validity, subject. The version stands before them, if there is one. */
+/**
+ * Returns the certificate's fields after the optional version: serial number, signature algorithm, issuer, validity and
+ * subject.
+ */
 function fieldsOf(certificate: Buffer): readonly DerValue[] {
   const [toBeSigned] = partsOf(expectTag(readValue(certificate), tags.sequence));
   const fields = partsOf(toBeSigned);
   return fields[0]?.tag === 0xa0 ? fields.slice(1) : fields;
 }
 
-/** A name in DER, its last part first. */
+/** Formats a DER-encoded name. RFC 2253 lists its components in reverse order. */
 export function distinguishedName(name: DerValue | undefined): string {
   return partsOf(name)
     .toReversed()
@@ -64,7 +67,7 @@ function attribute(pair: DerValue): string {
   return `${short}=${escaped(decode(value.contents))}`;
 }
 
-/** As Java does: each `=` and `#` gets a backslash, too, and so do blanks and carriage returns at both ends. */
+/** Escapes a value as Java does, which includes every `=` and `#` as well as leading and trailing spaces and carriage returns. */
 function escaped(text: string): string {
   return text
     .replaceAll(/[,+"\\<>;=#]/g, String.raw`\$&`)

@@ -1,6 +1,6 @@
 /**
- * What both ends of a secured connection need: keys and certificates in every format, JAAS, SCRAM, and the places where secrets
- * are kept. The broker, the command line and the client itself come here (`@jackdaw/client/security`).
+ * The entry point `@jackdaw/client/security`: keystores, certificates, JAAS, SCRAM and config providers. It is shared by the
+ * broker, the CLI and the client.
  */
 export { accessTokens, type TokenSource } from './access-token.ts';
 export { openSslCipher, protocolRange } from './ciphers.ts';

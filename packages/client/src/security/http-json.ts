@@ -1,6 +1,6 @@
 /**
- * A small HTTP client for identity providers: keys are fetched from them (JWKS) and tokens asked for. Bounded in size and time,
- * and follows no redirect: what may be asked is the address in the configuration, and nobody else's answer to it.
+ * A minimal HTTP client for fetching JWKS and tokens from identity providers. Responses are limited in size and time. Redirects
+ * are not followed, so only the configured URL is ever contacted.
  */
 import { Buffer } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
@@ -15,11 +15,11 @@ export interface JsonRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   readonly timeoutMs: number;
-  /** Authorities to trust beside the well-known ones, PEM. */
+  /** CA certificates (PEM) to trust in addition to the default roots. */
   readonly ca?: readonly string[] | undefined;
 }
 
-/** No answer, or none that can be used. `status` is 0 without an answer. */
+/** A failed request or an unusable response. `status` is 0 if there was no response. */
 export class HttpError extends Error {
   override readonly name = 'HttpError';
   readonly status: number;
@@ -32,7 +32,7 @@ export class HttpError extends Error {
 
 const maxAnswerBytes = 1024 * 1024;
 
-/** The JSON in the answer, or in the file that a `file:` URL names. Rejects with {@link HttpError}. */
+/** Returns the parsed JSON response, or the file's contents for a `file:` URL. Rejects with {@link HttpError}. */
 export async function requestJson(request: JsonRequest): Promise<unknown> {
   const url = new URL(request.url);
   const text = url.protocol === 'file:' ? await readFile(fileURLToPath(url), 'utf8') : await answerTo(url, request);
@@ -80,7 +80,10 @@ async function textOf(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString('utf8');
 }
 
-/** RFC 6749, 5.2: errors of token endpoints have a word for what is wrong, and no secrets. */
+/**
+ * Extracts the error code from a token endpoint's response (RFC 6749, 5.2). The code is safe to log, unlike the rest of the
+ * body.
+ */
 function errorIn(text: string): string {
   const match = /"error"\s*:\s*"([\w-]{1,60})"/.exec(text);
   return match === null ? '' : ` (${match[1]})`;

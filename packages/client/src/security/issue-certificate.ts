@@ -1,8 +1,8 @@
 /**
- * Certificates of one's own (X.509 v3, RFC 5280): an authority, and what it signs for brokers and clients.
+ * Issues X.509 v3 certificates (RFC 5280): a self-signed CA, and broker and client certificates signed by it.
  *
- * Elliptic keys (P-256), which every client of the last ten years takes, and which cost a broker a tenth of RSA's time at each
- * handshake.
+ * Keys use the P-256 curve, which all clients of the last ten years support. A handshake costs the broker about a tenth of the
+ * time that RSA takes.
  */
 import { Buffer } from 'node:buffer';
 import {
@@ -18,18 +18,18 @@ import { isIP } from 'node:net';
 import { der, oid, partsOf, readValue, sequence, tagged, tags, type DerValue } from './der.ts';
 
 export interface IssuedCertificate {
-  /** PEM, PKCS#8. */
+  /** The private key in PEM format (PKCS#8). */
   readonly key: string;
-  /** PEM: the certificate alone. */
+  /** The certificate in PEM format, without its chain. */
   readonly certificate: string;
 }
 
 export interface CertificateRequest {
   readonly commonName: string;
-  /** Host names and addresses; a certificate for a person has none. */
+  /** Host names and IP addresses for the subject alternative names. Client certificates have none. */
   readonly hosts?: readonly string[];
   readonly organization?: string;
-  /** `both`: brokers speak to each other, so each is server and client. */
+  /** Brokers need `both`, because they connect to each other and so act as server and client. */
   readonly usage: 'authority' | 'client' | 'both';
   readonly notBefore: Date;
   readonly notAfter: Date;
@@ -39,7 +39,7 @@ const ecdsaWithSha256 = sequence(oid('1.2.840.10045.4.3.2'));
 const clientAuth = '1.3.6.1.5.5.7.3.2';
 const serverAuth = '1.3.6.1.5.5.7.3.1';
 
-/** A certificate that the authority has signed; without one it signs itself. */
+/** Issues a certificate signed by `authority`, or a self-signed one if that is omitted. */
 export function issueCertificate(request: CertificateRequest, authority?: IssuedCertificate): IssuedCertificate {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
   const subject = nameOf(request);
@@ -68,7 +68,7 @@ export function pemOf(label: string, bytes: Buffer): string {
 function extensions({ usage, hosts = [] }: CertificateRequest, own: KeyObject, issuer: KeyObject): Buffer[] {
   const isAuthority = usage === 'authority';
   const yes = der(tags.boolean, Buffer.of(0xff));
-  // keyCertSign and cRLSign, or digitalSignature; the first byte counts the unused bits.
+  // A CA has keyCertSign and cRLSign, others digitalSignature. The first byte is the number of unused bits.
   const keyUsage = der(tags.bitString, isAuthority ? Buffer.of(1, 0x06) : Buffer.of(7, 0x80));
   const purposes = usage === 'client' ? [clientAuth] : [serverAuth, clientAuth];
   return [
@@ -90,7 +90,7 @@ function alternativeName(host: string): Buffer {
   return isIP(host) === 0 ? der(0x82, Buffer.from(host, 'latin1')) : der(0x87, addressBytes(host));
 }
 
-/** Four or sixteen bytes. */
+/** Returns the 4 bytes of an IPv4 address or the 16 bytes of an IPv6 address. */
 function addressBytes(address: string): Buffer {
   if (isIP(address) === 4) return Buffer.from(address.split('.').map(Number));
   const [head = '', tail] = new URL(`http://[${address.replace(/%.*/, '')}]/`).hostname.slice(1, -1).split('::');
@@ -112,7 +112,7 @@ function subjectBytes(certificatePem: string): Buffer {
   return (partsOf(toBeSigned)[5] as DerValue).whole;
 }
 
-/** RFC 5280, 4.2.1.2: the hash of the public key's bits. */
+/** Computes the key identifier, which is the SHA-1 hash of the public key (RFC 5280, 4.2.1.2). */
 function keyId(key: KeyObject): Buffer {
   const [, bits] = partsOf(readValue(key.export({ type: 'spki', format: 'der' })));
   return createHash('sha1')
@@ -120,7 +120,7 @@ function keyId(key: KeyObject): Buffer {
     .digest();
 }
 
-/** Positive, and never the same twice. */
+/** Generates a random, positive serial number. */
 function serialNumber(): Buffer {
   const bytes = randomBytes(16);
   bytes[0] = ((bytes[0] as number) & 0x7f) | 0x40;
@@ -135,7 +135,7 @@ function bitString(bytes: Buffer): Buffer {
   return der(tags.bitString, Buffer.of(0), bytes);
 }
 
-/** Two digits of the year up to 2049, four from then on. */
+/** Encodes a date as UTCTime until 2049 and as GeneralizedTime from 2050, as RFC 5280 requires. */
 function time(date: Date): Buffer {
   const digits = date.toISOString().replaceAll(/[-:T]|\.\d+/g, '');
   const isLate = date.getUTCFullYear() >= 2050;

@@ -1,22 +1,22 @@
 /**
- * JAAS, the language in which Kafka's configurations name users and passwords: single lines (`sasl.jaas.config`) and login
- * files with named contexts (`KafkaServer { … };`). Only read: nothing that stands there is loaded or run.
+ * Parses JAAS configuration, both inline (`sasl.jaas.config`) and in files with named sections (`KafkaServer { … };`). The
+ * login module classes are never loaded.
  */
 
 export interface LoginModule {
-  /** Java's class; its last part says which kind of login it is. */
+  /** The Java class name, whose last component identifies the SASL mechanism. */
   readonly name: string;
   readonly options: ReadonlyMap<string, string>;
 }
 
-/** A text that is no JAAS. Its message quotes nothing, for passwords stand in such texts. */
+/** A JAAS syntax error. The message never quotes the input, which may contain passwords. */
 export class JaasError extends Error {
   override readonly name = 'JaasError';
 }
 
 const flags: ReadonlySet<string> = new Set(['required', 'requisite', 'sufficient', 'optional']);
 
-/** The login module of a `sasl.jaas.config`: `org.…PlainLoginModule required username="a" password="b";` */
+/** Parses a `sasl.jaas.config` value, such as `org.…PlainLoginModule required username="a" password="b";`. */
 export function parseJaasLine(text: string): LoginModule {
   const tokens = new Tokens(text);
   const modules: LoginModule[] = [];
@@ -27,7 +27,7 @@ export function parseJaasLine(text: string): LoginModule {
   return module;
 }
 
-/** The contexts of a login file, by name. */
+/** Parses a JAAS file and returns the login modules of each named section. */
 export function parseJaasFile(text: string): Map<string, readonly LoginModule[]> {
   const tokens = new Tokens(text);
   const contexts = new Map<string, readonly LoginModule[]>();
@@ -56,7 +56,7 @@ function moduleOf(tokens: Tokens): LoginModule {
   return { name, options };
 }
 
-/** White space and comments, a quoted text, a word, or one sign. */
+/** Matches one token: whitespace and comments, a quoted string, a word, or a punctuation character. */
 const pattern =
   /(?:\s+|\/\/[^\n\r]*|\/\*[^]*?\*\/)+|"((?:[^"\\\n\r]|\\[^\n\r])*)"|'((?:[^'\\\n\r]|\\[^\n\r])*)'|([^\s"'={};/]+)|([={};])/y;
 

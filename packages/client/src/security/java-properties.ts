@@ -1,12 +1,12 @@
 /**
- * The system properties that variables such as `KAFKA_OPTS` give to a Java program, and `${name}` in login files, which stands
- * for one. There is no Java here, but whoever comes from Kafka has both.
+ * Reads Java system properties from variables such as `KAFKA_OPTS`, and expands `${name}` in JAAS files. Existing Kafka
+ * deployments rely on both.
  */
 import type { Resolved } from './config-providers.ts';
 
 type Env = Readonly<Record<string, string | undefined>>;
 
-/** In the order in which Java reads them: the last one counts. */
+/** The variables that can set system properties. Later ones take precedence, as in Java. */
 const variables = [
   'JAVA_TOOL_OPTIONS',
   'JDK_JAVA_OPTIONS',
@@ -25,12 +25,12 @@ export function javaProperties(env: Env): Map<string, string> {
   return new Map(options.map(([, name = '', value = '']) => [name, value.replace(/^(["'])(.*)\1$/s, '$2')]));
 }
 
-/** `${{…}}` stays as it is. */
+/** Matches `${name}`. It also matches `${{…}}`, which is left unexpanded. */
 const reference = /\$\{\{[^]*?\}\}|\$\{([^}]*)\}/g;
 
 /**
- * An option of a login file, as Java's `PropertyExpander` reads it. What has a colon, at which Java fails, is for `resolve`. The
- * error does not repeat a name: it may be a part of a password.
+ * Expands system properties in a JAAS option, like Java's `PropertyExpander`. References that contain a colon are passed to
+ * `resolve`. Errors omit the property name, because it may be part of a password.
  */
 export function expandJavaProperties(text: string, env: Env, resolve: (text: string) => Resolved): Resolved {
   const properties = javaProperties(env);

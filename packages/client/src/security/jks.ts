@@ -1,5 +1,5 @@
 /**
- * JKS stores: what Java's keytool wrote by default before Java 9, and Kafka's examples to this day.
+ * Reads JKS keystores, which were keytool's default format before Java 9 and are still used in Kafka's examples.
  */
 import { Buffer } from 'node:buffer';
 import { createHash, timingSafeEqual } from 'node:crypto';
@@ -10,10 +10,10 @@ export const jksMagic = 0xfeedfeed;
 
 const entryTags = { privateKey: 1, trustedCertificate: 2 } as const;
 const digestBytes = 20;
-/** Sun hashes these words between the password and the store. */
+/** The constant that JKS hashes between the password and the keystore contents. */
 const whitener = 'Mighty Aphrodite';
 
-/** Throws when a password is wrong. A trust store may be read without one, as Java does: then nothing proves it whole. */
+/** Throws if a password is wrong. As in Java, a truststore can be read without a password, which skips the integrity check. */
 export function readJks(bytes: Buffer, password: string | null, keyPassword = password): StoredKeys {
   if (password !== null) checkWhole(bytes, password);
   const input = new Input(bytes.subarray(0, bytes.length - digestBytes));
@@ -29,7 +29,7 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword = pa
   };
   for (let left = input.number(); left > 0; left--) {
     const tag = input.number();
-    // Its alias and time.
+    // Skip the alias and the creation time.
     input.take(input.short());
     input.take(8);
     if (tag === entryTags.trustedCertificate) trusted.push(certificate());
@@ -49,7 +49,10 @@ function checkWhole(bytes: Buffer, password: string): void {
   if (!timingSafeEqual(digest, bytes.subarray(end))) throw new DerError('wrong password');
 }
 
-/** Sun's own scheme: the key is mixed with hashes of password and salt, and a hash of both follows it. */
+/**
+ * Decrypts a key with the proprietary JKS scheme: XOR with a SHA-1 key stream derived from the password and salt, followed by a
+ * checksum.
+ */
 function decryptKey(encryptedInfo: Buffer, password: string): Buffer {
   const protectedKey = octets(partsOf(readValue(encryptedInfo))[1]);
   const secret = utf16(password);

@@ -1,6 +1,6 @@
 /**
- * Keys and certificates from wherever people have them: PEM, PKCS#12 or JKS. What the file is, its bytes say, not its name and
- * not `ssl.keystore.type`, which is JKS by default in Kafka while keytool has written PKCS#12 for years.
+ * Reads keys and certificates in PEM, PKCS#12 or JKS format. The format is detected from the contents, because
+ * `ssl.keystore.type` is often wrong: it defaults to JKS, although keytool has written PKCS#12 for years.
  */
 import { Buffer } from 'node:buffer';
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
@@ -10,37 +10,37 @@ import { decryptByPassword, UnknownSchemeError } from './password-encryption.ts'
 import { readPkcs12 } from './pkcs12.ts';
 import type { StoredKeys } from './stored-keys.ts';
 
-/** A key store that cannot be used. Its text names what is wrong, never what is inside. */
+/** An unusable keystore. The message never includes the keystore's contents. */
 export class KeyStoreError extends Error {
   override readonly name = 'KeyStoreError';
 }
 
 export interface KeyEntry {
   readonly key: KeyObject;
-  /** The key's own certificate first, then its issuers as far as they are there. */
+  /** The key's certificate, followed by the issuers that the keystore contains. */
   readonly chain: readonly X509Certificate[];
 }
 
 export interface KeyStore {
   readonly entries: readonly KeyEntry[];
   readonly trusted: readonly X509Certificate[];
-  /** Certificates beside the keys that stand in no chain of theirs. */
+  /** Certificates that are stored with the keys but are not part of any key's chain. */
   readonly loose: readonly X509Certificate[];
 }
 
 export interface StorePasswords {
   readonly store: string | null;
-  /** Null: as the store's. */
+  /** The private key password, or null to use the keystore password. */
   readonly key: string | null;
 }
 
-/** Other formats have a command that turns them into PKCS#12. */
+/** JCEKS is not supported. It is detected only so that the error can explain how to convert it. */
 const jceksMagic = 0xcececece;
 const conversion = 'keytool -importkeystore -srckeystore OLD -destkeystore new.p12 -deststoretype PKCS12';
 const keyConversion = 'openssl pkcs8 -topk8 -provider legacy -provider default -in OLD -out new.key';
 const maxStoreBytes = 16 * 1024 * 1024;
 
-/** Throws {@link KeyStoreError}. */
+/** Reads a keystore in any supported format. Throws {@link KeyStoreError} if it cannot be used. */
 export function readKeyStore(bytes: Buffer, passwords: StorePasswords): KeyStore {
   if (bytes.length > maxStoreBytes) throw new KeyStoreError(`it has ${bytes.length} bytes: no key store is that large`);
   try {
@@ -51,7 +51,7 @@ export function readKeyStore(bytes: Buffer, passwords: StorePasswords): KeyStore
   }
 }
 
-/** Certificates and keys in PEM, from one text or several. */
+/** Reads the certificates and keys in PEM text. */
 export function readPem(text: string, keyPassword: string | null): KeyStore {
   try {
     return assembled(storedPem(text, keyPassword));
@@ -92,7 +92,10 @@ function storedKeys(bytes: Buffer, { store, key }: StorePasswords): StoredKeys {
   throw new KeyStoreError(`it is neither PEM nor PKCS#12 nor JKS; convert it: ${conversion}`);
 }
 
-/** Java's PKCS#12 stores have one password, whatever `ssl.key.password` says; those of others may have two. */
+/**
+ * Tries the key password first, then the keystore password. Java's PKCS#12 files use one password regardless of
+ * `ssl.key.password`, but other tools may use two.
+ */
 function readWithEither(bytes: Buffer, store: string, key: string | null): StoredKeys {
   if (key === null || key === store) return readPkcs12(bytes, store);
   try {
@@ -127,7 +130,7 @@ function keyInPem(block: string, password: string | null): Buffer {
   }
 }
 
-/** Encrypted in a way that OpenSSL 3 has given up, and Java has not. */
+/** Decrypts a key that uses a legacy scheme, which Java still supports but OpenSSL 3 does not. */
 function oldKeyInPem(block: string, password: string): Buffer {
   const convert = `convert it: ${keyConversion}`;
   const dekInfo = /^DEK-Info: *([\w-]{1,40})/m.exec(block)?.[1];
@@ -135,7 +138,7 @@ function oldKeyInPem(block: string, password: string): Buffer {
   const [algorithm, encrypted] = partsOf(readValue(Buffer.from(block.replaceAll(/-----[^-]+-----/g, ''), 'base64')));
   try {
     const key = decryptByPassword(algorithm, octets(encrypted), password);
-    // One wrong password in 256 leaves what looks like the end of a text.
+    // About one wrong password in 256 produces valid padding, so check the result too.
     if (!isPrivateKey(key)) throw new DerError('wrong password');
     return key;
   } catch (error) {
@@ -164,7 +167,7 @@ function assembled({ keys, trusted, others }: StoredKeys): KeyStore {
     return { key, chain: chainOf(key, certificates) };
   });
   const marked = trusted.map((der) => new X509Certificate(der));
-  // A store without keys and marks is a trust store. In one with keys, Java trusts their own certificates, too.
+  // Without keys, every certificate is trusted. With keys, Java also trusts each key's own certificate.
   const implied = entries.length === 0 ? certificates : entries.flatMap(({ chain }) => chain.slice(0, 1));
   const isLoose = (one: X509Certificate): boolean => !entries.some(({ chain }) => chain.some(({ raw }) => raw.equals(one.raw)));
   return { entries, trusted: [...marked, ...implied], loose: entries.length === 0 ? [] : certificates.filter(isLoose) };
@@ -183,7 +186,7 @@ function chainOf(key: KeyObject, certificates: readonly X509Certificate[]): X509
   return chain;
 }
 
-/** OpenSSL's texts say little; a failed decryption is nearly always a wrong password. */
+/** Describes a read error. OpenSSL's messages are unhelpful, and a failed decryption almost always means a wrong password. */
 function reasonOf(error: unknown): string {
   if (error instanceof UnknownSchemeError) return `${error.message}; convert it: ${conversion}`;
   if (error instanceof DerError) return error.message;

@@ -1,16 +1,15 @@
 /**
- * Encryption by password as keys and PKCS#12 stores have it: PBES2 (RFC 8018), and the older schemes of RFC 7292 with the
- * derivation of keys that belongs to them.
+ * Password-based decryption for private keys and PKCS#12 keystores: PBES2 (RFC 8018) and the legacy schemes of RFC 7292.
  */
 import { Buffer } from 'node:buffer';
 import { createDecipheriv, createHash, pbkdf2Sync } from 'node:crypto';
 import { DerError, octets, oidText, partsOf, smallInteger, tags, type DerValue } from './der.ts';
 import { decryptRc2Cbc } from './rc2.ts';
 
-/** More would hold up the whole process; tools write 2,048 to 600,000. */
+/** Key derivation blocks the event loop, so the count is limited. Common tools use 2,048 to 600,000 iterations. */
 const maxIterations = 5_000_000;
 
-/** An encryption that is not known here; other programs can turn it into another one. */
+/** An unsupported encryption scheme. The user has to convert the file with another tool. */
 export class UnknownSchemeError extends Error {
   override readonly name = 'UnknownSchemeError';
 }
@@ -35,7 +34,7 @@ const pseudorandomHashes: ReadonlyMap<string, string> = new Map([
   ['1.2.840.113549.2.11', 'sha512'],
 ]);
 
-/** RFC 7292, appendix C: the last number of the scheme → its cipher, and for RC2 its effective bits. */
+/** The legacy schemes of RFC 7292, appendix C, by OID. RC2 also has an effective key length. */
 const oldSchemes: ReadonlyMap<string, Cipher & { readonly rc2Bits?: number }> = new Map([
   ['1.2.840.113549.1.12.1.3', { name: 'des-ede3-cbc', keyBytes: 24 }],
   ['1.2.840.113549.1.12.1.4', { name: 'des-ede-cbc', keyBytes: 16 }],
@@ -43,7 +42,10 @@ const oldSchemes: ReadonlyMap<string, Cipher & { readonly rc2Bits?: number }> = 
   ['1.2.840.113549.1.12.1.6', { name: 'rc2', keyBytes: 5, rc2Bits: 40 }],
 ]);
 
-/** RFC 8018, appendix A.3: what `openssl pkcs8 -topk8` wrote by default before version 1.1. Two more need MD2, which is gone. */
+/**
+ * The PBES1 schemes (RFC 8018, A.3), which were the default of `openssl pkcs8 -topk8` before 1.1. The two MD2 schemes are
+ * unsupported.
+ */
 const pbes1: ReadonlyMap<string, { readonly hash: string; readonly isRc2: boolean }> = new Map([
   ['1.2.840.113549.1.5.3', { hash: 'md5', isRc2: false }],
   ['1.2.840.113549.1.5.6', { hash: 'md5', isRc2: true }],
@@ -54,7 +56,7 @@ const pbes1: ReadonlyMap<string, { readonly hash: string; readonly isRc2: boolea
 const pbes2 = '1.2.840.113549.1.5.13';
 const pbkdf2 = '1.2.840.113549.1.5.12';
 
-/** Decrypts what an AlgorithmIdentifier describes. Throws when the password is wrong or the scheme unknown. */
+/** Decrypts data with the scheme in an AlgorithmIdentifier. Throws if the password is wrong or the scheme is unknown. */
 export function decryptByPassword(algorithm: DerValue | undefined, encrypted: Buffer, password: string): Buffer {
   const [scheme, parameters] = partsOf(algorithm);
   const id = oidText(scheme);
@@ -68,12 +70,12 @@ export function decryptByPassword(algorithm: DerValue | undefined, encrypted: Bu
   const key = derivePkcs12({ ...derivation, purpose: purposes.key, bytes: old.keyBytes });
   const iv = derivePkcs12({ ...derivation, purpose: purposes.iv, bytes: 8 });
   if (old.rc2Bits !== undefined) return withoutPadding(decryptRc2Cbc(encrypted, { key, iv, effectiveBits: old.rc2Bits }));
-  // Two keys of triple DES: the first one comes again.
+  // Two-key triple DES reuses the first key as the third.
   const tripleKey = old.keyBytes === 16 ? Buffer.concat([key, key.subarray(0, 8)]) : key;
   return decipher('des-ede3-cbc', { key: tripleKey, iv }, encrypted);
 }
 
-/** A hash of password and salt, again and again (PBKDF1): half of it is the key, half the first block. */
+/** Decrypts PBES1. The password and salt are hashed repeatedly (PBKDF1), and the result is split into the key and the IV. */
 function decryptPbes1(
   [salt, iterations]: readonly DerValue[],
   encrypted: Buffer,
@@ -83,7 +85,7 @@ function decryptPbes1(
   for (let left = countOf(iterations); left > 0; left--) derived = createHash(hash).update(derived).digest();
   const [key, iv] = [derived.subarray(0, 8), derived.subarray(8, 16)];
   if (isRc2) return withoutPadding(decryptRc2Cbc(encrypted, { key, iv, effectiveBits: 64 }));
-  // Triple DES with one key is DES, which today's OpenSSL has no more.
+  // OpenSSL 3 has no single DES, but triple DES with three equal keys is equivalent.
   return decipher('des-ede3-cbc', { key: Buffer.concat([key, key, key]), iv }, encrypted);
 }
 
@@ -118,7 +120,7 @@ function withoutPadding(plain: Buffer): Buffer {
   return plain.subarray(0, plain.length - padding);
 }
 
-/** What a derived key is for (RFC 7292, B.3). */
+/** The ID bytes that select the purpose of a derived key (RFC 7292, B.3). */
 export const purposes = { key: 1, iv: 2, mac: 3 } as const;
 
 interface Pkcs12Derivation {
@@ -130,7 +132,7 @@ interface Pkcs12Derivation {
   readonly bytes: number;
 }
 
-/** RFC 7292, B.2; its letters. */
+/** Derives a key as specified in RFC 7292, B.2. The variable names follow the RFC. */
 export function derivePkcs12({ password, salt, iterations, hash, purpose, bytes }: Pkcs12Derivation): Buffer {
   const v = hash === 'sha384' || hash === 'sha512' ? 128 : 64;
   const D = Buffer.alloc(v, purpose);
@@ -146,7 +148,7 @@ export function derivePkcs12({ password, salt, iterations, hash, purpose, bytes 
   return Buffer.concat(derived).subarray(0, bytes);
 }
 
-/** Each block of I becomes I + B + 1, as numbers. */
+/** Replaces each block of I with I + B + 1, treating the blocks as big-endian integers. */
 function plusOne(blocks: Buffer, B: Buffer): Buffer<ArrayBuffer> {
   const sum = Buffer.from(blocks);
   for (let start = 0; start < sum.length; start += B.length) {
@@ -160,13 +162,13 @@ function plusOne(blocks: Buffer, B: Buffer): Buffer<ArrayBuffer> {
   return sum;
 }
 
-/** As often as it takes to fill blocks of `size`. */
+/** Repeats the bytes to fill a whole number of blocks of `size` bytes. */
 function repeated(bytes: Buffer, size: number): Buffer {
   if (bytes.length === 0) return bytes;
   return Buffer.alloc(size * Math.ceil(bytes.length / size), bytes);
 }
 
-/** UTF-16, the higher byte first, with a zero at its end. */
+/** Encodes a string as null-terminated UTF-16BE. */
 export function bmpString(text: string): Buffer {
   return Buffer.from(`${text}\0`, 'utf16le').swap16();
 }

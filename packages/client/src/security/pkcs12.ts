@@ -1,5 +1,5 @@
 /**
- * PKCS#12 stores (RFC 7292): `.p12` and `.pfx` files, and what Java's keytool writes by default.
+ * Reads PKCS#12 keystores (RFC 7292): `.p12` and `.pfx` files, and keytool's default format.
  */
 import { Buffer } from 'node:buffer';
 import { createHmac, timingSafeEqual } from 'node:crypto';
@@ -14,7 +14,7 @@ const bagTypes = {
   certificate: '1.2.840.113549.1.12.10.1.3',
   nested: '1.2.840.113549.1.12.10.1.6',
 } as const;
-/** Java marks certificates with it that it trusts, as opposed to those of a key's chain. */
+/** The attribute with which Java marks trusted certificates, as opposed to those in a key's chain. */
 const trustedKeyUsage = '2.16.840.1.113894.746875.1.1';
 
 const macHashes: ReadonlyMap<string, string> = new Map([
@@ -25,10 +25,10 @@ const macHashes: ReadonlyMap<string, string> = new Map([
   ['2.16.840.1.101.3.4.2.3', 'sha512'],
 ]);
 
-/** Bags in bags; nobody writes more than two. */
+/** The maximum nesting depth of SafeBags. Real files have at most two levels. */
 const maxDepth = 8;
 
-/** Throws when the password is wrong. `keyPassword` opens the keys; most tools use the same. */
+/** Reads a keystore, decrypting its keys with `keyPassword`. Throws if a password is wrong. */
 export function readPkcs12(bytes: Buffer, password: string, keyPassword = password): StoredKeys {
   const [, authSafe, mac] = partsOf(readValue(bytes));
   const [type, wrapped] = partsOf(authSafe);
@@ -54,7 +54,7 @@ function safeContents(part: DerValue, password: string): Buffer {
   const [, encryptedContent] = partsOf(inner);
   const [, algorithm, encrypted] = partsOf(encryptedContent);
   if (encrypted === undefined) throw new DerError('an encrypted part of the store is empty');
-  // [0] IMPLICIT: the octets themselves, or in old stores pieces of them.
+  // The content is tagged [0] IMPLICIT. Old keystores split it into chunks.
   const isInPieces = encrypted.tag === 0xa0;
   const joined = isInPieces ? Buffer.concat(partsOf(encrypted).map(octets)) : encrypted.contents;
   return decryptByPassword(algorithm, joined, password);
@@ -82,7 +82,7 @@ function isMarkedTrusted(attributes: DerValue | undefined): boolean {
   return attributes !== undefined && partsOf(attributes).some((one) => oidText(partsOf(one)[0]) === trustedKeyUsage);
 }
 
-/** A check by other means than RFC 7292's (PBMAC1) is left out: a wrong password shows when the parts are decrypted. */
+/** Verifies the RFC 7292 MAC. Other MAC types (PBMAC1) are skipped, and a wrong password is then detected during decryption. */
 function checkMac([digestInfo, salt, iterations]: readonly DerValue[], content: Buffer, password: string): void {
   const [algorithm, digest] = partsOf(digestInfo);
   const hash = macHashes.get(oidText(partsOf(algorithm)[0]));

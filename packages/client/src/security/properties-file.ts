@@ -1,12 +1,12 @@
 /**
- * Reads `server.properties`, `client.properties` and files of secrets: the format of java.util.Properties, with its continuation
- * lines, escapes and three kinds of separators, so that what Kafka reads is read the same here.
+ * Parses the java.util.Properties format, including line continuations, escapes and all three separators, so that Kafka's
+ * configuration files mean the same here.
  */
 
 export interface PropertyEntry {
   readonly name: string;
   readonly value: string;
-  /** 1-based line on which the entry starts. */
+  /** The line on which the entry starts, counted from 1. */
   readonly line: number;
 }
 
@@ -36,25 +36,25 @@ export function parsePropertiesFile(text: string): ParsedFile {
 export type ParsedValue = { readonly ok: true; readonly value: string } | { readonly ok: false; readonly error: string };
 
 /**
- * One value that comes without its key, such as a variable's, which Kafka's image writes into a properties file: joined where a
- * backslash ends a line, and unescaped. Other ends of lines stay, for certificates have them.
+ * Parses a single value, such as an environment variable that Kafka's image would write to a properties file. It joins
+ * continued lines and resolves escapes. Other line breaks are kept, because certificates contain them.
  */
 export function parsePropertyValue(text: string): ParsedValue {
   const joined = joinedLines(text);
-  // Whoever writes C:\data does not have it from a properties file, where it could not stand.
+  // A path such as C:\data cannot have come from a properties file, so take it literally.
   if (windowsPathIn(joined) !== null) return { ok: true, value: joined };
   const value = unescape(joined.replaceAll(/^[ \t\f]+|[\r\n]+$/g, ''));
   return value === null ? { ok: false, error: brokenEscape } : { ok: true, value };
 }
 
-/** Without each end of a line that a backslash takes away, and the space that begins the next one. */
+/** Removes each escaped line break, together with the next line's leading whitespace. */
 export function joinedLines(text: string): string {
   return text.replace(/\\(?:(?:\r\n|\n|\r)[ \t\f]*|[^])/g, (escape) => (/^\\[\r\n]/.test(escape) ? '' : escape));
 }
 
 /**
- * Text that was copied from a web page has no-break spaces around its keys, which look like spaces and are none. Those in values
- * stay: a password may hold one.
+ * Replaces non-breaking spaces around keys, which appear in text copied from web pages. Values are left unchanged, because a
+ * password may contain one.
  */
 export function withPlainSpaces(text: string): string {
   const upToValue = /^[^\S\r\n]*[\w.-]*[^\S\r\n]*[:=]?[^\S\r\n]*/gm;
@@ -63,14 +63,14 @@ export function withPlainSpaces(text: string): string {
 
 const brokenEscape = '\\u must be followed by four hexadecimal digits';
 
-/** Joins lines that end in an odd number of backslashes; drops comments and blank lines. */
+/** Yields logical lines, joining those that end in an odd number of backslashes. Comments and blank lines are skipped. */
 function* logicalLines(text: string): Generator<{ content: string; line: number }> {
   const lines = text.replace(/^\uFEFF/, '').split(/\r\n|\n|\r/);
   let content: string | null = null;
   let start = 0;
   for (const [index, raw] of lines.entries()) {
     const line = raw.replace(/^[ \t\f]+/, '');
-    // A comment sign counts only at the beginning of a logical line.
+    // A comment can only start at the beginning of a logical line.
     if (content === null && (line === '' || line.startsWith('#') || line.startsWith('!'))) continue;
     if (content === null) start = index + 1;
     let end = line.length;
@@ -84,7 +84,7 @@ function* logicalLines(text: string): Generator<{ content: string; line: number 
   if (content !== null) yield { content, line: start };
 }
 
-/** The name ends at the first unescaped `=`, `:` or white space; one `=` or `:` and the space around it go. */
+/** Splits a line at the first unescaped `=`, `:` or whitespace, dropping the separator and the whitespace around it. */
 function splitEntry(content: string): { name: string; value: string } {
   let end = 0;
   while (end < content.length && !/[=: \t\f]/.test(content[end] ?? '')) end += content[end] === '\\' ? 2 : 1;
@@ -93,7 +93,7 @@ function splitEntry(content: string): { name: string; value: string } {
   return { name, value };
 }
 
-/** `C:\data`, which would become `C:data`. Whoever knows of escapes writes two backslashes, or `C\:`. */
+/** Finds an unescaped Windows path such as `C:\data`, which unescaping would silently turn into `C:data`. */
 function windowsPathIn(value: string): string | null {
   return /(?:^|,\s*)([A-Za-z]:(?:\\[^\\,]+)+)/.exec(value)?.[1] ?? null;
 }

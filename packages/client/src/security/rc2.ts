@@ -1,6 +1,6 @@
 /**
- * RC2 (RFC 2268), decryption in CBC mode: the cipher of the certificates in PKCS#12 stores that Java before 17 and OpenSSL
- * before 3 wrote by default. It protects nothing there, for everybody's certificates are public; today's OpenSSL has it no more.
+ * RC2 decryption in CBC mode (RFC 2268), which OpenSSL 3 no longer provides. Java before 17 and OpenSSL before 3 used it by
+ * default for the certificates in PKCS#12 keystores. Its weakness is harmless there, because certificates are public.
  */
 import { Buffer } from 'node:buffer';
 
@@ -19,7 +19,10 @@ const piTable = Buffer.from(
 const blockBytes = 8;
 const keyWords = 64;
 
-/** The text with its padding. `effectiveBits` is what the key counts for, whatever its length. */
+/**
+ * Returns the plaintext, including its padding. `effectiveBits` is RC2's effective key length, which is independent of the key
+ * size.
+ */
 export function decryptRc2Cbc(encrypted: Buffer, { key, iv, effectiveBits }: Rc2Parameters): Buffer {
   const words = expandKey(key, effectiveBits);
   const plain = Buffer.alloc(encrypted.length);

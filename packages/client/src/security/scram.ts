@@ -1,7 +1,7 @@
 /**
- * The arithmetic of SCRAM (RFC 5802, RFC 7677), for both ends: what a password becomes, what proves that one knows it.
+ * The cryptographic functions of SCRAM (RFC 5802, RFC 7677), for clients and servers.
  *
- * Deriving the salted password is slow by design, and so done off the main thread.
+ * Deriving the salted password is deliberately slow, so it normally runs in the thread pool.
  */
 import { Buffer } from 'node:buffer';
 import { createHash, createHmac, pbkdf2, pbkdf2Sync } from 'node:crypto';
@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 
 export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
 
-/** RFC 7677 asks for at least this many; fewer make guessing cheap. */
+/** The minimum iteration count that RFC 7677 recommends. */
 export const minScramIterations = 4096;
 
 export interface ScramKeys {
@@ -33,7 +33,7 @@ export function saltedPassword(
   return derive(password, salt, iterations, hashes[mechanism].bytes, hashes[mechanism].name);
 }
 
-/** The same where nobody can wait: it holds up the event loop for some milliseconds. */
+/** The synchronous version of `saltedPassword`. It blocks the event loop for a few milliseconds. */
 export function saltedPasswordNow(
   mechanism: ScramMechanism,
   password: string,
@@ -42,18 +42,18 @@ export function saltedPasswordNow(
   return pbkdf2Sync(password, salt, iterations, hashes[mechanism].bytes, hashes[mechanism].name);
 }
 
-/** What a server keeps of a password. */
+/** Derives the keys that a server stores instead of the password. */
 export function scramKeys(mechanism: ScramMechanism, salted: Uint8Array): ScramKeys {
   return { storedKey: hashOf(mechanism, clientKey(mechanism, salted)), serverKey: hmacOf(mechanism, salted, 'Server Key') };
 }
 
-/** What the client sends: its key, hidden by a signature of the conversation. */
+/** Computes the ClientProof: the client key XORed with the client's signature of the exchange. */
 export function clientProof(mechanism: ScramMechanism, salted: Uint8Array, conversation: string): Buffer {
   const key = clientKey(mechanism, salted);
   return xor(key, hmacOf(mechanism, hashOf(mechanism, key), conversation));
 }
 
-/** The stored key that belongs to a proof; whoever made it knows the password if it is the one that the server has. */
+/** Recovers the StoredKey from a client's proof. The client is authenticated if it equals the key that the server has stored. */
 export function storedKeyOfProof(
   mechanism: ScramMechanism,
   proof: Uint8Array,
@@ -62,12 +62,12 @@ export function storedKeyOfProof(
   return hashOf(mechanism, xor(proof, hmacOf(mechanism, storedKey, conversation)));
 }
 
-/** With it the server proves that it knows the password's keys. */
+/** Computes the ServerSignature, which proves to the client that the server has its credential. */
 export function serverSignature(mechanism: ScramMechanism, serverKey: Uint8Array, conversation: string): Buffer {
   return hmacOf(mechanism, serverKey, conversation);
 }
 
-/** Names in messages: `,` and `=` separate fields there. */
+/** Escapes a user name for a SCRAM message, in which `,` and `=` are delimiters. */
 export function scramName(name: string): string {
   return name.replaceAll('=', '=3D').replaceAll(',', '=2C');
 }
@@ -84,7 +84,7 @@ function hashOf(mechanism: ScramMechanism, bytes: Uint8Array): Buffer {
   return createHash(hashes[mechanism].name).update(bytes).digest();
 }
 
-/** As long as the second. */
+/** XORs two byte arrays. The result has the length of `b`. */
 function xor(a: Uint8Array, b: Uint8Array): Buffer {
   return Buffer.from(b.map((byte, i) => byte ^ (a[i] ?? 0)));
 }

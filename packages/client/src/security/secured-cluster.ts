@@ -1,8 +1,7 @@
 /**
- * What a secured cluster needs to begin with: an authority, a certificate for each broker, a first user, and configurations in
- * which all of that is already filled in.
+ * Bootstraps a secure cluster: generates a CA, broker certificates and an initial user, and the configs that use them.
  *
- * Keys and certificates stand in the files as text, so that a broker's file is all that its machine needs, wherever it lies.
+ * Keys and certificates are embedded as PEM text, so each broker needs only its own config file.
  */
 import { randomBytes } from 'node:crypto';
 import { issueCertificate, type IssuedCertificate } from './issue-certificate.ts';
@@ -11,9 +10,9 @@ export const firstMechanism = 'SCRAM-SHA-512';
 
 const dayMs = 86_400_000;
 const authorityDays = 3_650;
-/** As long as Apple's and others' clients take them. */
+/** The longest validity that Apple's TLS clients accept. */
 const certificateDays = 825;
-/** Clocks of machines differ. */
+/** Certificates are backdated by this much to allow for clock skew. */
 const earlierMs = 3_600_000;
 
 export interface FirstLogin {
@@ -28,7 +27,7 @@ export function newAuthority(nowMs: number): IssuedCertificate {
   return issueCertificate({ commonName: 'Jackdaw cluster authority', usage: 'authority', ...dates });
 }
 
-/** With hosts it is a broker's, without them a client's. */
+/** Issues a broker certificate, or a client certificate if `hosts` is empty. */
 export function newCertificate(
   authority: IssuedCertificate,
   { name, hosts, nowMs }: { readonly name: string; readonly hosts: readonly string[]; readonly nowMs: number },
@@ -41,7 +40,7 @@ export function newLogin(username: string): FirstLogin {
   return { username, password: randomBytes(24).toString('base64url') };
 }
 
-/** The keys of a broker whose clients log in over TLS, and whose peers show certificates. */
+/** Returns the config for a broker that uses SASL_SSL for clients and mutual TLS for other brokers. */
 export function brokerSecurity(authority: string, own: IssuedCertificate, login: FirstLogin): SecurityEntries {
   return [
     ['listener.security.protocol.map', 'SASL_SSL:SASL_SSL,CONTROLLER:SSL'],
@@ -55,8 +54,8 @@ export function brokerSecurity(authority: string, own: IssuedCertificate, login:
 }
 
 /**
- * A certificate as text, for a broker's configuration; with the authority, all that a client needs. Java clients 2.7 to 3.0 take
- * no file with a key that has no password, but they take this.
+ * Returns configs that embed a key and certificate. With `authority`, the result is a complete client config. Java clients 2.7
+ * to 3.0 accept an unencrypted key inline, but not from a file.
  */
 export function certificateEntries(own: IssuedCertificate, authority: string | null): SecurityEntries {
   const shown: SecurityEntries = [
@@ -68,7 +67,7 @@ export function certificateEntries(own: IssuedCertificate, authority: string | n
   return [['security.protocol', 'SSL'], ...shown, ['ssl.truststore.type', 'PEM'], ['ssl.truststore.certificates', authority]];
 }
 
-/** Access control lists decide, and until there are some, only these users may do anything. */
+/** Returns configs that enable the authorizer and make the given users super users. */
 export function closedTo(administrators: readonly string[]): SecurityEntries {
   return [
     ['authorizer.class.name', 'StandardAuthorizer'],
@@ -76,12 +75,12 @@ export function closedTo(administrators: readonly string[]): SecurityEntries {
   ];
 }
 
-/** Java clients take them as they stand, and so does `--command-config`. */
+/** Returns client properties that work unchanged with Java clients and `--command-config`. */
 export function clientProperties(bootstrapServers: string, authority: string, login: FirstLogin): SecurityEntries {
   return [['bootstrap.servers', bootstrapServers], ...clientLogin(firstMechanism, authority, login)];
 }
 
-/** How a client gets in over TLS, by one of two mechanisms. */
+/** Returns the SASL_SSL properties for a client that authenticates with SCRAM or PLAIN. */
 export function clientLogin(mechanism: typeof firstMechanism | 'PLAIN', authority: string, login: FirstLogin): SecurityEntries {
   return [
     ['security.protocol', 'SASL_SSL'],

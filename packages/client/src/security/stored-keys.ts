@@ -1,11 +1,11 @@
-/** What a key store holds, whichever format it has: DER, in the order of the file. */
+/** The contents of a keystore of any format, DER-encoded and in file order. */
 import type { Buffer } from 'node:buffer';
 
 export interface StoredKeys {
-  /** PKCS#8, decrypted. */
+  /** Decrypted private keys in PKCS#8 format. */
   readonly keys: readonly Buffer[];
-  /** Certificates that the store says are to be trusted. */
+  /** Certificates that the keystore marks as trusted. */
   readonly trusted: readonly Buffer[];
-  /** Those of the keys, with their chains; in stores that do not mark what is trusted, all of them. */
+  /** All other certificates, such as the chains of the keys. */
   readonly others: readonly Buffer[];
 }

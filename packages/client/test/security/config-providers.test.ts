@@ -1,4 +1,4 @@
-/** `${provider:path:key}`: Kafka's providers with their parameters, what leads nowhere, and Java properties in login files. */
+/** Tests config providers, their parameters and errors, and the expansion of Java system properties in JAAS files. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigProviders } from '../../src/security/config-providers.ts';

@@ -1,4 +1,4 @@
-/** Subjects as Java writes them, certificates of one's own, JAAS. */
+/** Tests distinguished names, issuing certificates, JAAS parsing and cipher suite names. */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { X509Certificate } from 'node:crypto';

@@ -1,15 +1,15 @@
 /**
- * What a script can say. Nodes are named by their numbers.
+ * The commands of the Raft test scripts. Nodes are identified by number.
  *
- *   nodes voters=(1,2,3) observers=(4) maxInflightMessages=2 …   makes the cluster; limits are RaftOptions
- *   strangers 5 6                more nodes, which know no voters but may ask all
+ *   nodes voters=(1,2,3) observers=(4) maxInflightMessages=2 …   creates the cluster; other options are RaftOptions
+ *   strangers 5 6                adds nodes that know no voters but can contact all nodes
  *   campaign 1 | tick 1 times=5 | propose 1 text size=100 | transfer 1 to=2 | read 1 id=7
- *   ready 1 | persist 1          a Ready's two halves
- *   send 1                       what may leave while a Ready is being written
- *   deliver 1 drop=(append)      what waits for node 1, but for kinds to be lost; duplicate=yes steps each twice
- *   stabilize 1 2 | stabilize    everything, until nothing is left; quiet=yes prints nothing
- *   keep-voters 1 2 | keep-voters   from now on the log says who votes
- *   add 1 voter=4 at=host | remove 1 voter=2 | update 1 voter=2 at=host | cancel 1     changes of voters, asked of node 1
+ *   ready 1 | persist 1          takes a Ready, and completes its write
+ *   send 1                       sends the messages that need not wait for the current write
+ *   deliver 1 drop=(append)      delivers node 1's inbox except the dropped kinds; duplicate=yes delivers each twice
+ *   stabilize 1 2 | stabilize    runs until there is no more work; quiet=yes prints nothing
+ *   keep-voters 1 2 | keep-voters   starts recording the voter set in the log
+ *   add 1 voter=4 at=host | remove 1 voter=2 | update 1 voter=2 at=host | cancel 1     requests a voter change from node 1
  *   cut from=1 to=2 | isolate 1 | heal | forget-messages
  *   crash 1 write=kept | restart 1 | wipe 1 | snapshot 1 keep=2 | report-snapshot 1 to=2 ok=yes | unreachable 1 to=2
  *   status 1 2 | log 1 | progress 1
@@ -136,7 +136,7 @@ function forgetMessages(environment: Environment): void {
   }
 }
 
-/** `write=kept`: the write under way was durable, but nothing that follows it has happened. */
+/** Crashes a node. With `write=kept`, the write in progress is persisted first, but its messages are not sent. */
 function crash(environment: Environment, command: Command): void {
   const machine = environment.machine(first(command));
   if (machine.writing !== null && command.options.get('write') === 'kept') environment.persist(machine, machine.writing);
@@ -150,7 +150,7 @@ function wipe(environment: Environment, command: Command): void {
   const machine = environment.machine(first(command));
   machine.directoryId += 'x';
   machine.storage = new MemoryStorage();
-  // The process with the old disk has ended, and the others have noticed.
+  // The other nodes notice that the old process has exited.
   for (const other of environment.machines.values()) other.node?.reportGone(machine.id);
   environment.start(machine);
 }

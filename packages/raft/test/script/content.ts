@@ -1,5 +1,5 @@
 /**
- * Entries as text, to compare what different nodes hold.
+ * Formats the contents of log entries, so that the logs of different nodes can be compared.
  */
 
 import { utf8Decode } from '@jackdaw/base';

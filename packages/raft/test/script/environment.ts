@@ -1,5 +1,6 @@
 /**
- * The nodes of a script: each with a storage that survives, one Ready at most being written, and an inbox.
+ * The cluster in which a script runs. Each node has storage that survives crashes, an inbox, and at most one Ready being
+ * written.
  */
 
 import assert from 'node:assert/strict';
@@ -14,7 +15,7 @@ export interface Machine {
   node: RaftNode | null;
   writing: Ready | null;
   inbox: RaftMessage[];
-  /** From the configuration. */
+  /** The statically configured voters. */
   readonly voters: readonly number[];
   hasVotersInLog: boolean;
 }
@@ -23,9 +24,9 @@ export type Limits = Partial<Omit<RaftOptions, 'id' | 'directoryId' | 'voters' |
 
 export class Environment {
   readonly machines = new Map<number, Machine>();
-  /** Directed cuts, as `from>to`. */
+  /** The links that drop messages in one direction, as `from>to`. */
   readonly cuts = new Set<string>();
-  /** Of the last change of voters that was asked for. */
+  /** The ID of the most recently requested voter change. */
   changeId = 0;
   #output: string[] = [];
   #limits: Limits = {};
@@ -100,7 +101,7 @@ export class Environment {
     if (!this.#isQuiet) this.#output.push(line);
   }
 
-  /** Output is dropped while `action` runs. */
+  /** Runs `action` and discards its output. */
   quietly(action: () => void): void {
     const before = this.#isQuiet;
     this.#isQuiet = true;
@@ -114,7 +115,7 @@ export class Environment {
     return output === '' ? 'ok' : output;
   }
 
-  /** The Ready's first half: what may leave before the write. */
+  /** Takes a Ready and sends the messages that do not have to wait for the write. */
   beginReady(machine: Machine): void {
     const node = this.node(machine.id);
     const ready = node.ready();
@@ -130,7 +131,7 @@ export class Environment {
     this.#sendAll(messages);
   }
 
-  /** The second half: the write is durable. */
+  /** Persists the current Ready, sends its remaining messages and advances the node. */
   finishReady(machine: Machine): void {
     const ready = machine.writing;
     assert.ok(ready !== null, 'no Ready is being written');
@@ -146,7 +147,7 @@ export class Environment {
     if (ready.hardState !== null) machine.storage.setHardState(ready.hardState);
   }
 
-  /** Steps what waits for `machine`; messages for which `isDropped` holds vanish. */
+  /** Delivers the machine's inbox, discarding the messages for which `isDropped` returns true. */
   deliver(machine: Machine, isDropped: (message: RaftMessage) => boolean): void {
     const inbox = machine.inbox;
     machine.inbox = [];
@@ -160,7 +161,7 @@ export class Environment {
     }
   }
 
-  /** Readies and deliveries of the given nodes until nothing is left to do. */
+  /** Processes Readies and delivers messages for the given nodes until there is no more work. */
   stabilize(ids: readonly number[]): void {
     for (let round = 0; round < 200; round++) {
       let isBusy = false;

@@ -1,5 +1,5 @@
 /**
- * Messages, entries and Readies as one line of text each.
+ * Formats messages, entries and Readies for the output of test scripts.
  */
 
 import type { Entry, RaftMessage, Ready } from '../../src/index.ts';

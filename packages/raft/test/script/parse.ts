@@ -1,17 +1,17 @@
 /**
- * The text of a script: blocks of commands, `----`, the expected output, an empty line. `#` begins a comment.
+ * Parses test scripts. Each block has commands, a `----` line, the expected output and a blank line. `#` starts a comment.
  */
 
 export interface Command {
   readonly name: string;
-  /** Words without `=`. */
+  /** The positional arguments. */
   readonly words: readonly string[];
-  /** Words of the form key=value; `(1,2)` becomes "1,2". */
+  /** The `key=value` arguments. Parentheses around a value are removed, so `(1,2)` becomes "1,2". */
   readonly options: ReadonlyMap<string, string>;
 }
 
 export interface Block {
-  /** The comment and command lines as they stand. */
+  /** The original comment and command lines. */
   readonly source: readonly string[];
   readonly commands: readonly Command[];
   readonly expected: string;
