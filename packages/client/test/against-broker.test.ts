@@ -72,7 +72,7 @@ async function eventually<T>(ask: () => Promise<T>, fits: (answer: T) => boolean
   }
 }
 
-test('topics are created, described, changed and deleted, with errors for each by itself', { skip }, async () => {
+test('topics can be created, described, altered and deleted, with per-topic errors', { skip }, async () => {
   const name = await makeTopic(2);
   const again = await createTopics(cluster, [{ name, partitions: 1, replicationFactor: 1 }]);
   assert.equal(again[0]?.error?.codeName, 'TOPIC_ALREADY_EXISTS');
@@ -92,7 +92,7 @@ test('topics are created, described, changed and deleted, with errors for each b
   assert.deepEqual([configs?.entries[0]?.value, configs?.entries[0]?.source], ['123456', 'topic']);
 });
 
-test('what is produced is consumed, in order, with keys, headers, nulls and offsets', { skip }, async () => {
+test('produced records are consumed in order, with their keys, headers, null values and offsets', { skip }, async () => {
   const topic = await makeTopic(3);
   const producer = new Producer(cluster, { lingerMs: 2 });
   const count = 3000;
@@ -124,7 +124,7 @@ test('what is produced is consumed, in order, with keys, headers, nulls and offs
   }
 });
 
-test('acks 1 and 0 and a record that is too large', { skip }, async () => {
+test('acks=1 and acks=0 work, and an oversized record is rejected', { skip }, async () => {
   const topic = await makeTopic(1);
   const one = new Producer(cluster, { acks: 1 });
   assert.equal((await one.send({ topic, value: 'a' })).offset, 0);
@@ -139,31 +139,35 @@ test('acks 1 and 0 and a record that is too large', { skip }, async () => {
   await consumer.close();
 });
 
-test('offsets are found by end and by time, and records before an offset can be deleted', { skip }, async () => {
-  const topic = await makeTopic(1);
-  const producer = new Producer(cluster);
-  const now = Date.now();
-  for (let i = 0; i < 5; i++) await producer.send({ topic, value: `${i}`, timestamp: now + i * 1000 });
-  await producer.close();
-  const at = { topic, partition: 0 };
-  const found = await listOffsets(cluster, [
-    { ...at, at: 'earliest' },
-    { ...at, at: 'latest' },
-    { ...at, at: { timestamp: now + 1500 } },
-    { ...at, at: { timestamp: now + 60_000 } },
-  ]);
-  assert.deepEqual(
-    found.map((one) => one.offset),
-    [0, 5, 2, -1],
-  );
-  assert.equal((await deleteRecords(cluster, [{ ...at, beforeOffset: 3 }]))[0]?.logStartOffset, 3);
-  const consumer = new Consumer(cluster, { autoOffsetReset: 'earliest' });
-  consumer.assign([{ ...at, start: 0 }]);
-  assert.equal((await readAll(consumer, 2))[0]?.offset, 3);
-  await consumer.close();
-});
+test(
+  'ListOffsets finds the earliest, latest and timestamp offsets, and DeleteRecords advances the start offset',
+  { skip },
+  async () => {
+    const topic = await makeTopic(1);
+    const producer = new Producer(cluster);
+    const now = Date.now();
+    for (let i = 0; i < 5; i++) await producer.send({ topic, value: `${i}`, timestamp: now + i * 1000 });
+    await producer.close();
+    const at = { topic, partition: 0 };
+    const found = await listOffsets(cluster, [
+      { ...at, at: 'earliest' },
+      { ...at, at: 'latest' },
+      { ...at, at: { timestamp: now + 1500 } },
+      { ...at, at: { timestamp: now + 60_000 } },
+    ]);
+    assert.deepEqual(
+      found.map((one) => one.offset),
+      [0, 5, 2, -1],
+    );
+    assert.equal((await deleteRecords(cluster, [{ ...at, beforeOffset: 3 }]))[0]?.logStartOffset, 3);
+    const consumer = new Consumer(cluster, { autoOffsetReset: 'earliest' });
+    consumer.assign([{ ...at, start: 0 }]);
+    assert.equal((await readAll(consumer, 2))[0]?.offset, 3);
+    await consumer.close();
+  },
+);
 
-test('two members of a group share the partitions, commit, and the one who stays takes over', { skip }, async () => {
+test('two group members share the partitions and commit, and one takes over when the other leaves', { skip }, async () => {
   const topic = await makeTopic(4);
   const groupId = `client-test-${randomUUID()}`;
   const producer = new Producer(cluster);
@@ -202,34 +206,30 @@ test('two members of a group share the partitions, commit, and the one who stays
   assert.equal((await deleteGroups(cluster, [groupId]))[0]?.error, undefined);
 });
 
-test(
-  'a group takes up a topic that is created after it has joined, and the partitions that are added to one',
-  { skip },
-  async () => {
-    const later = `client-test-${randomUUID()}`;
-    const groupId = `client-test-group-${randomUUID()}`;
-    // Refresh the metadata with every heartbeat.
-    const members = await Cluster.connect({ bootstrapServers, metadataMaxAgeMs: 100 });
-    const consumer = new GroupConsumer(members, {
-      ...{ groupId, topics: [later], autoOffsetReset: 'earliest', heartbeatIntervalMs: 100, sessionTimeoutMs: 10_000 },
-    });
-    const deadlineMs = performance.now() + 30_000;
-    const isWaiting = (): boolean => consumer.generationId < 1 && performance.now() < deadlineMs;
-    while (isWaiting()) await consumer.poll(100);
-    assert.deepEqual(consumer.assignment, []);
-    assert.equal((await createTopics(cluster, [{ name: later, partitions: 1, replicationFactor: 1 }]))[0]?.error, undefined);
-    madeTopics.push(later);
-    while (consumer.assignment.length < 1 && performance.now() < deadlineMs) await consumer.poll(100);
-    assert.equal(consumer.assignment.length, 1);
-    assert.equal((await createPartitions(cluster, [{ name: later, partitions: 3 }]))[0]?.error, undefined);
-    while (consumer.assignment.length < 3 && performance.now() < deadlineMs) await consumer.poll(100);
-    assert.equal(consumer.assignment.length, 3);
-    await consumer.close();
-    await members.close();
-  },
-);
+test('a group is assigned topics and partitions that are created after it joined', { skip }, async () => {
+  const later = `client-test-${randomUUID()}`;
+  const groupId = `client-test-group-${randomUUID()}`;
+  // Refresh the metadata with every heartbeat.
+  const members = await Cluster.connect({ bootstrapServers, metadataMaxAgeMs: 100 });
+  const consumer = new GroupConsumer(members, {
+    ...{ groupId, topics: [later], autoOffsetReset: 'earliest', heartbeatIntervalMs: 100, sessionTimeoutMs: 10_000 },
+  });
+  const deadlineMs = performance.now() + 30_000;
+  const isWaiting = (): boolean => consumer.generationId < 1 && performance.now() < deadlineMs;
+  while (isWaiting()) await consumer.poll(100);
+  assert.deepEqual(consumer.assignment, []);
+  assert.equal((await createTopics(cluster, [{ name: later, partitions: 1, replicationFactor: 1 }]))[0]?.error, undefined);
+  madeTopics.push(later);
+  while (consumer.assignment.length < 1 && performance.now() < deadlineMs) await consumer.poll(100);
+  assert.equal(consumer.assignment.length, 1);
+  assert.equal((await createPartitions(cluster, [{ name: later, partitions: 3 }]))[0]?.error, undefined);
+  while (consumer.assignment.length < 3 && performance.now() < deadlineMs) await consumer.poll(100);
+  assert.equal(consumer.assignment.length, 3);
+  await consumer.close();
+  await members.close();
+});
 
-test('the cluster and its quorum describe themselves', { skip }, async () => {
+test('the cluster and the quorum can be described', { skip }, async () => {
   const described = await describeCluster(cluster);
   assert.ok(described.brokers.some((broker) => broker.nodeId === described.controllerId));
   const quorum = await describeQuorum(cluster);

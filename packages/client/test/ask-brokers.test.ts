@@ -28,7 +28,7 @@ async function startMute(context: TestContext): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-test('the answers of the living are there although a broker hangs and another one is down; both are named', async (context) => {
+test("healthy brokers' responses are returned, and brokers that hang or are down are reported", async (context) => {
   const brokers: FakeBroker[] = [];
   const answer =
     (number: number) =>
@@ -55,7 +55,7 @@ test('the answers of the living are there although a broker hangs and another on
   assert.equal(asked?.length, 1, 'one that hangs is asked no second time');
 });
 
-test('a bootstrap server that takes connections and says nothing is passed over, and holds up no end', async (context) => {
+test('an unresponsive bootstrap server is skipped and does not delay closing', async (context) => {
   const mute = await startMute(context);
   const broker = await startFakeBroker(() => false);
   context.after(() => broker.close());

@@ -17,17 +17,17 @@ const counts = new Map([
   ['b', 3],
 ]);
 
-test('range gives each member a run of each topic, and the first ones the rest', () => {
+test('range assigns consecutive partitions of each topic, with the remainder going to the first members', () => {
   const members = ['m2', 'm1'].map((memberId) => ({ memberId, topics: ['a', 'b'] }));
   assert.deepEqual(texts(assignPartitions('range', members, counts)), { m1: 'a0 a1 b0 b1', m2: 'a2 b2' });
 });
 
-test('roundrobin deals all partitions in turn', () => {
+test('roundrobin distributes all partitions in turn', () => {
   const members = ['m1', 'm2'].map((memberId) => ({ memberId, topics: ['a', 'b'] }));
   assert.deepEqual(texts(assignPartitions('roundrobin', members, counts)), { m1: 'a0 a2 b1', m2: 'a1 b0 b2' });
 });
 
-test('roundrobin passes over a member that has not subscribed to the topic', () => {
+test('roundrobin skips a member that is not subscribed to the topic', () => {
   const members = [
     { memberId: 'm1', topics: ['a'] },
     { memberId: 'm2', topics: ['a', 'b'] },
@@ -35,7 +35,7 @@ test('roundrobin passes over a member that has not subscribed to the topic', () 
   assert.deepEqual(texts(assignPartitions('roundrobin', members, counts)), { m1: 'a0 a2', m2: 'a1 b0 b1 b2' });
 });
 
-test('every partition of a subscribed topic has exactly one owner, who subscribed to it', () => {
+test('every partition is assigned to exactly one member that is subscribed to its topic', () => {
   const topics = fc.uniqueArray(fc.constantFrom('a', 'b', 'c'), { minLength: 1 });
   const members = fc.array(topics, { minLength: 1, maxLength: 6 });
   fc.assert(

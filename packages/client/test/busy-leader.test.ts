@@ -61,7 +61,7 @@ async function start(context: TestContext, options: ProducerOptions) {
   };
 }
 
-test('partitions take turns where a request has no room for all', async (context) => {
+test('partitions are served round-robin if a request cannot hold all their batches', async (context) => {
   const { send, next, finish } = await start(context, { batchSizeBytes: 1, maxRequestSizeBytes: 300 });
   for (const partition of [0, 1, 2, 3, 0, 1, 2, 3]) void send(partition);
   const requests = [await next(), await next(), await next(), await next()];
@@ -69,7 +69,7 @@ test('partitions take turns where a request has no room for all', async (context
   await finish();
 });
 
-test('a batch takes records until its leader has room for a request', async (context) => {
+test('a batch keeps accepting records until a request can be sent to its leader', async (context) => {
   const { send, next, finish } = await start(context, {});
   void send(0);
   assert.equal(await next(), '1 for 0');

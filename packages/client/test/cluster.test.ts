@@ -11,7 +11,7 @@ import { startFakeBroker, type FakeRequest } from './fake-broker.ts';
 
 const quick = { deadlineMs: 400, retryBackoffMs: 5, connectTimeoutMs: 1000 };
 
-test('the second bootstrap server is used when the first is gone, and when none answers the text names them', async () => {
+test('the next bootstrap server is tried if one is down, and the error lists them if all are', async () => {
   const gone = await startFakeBroker(() => false);
   await gone.close();
   const broker = await startFakeBroker(() => false);
@@ -25,7 +25,7 @@ test('the second bootstrap server is used when the first is gone, and when none 
   );
 });
 
-test('a retriable failure is tried again until the deadline, which then names the last failure', async () => {
+test('a retriable error is retried until the deadline, and the timeout reports the last error', async () => {
   const broker = await startFakeBroker(() => false);
   const cluster = await Cluster.connect({ bootstrapServers: broker.address, ...quick });
   let attempts = 0;
@@ -43,7 +43,7 @@ test('a retriable failure is tried again until the deadline, which then names th
   await broker.close();
 });
 
-test('F10: a broker that took a request and fell silent is the last to be asked again, until it answers', async () => {
+test('F10: an unresponsive broker is tried last until it responds again', async () => {
   let isPaused = false;
   const both = (): object => ({
     brokers: [paused, other].map(({ port }, i) => ({ nodeId: i + 1, host: '127.0.0.1', port })),
@@ -69,7 +69,7 @@ test('F10: a broker that took a request and fell silent is the last to be asked 
   await Promise.all([paused.close(), other.close()]);
 });
 
-test('A26: brokers are asked for metadata in turn: those that are cut off do not keep a client to themselves', async () => {
+test('A26: metadata requests rotate among brokers, so that a client does not stay with an isolated one', async () => {
   const all = (): object => ({
     brokers: brokers.map(({ port }, i) => ({ nodeId: i + 1, host: '127.0.0.1', port })),
     clusterId: 'fake',
@@ -89,7 +89,7 @@ test('A26: brokers are asked for metadata in turn: those that are cut off do not
   await Promise.all(brokers.map((broker) => broker.close()));
 });
 
-test('A26: a leader of an older epoch than one told before is not believed, unless the topic is another one', async () => {
+test('A26: metadata with a stale leader epoch is ignored, unless the topic ID has changed', async () => {
   const told = [
     { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', leaderId: 2, leaderEpoch: 7 },
     { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', leaderId: 1, leaderEpoch: 6 },
@@ -115,7 +115,7 @@ test('A26: a leader of an older epoch than one told before is not believed, unle
   await broker.close();
 });
 
-test('a failure that cannot pass is not tried again', async () => {
+test('a non-retriable error is not retried', async () => {
   const broker = await startFakeBroker(() => false);
   const cluster = await Cluster.connect({ bootstrapServers: broker.address, ...quick });
   let attempts = 0;
@@ -129,7 +129,7 @@ test('a failure that cannot pass is not tried again', async () => {
   await broker.close();
 });
 
-test('a coordinator is looked up once and remembered until it is forgotten', async () => {
+test('a coordinator is cached until it is invalidated', async () => {
   const broker = await startFakeBroker(({ header, respond }) => {
     if (header.apiKey !== ApiKey.FindCoordinator) return false;
     respond({ coordinators: [{ key: 'g', nodeId: 1, host: '127.0.0.1', port: 1, errorCode: 0, errorMessage: null }] });
@@ -146,7 +146,7 @@ test('a coordinator is looked up once and remembered until it is forgotten', asy
   await broker.close();
 });
 
-test('an unknown topic is a KafkaError with its name in the text', async () => {
+test('an unknown topic causes a KafkaError that names it', async () => {
   const broker = await startFakeBroker(({ header, respond, socket }) => {
     if (header.apiKey !== ApiKey.Metadata) return false;
     const topics = [{ errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, name: 'nope', partitions: [] }];
@@ -164,7 +164,7 @@ test('an unknown topic is a KafkaError with its name in the text', async () => {
   await broker.close();
 });
 
-test('a partition is found by its number, also where one before it is missing', () => {
+test('a partition is found by its index even if an earlier one is missing', () => {
   const partitionOf = (partition: number) => ({
     partition,
     leaderId: partition + 10,

@@ -19,7 +19,7 @@ function open(address: string, options: Partial<ClientOptions> = {}): Promise<Co
   );
 }
 
-test('a broker that does not know our ApiVersions is asked again within its own range', async () => {
+test('ApiVersions is retried with a lower version if the broker does not support ours', async () => {
   const versions: number[] = [];
   const broker = await startFakeBroker(({ header, respond }) => {
     if (header.apiKey !== ApiKey.ApiVersions) return false;
@@ -36,7 +36,7 @@ test('a broker that does not know our ApiVersions is asked again within its own 
   await broker.close();
 });
 
-test('the highest version of both sides is used, and an API that is not offered is an UnsupportedError', async () => {
+test('the highest common version is used, and an unsupported API causes an UnsupportedError', async () => {
   const broker = await startFakeBroker(() => false);
   const connection = await open(broker.address);
   assert.equal(connection.versionFor(apis.metadata), 12);
@@ -47,7 +47,7 @@ test('the highest version of both sides is used, and an API that is not offered 
   await broker.close();
 });
 
-test('pipelined requests get their own answers', async () => {
+test('pipelined requests are matched with their responses', async () => {
   const held: FakeRequest[] = [];
   const broker = await startFakeBroker((request) => {
     if (request.header.apiKey !== ApiKey.Metadata) return false;
@@ -66,7 +66,7 @@ test('pipelined requests get their own answers', async () => {
   await broker.close();
 });
 
-test('a request without an answer times out and takes the connection with it', async () => {
+test('a request timeout closes the connection', async () => {
   const broker = await startFakeBroker(({ header }) => header.apiKey === ApiKey.Metadata);
   const connection = await open(broker.address);
   const slow = connection.call(apis.metadata, { topics: null }, { timeoutMs: 50 });
@@ -77,7 +77,7 @@ test('a request without an answer times out and takes the connection with it', a
   await broker.close();
 });
 
-test('a broker that hangs up fails what is pending, and later calls at once', async () => {
+test('a disconnect fails pending requests, and later ones immediately', async () => {
   const broker = await startFakeBroker(({ header, socket }) => {
     if (header.apiKey !== ApiKey.Metadata) return false;
     socket.destroy();
@@ -89,7 +89,7 @@ test('a broker that hangs up fails what is pending, and later calls at once', as
   await broker.close();
 });
 
-test('an answer to a question that was not asked closes the connection', async () => {
+test('a response with an unexpected correlation ID closes the connection', async () => {
   const broker = await startFakeBroker(({ header, socket }) => {
     if (header.apiKey !== ApiKey.Metadata) return false;
     socket.write(Buffer.from([0, 0, 0, 4, 0x7f, 0, 0, 1]));
@@ -100,7 +100,7 @@ test('an answer to a question that was not asked closes the connection', async (
   await broker.close();
 });
 
-test('a server that is no broker, a port nobody listens on and one that never answers are told apart', async () => {
+test('a non-Kafka server, a refused connection and an unresponsive server cause different errors', async () => {
   const web = createServer((socket) => {
     socket.on('error', () => undefined);
     socket.resume();

@@ -17,7 +17,7 @@ function read(bytes: Uint8Array, fromOffset: number, aborted: { producerId: numb
   };
 }
 
-test('records before the position are dropped, and an incomplete batch at the end is left for later', () => {
+test('records before the fetch offset and a trailing partial batch are skipped', () => {
   const bytes = Buffer.concat([
     encodeBatch({ records: values('a', 'b', 'c'), baseOffset: 10 }),
     encodeBatch({ records: values('d'), baseOffset: 13 }),
@@ -26,13 +26,13 @@ test('records before the position are dropped, and an incomplete batch at the en
   assert.deepEqual(read(bytes.subarray(0, bytes.length - 1), 11), { texts: ['11:b', '12:c'], nextOffset: 13 });
 });
 
-test('a batch whose bytes were damaged is an error, not a record', () => {
+test('a corrupt batch causes a checksum error', () => {
   const bytes = encodeBatch({ records: values('a'), baseOffset: 0 });
   bytes[bytes.length - 2] = (bytes[bytes.length - 2] as number) ^ 1;
   assert.throws(() => read(bytes, 0), /checksum/);
 });
 
-test('read_committed drops what an aborted transaction wrote, from its first offset to its marker', () => {
+test('read_committed skips an aborted transaction from its first offset to its marker', () => {
   const transaction = { producerId: 9, producerEpoch: 0, isTransactional: true } as const;
   const bytes = Buffer.concat([
     encodeBatch({ records: values('aborted'), baseOffset: 0, baseSequence: 0, ...transaction }),

@@ -68,7 +68,7 @@ class NewLeader {
   }
 }
 
-test('a leader that refuses the first batch gets it again before the next, also in a topic created again', async (context) => {
+test('a rejected first batch is retried before the next one is sent, also after the topic is recreated', async (context) => {
   const leader = new NewLeader();
   const broker = await startFakeBroker(leader.answer);
   leader.port = broker.port;
@@ -85,7 +85,7 @@ test('a leader that refuses the first batch gets it again before the next, also 
   await producer.close();
 });
 
-test('records that have to wait for earlier ones go together', async (context) => {
+test('records that wait for an earlier batch are batched together', async (context) => {
   const leader = new NewLeader();
   leader.isLeading = true;
   const held: FakeRequest[] = [];
@@ -107,7 +107,7 @@ test('records that have to wait for earlier ones go together', async (context) =
   await producer.close();
 });
 
-test('a consumer whose cluster has been closed says so, and the event loop goes on', async () => {
+test('polling a consumer of a closed cluster fails instead of spinning', async () => {
   const leader = new NewLeader();
   const broker = await startFakeBroker(leader.answer);
   leader.port = broker.port;

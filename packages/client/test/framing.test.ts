@@ -13,7 +13,7 @@ function frameOf(body: Uint8Array): Buffer {
   return frame;
 }
 
-test('however the stream is cut, the same frames come out', () => {
+test('the same frames are decoded regardless of how the stream is split', () => {
   const bodies = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 8 });
   fc.assert(
     fc.property(bodies, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 20 }), (frames, cuts) => {
@@ -33,13 +33,13 @@ test('however the stream is cut, the same frames come out', () => {
   );
 });
 
-test('a frame that lies in one chunk is not copied', () => {
+test('a frame within a single chunk is not copied', () => {
   const chunk = frameOf(Buffer.from('hello'));
   const [frame] = new FrameDecoder('test').push(chunk);
   assert.equal(frame?.buffer, chunk.buffer);
 });
 
-test('a length that no broker sends ends the connection instead of growing a buffer', () => {
+test('an oversized frame length is rejected before anything is buffered', () => {
   const tooLong = Buffer.alloc(4);
   tooLong.writeInt32BE(maxFrameBytes + 1);
   assert.throws(() => new FrameDecoder('h:1').push(tooLong), /h:1 sent a frame/);

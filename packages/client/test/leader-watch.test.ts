@@ -71,7 +71,7 @@ async function untilAskedTwice(led: Led): Promise<void> {
   while (led.questions < before + 2) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test('F10: a request to a silent broker ends once the others know another leader, long before it times out', async (context) => {
+test('F10: a request to an unresponsive broker fails before its timeout once the leader has changed', async (context) => {
   const { cluster, led } = await startTwo(context);
   const call = askFirst(cluster);
   call.catch(() => undefined);
@@ -80,7 +80,7 @@ test('F10: a request to a silent broker ends once the others know another leader
   await assert.rejects(call, (error) => error instanceof ConnectionError && /was closed/.test(error.message));
 });
 
-test('F10: a broker that still leads is waited for, and its late answer counts', async (context) => {
+test('F10: the client keeps waiting for a broker that is still the leader, and accepts its late response', async (context) => {
   const { cluster, led } = await startTwo(context);
   const call = askFirst(cluster);
   await untilAskedTwice(led);
@@ -89,7 +89,7 @@ test('F10: a broker that still leads is waited for, and its late answer counts',
   assert.equal(body.coordinators[0]?.nodeId, 1);
 });
 
-test('a connection on which the answer came while the others were asked stays open, whoever leads by now', async (context) => {
+test('the connection stays open if the response arrives during the metadata refresh', async (context) => {
   const { cluster, led } = await startTwo(context);
   const connection = await cluster.connectionTo(1, 'test');
   const call = askFirst(cluster);

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { murmur2, partitionForKey } from '../src/murmur2.ts';
 
-test('murmur2 gives the values of the Java client', () => {
+test('murmur2 matches the Java client', () => {
   const cases: readonly (readonly [string, number])[] = [
     ['21', -973932308],
     ['foobar', -790332482],
@@ -17,7 +17,7 @@ test('murmur2 gives the values of the Java client', () => {
   assert.equal(murmur2(Buffer.from(['a', 'b', 'c'].join(''))), 479470107);
 });
 
-test('a key always goes to the same partition, within the count', () => {
+test('a key always maps to the same valid partition', () => {
   for (let i = 0; i < 1000; i++) {
     const partition = partitionForKey(Buffer.from(`key-${i}`), 7);
     assert.ok(partition >= 0 && partition < 7);

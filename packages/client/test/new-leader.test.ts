@@ -66,7 +66,7 @@ async function startTwo(
   return cluster;
 }
 
-test('a batch that its old leader refuses goes to the new one that it names, at once', async (context) => {
+test('a producer immediately resends a batch to the new leader named in the response', async (context) => {
   const asked: number[] = [];
   const cluster = await startTwo(context, (nodeId, { respond }, leader) => {
     asked.push(nodeId);
@@ -82,7 +82,7 @@ test('a batch that its old leader refuses goes to the new one that it names, at 
   await producer.close();
 });
 
-test('a consumer goes on at the new leader that the old one names, at once', async (context) => {
+test('a consumer immediately fetches from the new leader named in the response', async (context) => {
   const asked: number[] = [];
   const records = encodeBatch({ baseOffset: 0, records: [{ timestamp: 1, key: null, value: Buffer.from('v'), headers: [] }] });
   const cluster = await startTwo(context, (nodeId, { respond }, leader) => {

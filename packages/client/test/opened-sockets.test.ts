@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { resolveOptions } from '../src/options.ts';
 import { openSocket } from '../src/socket.ts';
 
-test('a signal has no listeners left once a connection is open or refused, and ends one that is being opened', async () => {
+test('the abort listener is removed after connecting succeeds or fails, and aborting cancels the attempt', async () => {
   const server = createServer((socket) => socket.on('error', () => undefined)).listen(0, '127.0.0.1');
   await new Promise((resolve) => server.once('listening', resolve));
   const { port } = server.address() as AddressInfo;

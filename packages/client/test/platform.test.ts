@@ -51,7 +51,7 @@ function platformWith(scheduler: Scheduler, changes: Partial<ClientPlatform> = {
 
 const address = { host: 'b', port: 1 };
 
-test('connecting is given up when the given timer says so', async () => {
+test('the connect timeout uses the injected scheduler', async () => {
   const scheduler = new FiredTimers();
   let isAborted = false;
   const platform = platformWith(scheduler, {
@@ -70,7 +70,7 @@ test('connecting is given up when the given timer says so', async () => {
   assert.ok(isAborted, 'whoever connects is told');
 });
 
-test('the real network stops connecting when it is told to', async () => {
+test('the system platform cancels a connection attempt when the signal aborts', async () => {
   // The server never responds, so only the signal can end the TLS handshake.
   const server = createServer((socket) => socket.on('error', () => undefined));
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -80,7 +80,7 @@ test('the real network stops connecting when it is told to', async () => {
   await new Promise((resolve) => server.close(resolve));
 });
 
-test('errors of the given network become sentences, and leave no timer', async () => {
+test('a network error gets a readable message and leaves no timer behind', async () => {
   const scheduler = new FiredTimers();
   const refused = Object.assign(new Error('refused'), { code: 'ECONNREFUSED' });
   const platform = platformWith(scheduler, { connect: () => Promise.reject(refused) });
@@ -89,7 +89,7 @@ test('errors of the given network become sentences, and leave no timer', async (
   assert.deepEqual(scheduler.delays, []);
 });
 
-test('an answer is waited for until the given timer says so', async () => {
+test('the request timeout uses the injected scheduler', async () => {
   const broker = await startFakeBroker(({ header }) => header.apiKey === ApiKey.FindCoordinator);
   const scheduler = new FiredTimers();
   const cluster = await Cluster.connect({
@@ -105,7 +105,7 @@ test('an answer is waited for until the given timer says so', async () => {
   await broker.close();
 });
 
-test('pauses between attempts are drawn from the given chance and measured by the given clock', async () => {
+test('the retry backoff uses the injected random source and clock', async () => {
   const broker = await startFakeBroker(() => false);
   const scheduler = new FiredTimers();
   let nowMs = 5_000;
@@ -133,7 +133,7 @@ test('pauses between attempts are drawn from the given chance and measured by th
   await broker.close();
 });
 
-test('a pause that is cut short rejects as that of Node does, and leaves no timer', async () => {
+test('an aborted sleep rejects with an AbortError and leaves no timer behind', async () => {
   const scheduler = new FiredTimers();
   const stop = new AbortController();
   const pause = sleepUnlessAborted(scheduler, 10, stop.signal);

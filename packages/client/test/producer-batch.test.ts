@@ -17,7 +17,7 @@ function batchOf(queue: PartitionQueue, records: number): ProducerBatch {
   return batch;
 }
 
-test('sequence numbers follow the records, and a batch keeps its bytes through retries', () => {
+test('sequence numbers advance by the record count, and a retried batch has the same bytes', () => {
   const queue = new PartitionQueue('t', 0);
   const first = batchOf(queue, 3);
   const second = batchOf(queue, 2);
@@ -29,7 +29,7 @@ test('sequence numbers follow the records, and a batch keeps its bytes through r
   assert.deepEqual([header.producerId, header.producerEpoch, header.baseSequence, header.recordsCount], [7, 1, 0, 3]);
 });
 
-test('batches that go again line up by sequence, before those that were never sent', () => {
+test('retried batches are queued in sequence order, ahead of unsent batches', () => {
   const queue = new PartitionQueue('t', 0);
   const batches = [batchOf(queue, 1), batchOf(queue, 1), batchOf(queue, 1)];
   for (const batch of batches.slice(0, 2)) {
@@ -42,7 +42,7 @@ test('batches that go again line up by sequence, before those that were never se
   assert.deepEqual(queue.ready, batches);
 });
 
-test('a batch that goes again waits until nothing is in flight, and nothing overtakes it', () => {
+test('a retry waits until no batch is in flight, and no later batch overtakes it', () => {
   const queue = new PartitionQueue('t', 0);
   const [first, second, third] = [batchOf(queue, 1), batchOf(queue, 1), batchOf(queue, 1)];
   first.attempts = 1;

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { quorumRisk } from '../src/admin/voters.ts';
 
-test('E5: one or two voters among more nodes are a risk, three are none', () => {
+test('E5: a multi-node cluster with one or two voters gets a warning, and one with three does not', () => {
   assert.match(
     quorumRisk([1, 2], 3) ?? '',
     /^nodes 1 and 2 are the only voters: when one of them stops, nothing in the metadata/,

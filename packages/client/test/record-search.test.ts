@@ -15,7 +15,7 @@ const record = (value: string | null, key: string | null = null, headers: Record
 const finds = (terms: { contains?: string; where?: string }, one: SearchedRecord): boolean | undefined =>
   recordSearch({ contains: '', where: '', ...terms })?.matches(one);
 
-test('a text is found in key, value and headers, whatever its capitals', () => {
+test('text is matched case-insensitively in the key, value and headers', () => {
   for (const one of [
     record('Straße'),
     record(null, 'STRASSE'),
@@ -29,7 +29,7 @@ test('a text is found in key, value and headers, whatever its capitals', () => {
   assert.equal(recordSearch({ contains: '', where: '' }), null);
 });
 
-test('a value is found at a path of the JSON, and nowhere else', () => {
+test('a JSON path filter matches only at that path', () => {
   const order = record('{"order":{"country":"DE","items":[{"id":7}],"__proto__":{"x":1}},"note":"FR"}');
   for (const where of ['order.country=DE', ' order.items.0.id = 7', 'order.items=[{"id":7}]'])
     assert.equal(finds({ where }, order), true, where);
@@ -39,7 +39,7 @@ test('a value is found at a path of the JSON, and nowhere else', () => {
   assert.throws(() => recordSearch({ contains: 'x'.repeat(1_001), where: '' }), /1001 characters; the most are 1000/);
 });
 
-test('no place that matches is left out, whatever the letters', () => {
+test('the prefilter reports every matching record for arbitrary characters', () => {
   const letters = fc.string({
     unit: fc.constantFrom('a', 'B', 'k', 'K', '\u212a', 'İ', 'i', '=', '.', '"', '\\', 'ä', 'Ä', 'σ', 'Σ', '\u0000'),
     maxLength: 12,
@@ -67,7 +67,7 @@ test('no place that matches is left out, whatever the letters', () => {
   );
 });
 
-test('places are found beyond the first chunk, and where one chunk meets the next', () => {
+test('matches are found beyond the first chunk and across chunk boundaries', () => {
   const bytes = Buffer.alloc(1_000_000, 'x');
   const places = [3, 262_140, 262_150, 999_990];
   for (const place of places) bytes.write('Needle', place);

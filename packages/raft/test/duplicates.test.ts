@@ -40,7 +40,7 @@ function pass(leader: NodeUnderTest, ticks: number, answering: readonly (readonl
   }
 }
 
-test('E9: a voter that is heard is not replaced by another disk under its id', () => {
+test('E9: an active voter is not replaced by another directory with the same node ID', () => {
   const leader = newLeader();
   const answers = leader.step(observeOf(2, 'copy'));
   assert.deepEqual(
@@ -58,7 +58,7 @@ test('E9: a voter that is heard is not replaced by another disk under its id', (
   assert.deepEqual([peer?.directoryId, peer?.isCounted], ['d2', true]);
 });
 
-test('E9: what a duplicate has acknowledged is not counted as the voter’s', () => {
+test("E9: a duplicate's acknowledgements do not count for the voter", () => {
   const leader = newLeader();
   leader.step(observeOf(2, 'copy'), observeOf(3, 'copy of 3'));
   leader.node.propose(new Uint8Array(1));
@@ -69,7 +69,7 @@ test('E9: what a duplicate has acknowledged is not counted as the voter’s', ()
   assert.equal(leader.node.status().commitIndex, 5);
 });
 
-test('E9: a new leader waits for the voter that is on record, whoever comes first', () => {
+test('E9: a new leader waits for the recorded voter even if a duplicate contacts it first', () => {
   const leader = new NodeUnderTest({
     entries: [...logOf([1, 1]), { kind: 'voters', term: 1, index: 3, voters }],
     hardState: { term: 1, commitIndex: 3 },
@@ -85,7 +85,7 @@ test('E9: a new leader waits for the voter that is on record, whoever comes firs
   assert.equal(leader.node.status().peers.find(({ id }) => id === 2)?.directoryId, 'd2');
 });
 
-test('E9: the other process takes the place when the voter has been silent for long, and at once when it is gone', () => {
+test('E9: a duplicate replaces the voter after a long silence, or immediately if the voter is reported gone', () => {
   for (const isGone of [false, true]) {
     const leader = newLeader();
     leader.step(observeOf(2, 'new disk'));
@@ -105,7 +105,7 @@ test('E9: the other process takes the place when the voter has been silent for l
   }
 });
 
-test('a node without a vote keeps its id while it is heard, and the other one follows', () => {
+test('an active observer keeps its node ID, and the duplicate still receives heartbeats', () => {
   const leader = newLeader();
   leader.step(observeOf(4, 'd4'), observeOf(4, 'other'));
   const heard = [
@@ -122,7 +122,7 @@ test('a node without a vote keeps its id while it is heard, and the other one fo
   assert.equal(directoryOf4(), 'other');
 });
 
-test('an answer names the process that has asked', () => {
+test('a reply is addressed to the directory ID of the requester', () => {
   const leader = newLeader();
   const refusal = only(leader.step({ ...preVoteOf(2, 3, { term: 2, index: 4 }), directoryId: 'copy' }), 'preVoteReply')[0];
   assert.deepEqual([refusal?.toDirectoryId, refusal?.isUnknownIdentity], ['copy', true]);

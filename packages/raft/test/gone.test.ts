@@ -12,7 +12,7 @@ function followerOf2(): NodeUnderTest {
   return follower;
 }
 
-test('a follower whose leader is gone asks for pre-votes within a heartbeat interval', () => {
+test('a follower requests pre-votes within a heartbeat interval after its leader is reported gone', () => {
   const follower = followerOf2();
   follower.node.reportGone(2);
   follower.drain();
@@ -20,7 +20,7 @@ test('a follower whose leader is gone asks for pre-votes within a heartbeat inte
   assert.equal(only(follower.tick(3), 'preVote').length, 2);
 });
 
-test('a follower whose leader is gone grants another one a pre-vote at once, and still votes once in a term', () => {
+test('a follower whose leader is gone grants pre-votes immediately, but still votes only once per term', () => {
   const follower = followerOf2();
   const last = { term: 1, index: 1 };
   assert.equal(follower.step(preVoteOf(3, 2, last)).length, 0);
@@ -30,7 +30,7 @@ test('a follower whose leader is gone grants another one a pre-vote at once, and
   assert.equal(only(follower.step(voteOf(2, 2, last)), 'voteReply')[0]?.isGranted, false);
 });
 
-test('that another node is gone changes nothing', () => {
+test('reporting another follower as gone has no effect', () => {
   const follower = followerOf2();
   follower.node.reportGone(3);
   follower.drain();

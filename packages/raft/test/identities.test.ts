@@ -25,7 +25,7 @@ function settledNode(): NodeUnderTest {
   return new NodeUnderTest({ entries, hardState: { term: 1, commitIndex: 3 } });
 }
 
-test('E9: a vote or a request under another directory than the recorded one does not count', () => {
+test('E9: votes and vote requests from an unrecorded directory ID are not counted', () => {
   const voter = settledNode();
   const request = voteOf(2, 2, { term: 9, index: 9 });
   const reply = only(voter.step({ ...request, directoryId: 'other' }), 'voteReply')[0];
@@ -53,7 +53,7 @@ test('E9: a vote or a request under another directory than the recorded one does
   assert.equal(candidate.node.status().role, 'candidate');
 });
 
-test('E9: a wiped voter’s acknowledgements commit nothing, and what was known of its old disk is forgotten', () => {
+test("E9: a wiped voter's acknowledgements commit nothing, and its previous progress is discarded", () => {
   const leader = settledNode();
   leader.becomeLeader();
   leader.step(ackOf(2, 2, 3));
@@ -66,7 +66,7 @@ test('E9: a wiped voter’s acknowledgements commit nothing, and what was known 
   assert.equal(leader.node.status().peers[0]?.matchIndex, 0);
 });
 
-test('E9: a wiped voter is taken in again only when it has caught up, one at a time, by the known ones', () => {
+test('E9: wiped voters are readmitted one at a time, after catching up, by a majority of the recorded voters', () => {
   const entries = [...logOf([1, 1]), identitiesAt(3, new Map([...known, [4, 'd4'], [5, 'd5']]))];
   const leader = new NodeUnderTest({ voters: [1, 2, 3, 4, 5], entries, hardState: { term: 1, commitIndex: 3 } });
   leader.becomeLeader();
@@ -91,7 +91,7 @@ test('E9: a wiped voter is taken in again only when it has caught up, one at a t
   assert.equal(leader.node.status().commitIndex, 6);
 });
 
-test('E9: an uncommitted change of identities does not count yet, but one with a successor is known to be committed', () => {
+test('E9: a change of identities takes effect once it is committed or followed by another change', () => {
   const book = new VoterBook({ index: 0, term: 0, identities: new Map(), voters: null }, [1]);
   book.append(identitiesAt(2, new Map([[1, 'd1']])));
   assert.deepEqual([...book.inForce(0).identities], [[1, 'd1']], 'a first record narrows at once');
@@ -106,7 +106,7 @@ test('E9: an uncommitted change of identities does not count yet, but one with a
   assert.deepEqual([...book.at(7).identities], [[1, 'y1']]);
 });
 
-test('E9: a voter that finds itself recorded under another directory neither campaigns nor votes, and observes', () => {
+test('E9: a voter recorded with another directory ID acts as an observer and neither campaigns nor votes', () => {
   const wiped = new NodeUnderTest({
     directoryId: 'new',
     entries: [...logOf([1, 1]), identitiesAt(3, known)],
@@ -119,7 +119,7 @@ test('E9: a voter that finds itself recorded under another directory neither cam
   assert.equal(reply?.isGranted, false);
 });
 
-test('E9: before a voter without a record founds a cluster with a majority, it waits for the others to answer', () => {
+test('E9: a fresh voter waits for all the others before it bootstraps a cluster with only a majority', () => {
   const fresh = new NodeUnderTest();
   const grant: RaftMessage = {
     kind: 'preVoteReply',

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ackOf, appendOf, entryOf, logOf, NodeUnderTest, only, preVoteOf, voteOf } from './harness.ts';
 
-test('§5.1: a message of an older term is refused, one of a newer term makes a follower of anybody', () => {
+test('§5.1: a message with an older term is rejected, and a newer term makes any node a follower', () => {
   const leader = new NodeUnderTest();
   leader.becomeLeader();
   const stale = leader.step(appendOf({ term: 0, prev: { term: 0, index: 0 } }));
@@ -19,7 +19,7 @@ test('§5.1: a message of an older term is refused, one of a newer term makes a 
   assert.deepEqual({ role, term, leaderId }, { role: 'follower', term: 5, leaderId: 2 });
 });
 
-test('§5.2: a follower that hears nobody campaigns within two election timeouts, at times that differ by node', () => {
+test('§5.2: a follower without a leader campaigns within two election timeouts, at randomized times', () => {
   const at = new Set<number>();
   for (let id = 1; id <= 3; id++) {
     const follower = new NodeUnderTest({ hardState: { term: 1 } });
@@ -33,7 +33,7 @@ test('§5.2: a follower that hears nobody campaigns within two election timeouts
   assert.ok(at.size > 1);
 });
 
-test('§5.2: a vote is given once in a term, the same one again on a repeated request, and survives a restart', () => {
+test('§5.2: a node votes once per term, repeats that vote if asked again, and remembers it after a restart', () => {
   const voter = new NodeUnderTest({ entries: logOf([1]) });
   const last = { term: 1, index: 1 };
   assert.equal(only(voter.step(voteOf(2, 2, last)), 'voteReply')[0]?.isGranted, true);
@@ -43,7 +43,7 @@ test('§5.2: a vote is given once in a term, the same one again on a repeated re
   assert.equal(only(restarted.step(voteOf(3, 2, last)), 'voteReply')[0]?.isGranted, false);
 });
 
-test('E4: a vote goes to a candidate whose (last term, last index) is at least the own one, equal included (§5.4.1)', () => {
+test('E4: a vote is granted only to a candidate whose log is at least as up to date (§5.4.1)', () => {
   const cases: { own: number[]; last: [number, number]; isGranted: boolean }[] = [
     { own: [], last: [0, 0], isGranted: true },
     { own: [1, 2], last: [2, 2], isGranted: true },
@@ -64,7 +64,7 @@ test('E4: a vote goes to a candidate whose (last term, last index) is at least t
   }
 });
 
-test('§5.3: a follower with a divergent tail drops it at the first conflict and keeps what agrees', () => {
+test('§5.3: a follower truncates its log at the first conflicting entry', () => {
   const follower = new NodeUnderTest({ entries: logOf([1, 1, 2, 2]), hardState: { commitIndex: 1 } });
   const entries = [entryOf(1, 2), entryOf(3, 3)];
   const replies = follower.step(appendOf({ term: 3, prev: { term: 1, index: 1 }, entries, commitIndex: 1 }));
@@ -75,14 +75,14 @@ test('§5.3: a follower with a divergent tail drops it at the first conflict and
   );
 });
 
-test('§5.3: a late append with fewer entries removes nothing, and commits no further than it reaches', () => {
+test('§5.3: a delayed, shorter append truncates nothing and commits only the entries that it covers', () => {
   const follower = new NodeUnderTest({ entries: logOf([1, 1, 1, 1]) });
   follower.step(appendOf({ term: 1, prev: { term: 1, index: 1 }, entries: [entryOf(1, 2)], commitIndex: 4 }));
   assert.equal(follower.storage.lastIndex(), 4);
   assert.equal(follower.node.status().commitIndex, 2, 'the entries after the second may be another leader’s');
 });
 
-test('§5.3: a heartbeat commits only an entry that is here in the very term', () => {
+test('§5.3: a heartbeat commits an entry only if the follower has it with the same term', () => {
   const follower = new NodeUnderTest({ entries: logOf([1, 1, 2]) });
   const heartbeat = { kind: 'heartbeat' as const, from: 2, to: 1, term: 4, round: 1 };
   follower.step({ ...heartbeat, commitIndex: 3, commitTerm: 3 });
@@ -93,7 +93,7 @@ test('§5.3: a heartbeat commits only an entry that is here in the very term', (
   assert.equal(follower.node.status().commitIndex, 2);
 });
 
-test('E3: an older term’s entry on a majority is not committed by counting, only under one of its own (§5.4.2, fig. 8)', () => {
+test('E3: an entry from an older term is committed only together with one from the current term (§5.4.2, fig. 8)', () => {
   const leader = new NodeUnderTest({ voters: [1, 2, 3, 4, 5], entries: logOf([1, 2]), hardState: { term: 3, commitIndex: 1 } });
   const opened = leader.becomeLeader([2, 3, 4, 5]);
   const appended = only(opened, 'append')[0]?.entries.map((entry) => [entry.kind, entry.term, entry.index]);
@@ -104,7 +104,7 @@ test('E3: an older term’s entry on a majority is not committed by counting, on
   assert.equal(leader.node.status().commitIndex, 3);
 });
 
-test('E3: membership entries too are appended only after a commit in the own term', () => {
+test('E3: membership entries are appended only after an entry of the current term is committed', () => {
   const leader = new NodeUnderTest();
   leader.becomeLeader();
   assert.equal(leader.node.status().lastIndex, 1, 'only the no-op');
@@ -112,7 +112,7 @@ test('E3: membership entries too are appended only after a commit in the own ter
   assert.equal(leader.node.status().lastIndex, 2, 'now the identities');
 });
 
-test('E5: a candidate whose pre-vote a majority refuses keeps its term (thesis §9.6)', () => {
+test('E5: a node whose pre-vote is rejected by a majority keeps its term (thesis §9.6)', () => {
   const node = new NodeUnderTest({ hardState: { term: 4 } });
   node.tick(25);
   const refusal = { kind: 'preVoteReply' as const, to: 1, term: 4, isGranted: false, isUnknownIdentity: false };
@@ -121,7 +121,7 @@ test('E5: a candidate whose pre-vote a majority refuses keeps its term (thesis �
   assert.deepEqual({ role, term }, { role: 'follower', term: 4 });
 });
 
-test('E5: a pre-vote for a term that is not above the own one is refused with the own term, so that the asker catches up', () => {
+test('E5: a pre-vote with a stale term is rejected with the current term, which the requester adopts', () => {
   const voter = new NodeUnderTest({ hardState: { term: 5 } });
   const reply = only(voter.step(preVoteOf(3, 5, { term: 9, index: 9 })), 'preVoteReply')[0];
   assert.deepEqual([reply?.isGranted, reply?.term], [false, 5]);
@@ -131,7 +131,7 @@ test('E5: a pre-vote for a term that is not above the own one is refused with th
   assert.equal(asker.node.status().term, 5);
 });
 
-test('E5, E10: a pre-vote that was granted for an earlier term is not counted in this one', () => {
+test('E5, E10: a pre-vote granted for an earlier term is not counted', () => {
   const asker = new NodeUnderTest({ hardState: { term: 4 } });
   asker.node.campaign();
   const granted = { kind: 'preVoteReply' as const, to: 1, isGranted: true, isUnknownIdentity: false };
@@ -141,7 +141,7 @@ test('E5, E10: a pre-vote that was granted for an earlier term is not counted in
   assert.deepEqual([asker.node.status().role, asker.node.status().term], ['candidate', 5]);
 });
 
-test('only voters are believed in an election, whoever writes', () => {
+test('election and append messages from non-voters are ignored', () => {
   const node = new NodeUnderTest();
   node.node.campaign();
   for (let from = 10; from < 20; from++) {
@@ -153,7 +153,7 @@ test('only voters are believed in an election, whoever writes', () => {
   assert.equal(node.node.status().term, 0);
 });
 
-test('a malformed append and a boastful acknowledgement are ignored', () => {
+test('a malformed append and an acknowledgement beyond the log end are ignored', () => {
   const follower = new NodeUnderTest({ entries: logOf([1]) });
   const prev = { term: 1, index: 1 };
   const malformed = [[entryOf(1, 3)], [entryOf(1, 2), entryOf(1, 4)], [entryOf(1, 2), entryOf(0, 3)], [entryOf(9, 2)]];
@@ -165,7 +165,7 @@ test('a malformed append and a boastful acknowledgement are ignored', () => {
   assert.equal(leader.node.status().commitIndex, 0);
 });
 
-test('E5: while its leader is fresh a voter answers neither vote nor pre-vote, whatever their term', () => {
+test('E5: a voter that has recently heard from its leader ignores vote and pre-vote requests of any term', () => {
   const voter = new NodeUnderTest({ hardState: { term: 1 } });
   voter.step(appendOf({ term: 1, prev: { term: 0, index: 0 } }));
   const last = { term: 9, index: 9 };
@@ -177,7 +177,7 @@ test('E5: while its leader is fresh a voter answers neither vote nor pre-vote, w
   assert.equal(only(voter.step(preVote), 'preVoteReply')[0]?.isGranted, true);
 });
 
-test('E5: a leader that hears no majority steps down within one election timeout, its reads lost', () => {
+test('E5: a leader without a majority steps down within one election timeout and fails its pending reads', () => {
   const leader = new NodeUnderTest();
   leader.becomeLeader();
   leader.step(ackOf(2, 1, 1));
@@ -191,7 +191,7 @@ test('E5: a leader that hears no majority steps down within one election timeout
   assert.deepEqual(leader.node.ready().reads, [{ readId: 1, index: null }]);
 });
 
-test('E5: a node that is stuck in a higher term shows it to the leader, and so can follow again', () => {
+test('E5: a node with a higher term reports it to the leader, so that it can rejoin', () => {
   const stuck = new NodeUnderTest({ hardState: { term: 7 } });
   const replies = stuck.step(appendOf({ term: 3, prev: { term: 0, index: 0 } }));
   assert.equal(only(replies, 'heartbeatReply')[0]?.term, 7);
@@ -202,7 +202,7 @@ test('E5: a node that is stuck in a higher term shows it to the leader, and so c
   assert.deepEqual({ role, term }, { role: 'follower', term: 7 });
 });
 
-test('E6: a read is answered only after a majority has confirmed a heartbeat sent after it was asked (thesis §6.4)', () => {
+test('E6: a read completes only after a majority acknowledges a heartbeat sent after the request (thesis §6.4)', () => {
   const leader = new NodeUnderTest();
   leader.becomeLeader();
   leader.step(ackOf(2, 1, 1));
@@ -218,7 +218,7 @@ test('E6: a read is answered only after a majority has confirmed a heartbeat sen
   assert.equal(leader.node.hasReady() && leader.node.ready().reads.length > 0, false, 'a wiped voter proves nothing');
 });
 
-test('thesis §3.10: a transfer bypasses the lease, and only then', () => {
+test('thesis §3.10: only a leadership transfer bypasses the leader lease', () => {
   const voter = new NodeUnderTest({ hardState: { term: 1 } });
   voter.step(appendOf({ term: 1, prev: { term: 0, index: 0 } }));
   const request = voteOf(3, 2, { term: 1, index: 1 });

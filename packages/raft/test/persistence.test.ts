@@ -15,7 +15,7 @@ function expectPromisesWait(ready: Ready): void {
   assert.ok(ready.messagesAfterPersist.every((message) => promises.has(message.kind)));
 }
 
-test('E2: a granted vote waits for the write of (term, vote), which must be synced', () => {
+test('E2: a vote is sent only after the term and vote are synced', () => {
   const voter = new NodeUnderTest();
   voter.node.step(voteOf(2, 3, { term: 0, index: 0 }));
   assert.deepEqual(voter.node.takeMessages(), []);
@@ -26,7 +26,7 @@ test('E2: a granted vote waits for the write of (term, vote), which must be sync
   assert.equal(only(ready.messagesAfterPersist, 'voteReply')[0]?.isGranted, true);
 });
 
-test('E2: an acknowledgement waits for the write of its entries, and a commit index alone needs no sync', () => {
+test('E2: an acknowledgement waits for its entries to be synced, but a commit index update needs no sync', () => {
   const follower = new NodeUnderTest();
   follower.node.step(appendOf({ term: 1, prev: { term: 0, index: 0 }, entries: [entryOf(1, 1)], commitIndex: 1 }));
   const ready = follower.node.ready();
@@ -44,7 +44,7 @@ test('E2: an acknowledgement waits for the write of its entries, and a commit in
   assert.equal(commitOnly.mustSync, false);
 });
 
-test('E2: a candidate’s request waits for its own vote, which counts only once it is durable', () => {
+test('E2: a candidate requests votes, and counts its own, only after its vote is durable', () => {
   const single = new NodeUnderTest({ voters: [1] });
   single.node.campaign();
   const ready = single.node.ready();
@@ -68,7 +68,7 @@ test('E2: a candidate’s request waits for its own vote, which counts only once
   assert.equal(one.node.status().role, 'leader');
 });
 
-test('E2: a leader’s appends leave at once, but its own copy counts only after its write', () => {
+test('E2: a leader sends appends immediately, but counts its own copy only after it is persisted', () => {
   const leader = new NodeUnderTest();
   leader.becomeLeader();
   leader.step(ackOf(2, 1, 1), ackOf(3, 1, 1));
@@ -83,7 +83,7 @@ test('E2: a leader’s appends leave at once, but its own copy counts only after
   assert.equal(leader.node.status().commitIndex, 4);
 });
 
-test('heartbeats and new events pass while a Ready is being written (B11)', () => {
+test('heartbeats are sent and events are processed while a Ready is being persisted (B11)', () => {
   const leader = new NodeUnderTest();
   leader.becomeLeader();
   leader.node.propose(utf8Encode('a'));
@@ -97,7 +97,7 @@ test('heartbeats and new events pass while a Ready is being written (B11)', () =
   assert.throws(() => leader.node.advance(ready), /not the Ready/);
 });
 
-test('a write that a new leader overtook is not taken for the new leader’s entries', () => {
+test("a completed write of overwritten entries does not mark the new leader's entries as durable", () => {
   const follower = new NodeUnderTest();
   const start = { term: 0, index: 0 };
   follower.node.step(appendOf({ term: 1, prev: start, entries: [entryOf(1, 1), entryOf(1, 2), entryOf(1, 3)] }));
@@ -118,7 +118,7 @@ test('a write that a new leader overtook is not taken for the new leader’s ent
   assert.equal(follower.node.ready().committedEntries.length, 2);
 });
 
-test('E7: a newer snapshot that comes while an older one is written is installed after it', () => {
+test('E7: a snapshot received while an older one is being written is installed afterwards', () => {
   const follower = new NodeUnderTest();
   const snapshotAt = (index: number): RaftMessage => ({
     kind: 'snapshot',
@@ -149,7 +149,7 @@ test('E7: a newer snapshot that comes while an older one is written is installed
   );
 });
 
-test('E7: a snapshot of what is in the log already only raises the commit index, and a leader loads none', () => {
+test('E7: a snapshot of entries already in the log only advances the commit index, and a leader never installs one', () => {
   const follower = new NodeUnderTest({ entries: logOf([1, 1, 1]) });
   const snapshot = { metadata: { index: 2, term: 1, identities: noIdentities, voters: null }, data: utf8Encode('') };
   const replies = follower.step({ kind: 'snapshot', from: 2, to: 1, term: 1, snapshot });
@@ -164,7 +164,7 @@ test('E7: a snapshot of what is in the log already only raises the commit index,
   assert.equal(leader.node.status().snapshotIndex, 0, 'one of an older term is ignored');
 });
 
-test('a snapshot that was overtaken by a received one is dropped, and a cut log remembers its term', () => {
+test('a local snapshot older than the current one is dropped, and a compacted log keeps its last term', () => {
   const node = new NodeUnderTest({ entries: logOf([1, 1, 2]), hardState: { commitIndex: 3 } });
   node.drain();
   const mine = node.node.createdSnapshot(2, utf8Encode('two'));
@@ -178,7 +178,7 @@ test('a snapshot that was overtaken by a received one is dropped, and a cut log 
   assert.throws(() => node.storage.compact(3), /no snapshot covers/);
 });
 
-test('E2: the votes of all others elect a candidate only when its driver has said that its own is durable', () => {
+test('E2: a candidate is not elected until its own vote is durable, even with all other votes', () => {
   const one = new NodeUnderTest({ hardState: { term: 1 } });
   one.node.campaign();
   one.drain();

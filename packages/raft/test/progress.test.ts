@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Progress } from '../src/progress.ts';
 
-test('a peer that refuses what it had acknowledged is asked for less, not for the same for ever', () => {
+test('a peer that rejects entries it had acknowledged is probed at a lower index', () => {
   const progress = new Progress(21, { maxInflightMessages: 8, maxInflightBytes: 1_000 });
   progress.onContact('disk', 20);
   assert.equal(progress.onAccepted(20, 1), true);
@@ -17,7 +17,7 @@ test('a peer that refuses what it had acknowledged is asked for less, not for th
   assert.equal(progress.nextIndex, 13);
 });
 
-test('a refusal of an earlier probe changes nothing', () => {
+test('a rejection of an earlier probe is ignored', () => {
   const progress = new Progress(21, { maxInflightMessages: 8, maxInflightBytes: 1_000 });
   progress.onContact('disk', 20);
   progress.onAccepted(20, 1);
@@ -26,7 +26,7 @@ test('a refusal of an earlier probe changes nothing', () => {
   assert.equal(progress.matchIndex, 20);
 });
 
-test('a refusal of what comes before the first entry teaches nothing: there is nothing to refuse', () => {
+test('a rejection at index 0 is ignored', () => {
   const progress = new Progress(1, { maxInflightMessages: 8, maxInflightBytes: 1_000 });
   progress.onContact('disk', 0);
   assert.equal(progress.onRejected(0, 0), false);

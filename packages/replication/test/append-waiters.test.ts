@@ -13,7 +13,7 @@ function recording(waiters: AppendWaiters): { answers: string[]; add: (name: str
   return { answers, add: (name, offset) => waiters.add(offset, (error) => answers.push(`${name}:${error}`)) };
 }
 
-test('A22: a waiter is answered when the high watermark reaches its offset, once', () => {
+test('A22: a waiter completes once, when the high watermark reaches its offset', () => {
   const waiters = new AppendWaiters();
   const { answers, add } = recording(waiters);
   add('a', 3);
@@ -29,7 +29,7 @@ test('A22: a waiter is answered when the high watermark reaches its offset, once
   assert.equal(waiters.size, 0);
 });
 
-test('A22: the end of the role answers everybody who still waits', () => {
+test('A22: losing leadership fails all remaining waiters', () => {
   const waiters = new AppendWaiters();
   const { answers, add } = recording(waiters);
   add('a', 3);
@@ -39,7 +39,7 @@ test('A22: the end of the role answers everybody who still waits', () => {
   assert.deepEqual(answers, ['a:0', `b:${ErrorCode.NOT_LEADER_OR_FOLLOWER}`]);
 });
 
-test('A22: a cancelled waiter is not answered, and its neighbours are', () => {
+test('A22: a cancelled waiter does not complete and does not affect the others', () => {
   const waiters = new AppendWaiters();
   const { answers, add } = recording(waiters);
   add('a', 3);
@@ -51,7 +51,7 @@ test('A22: a cancelled waiter is not answered, and its neighbours are', () => {
   assert.deepEqual(answers, ['a:0', 'c:0']);
 });
 
-test('C1: the retry of an older batch is answered with that batch, before later appends', () => {
+test('C1: a retry of an earlier batch completes with that batch, before later appends', () => {
   const waiters = new AppendWaiters();
   const { answers, add } = recording(waiters);
   add('first', 3);
@@ -63,7 +63,7 @@ test('C1: the retry of an older batch is answered with that batch, before later 
   assert.deepEqual(answers.at(-1), 'second:0');
 });
 
-test('a waiter that is added from within an answer waits for its own offset', () => {
+test('a waiter added from a completion callback waits for its own offset', () => {
   const waiters = new AppendWaiters();
   const answers: string[] = [];
   waiters.add(1, () => {
@@ -76,7 +76,7 @@ test('a waiter that is added from within an answer waits for its own offset', ()
   assert.deepEqual(answers, ['first', 'second']);
 });
 
-test('thousands of waiters are released in order and leave nothing behind', () => {
+test('thousands of waiters complete in order and leave the queue empty', () => {
   const waiters = new AppendWaiters();
   const answers: number[] = [];
   for (let offset = 1; offset <= 5000; offset++) waiters.add(offset, () => answers.push(offset));

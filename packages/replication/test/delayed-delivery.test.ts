@@ -20,7 +20,7 @@ function withDueRecords(options: LeaderFixtureOptions = {}) {
   return { ...fixture, delivery, proposed };
 }
 
-test('A28: records are shown as far as the leader and all in-sync followers have them as due on their disks', () => {
+test('A28: records become visible once the leader and all in-sync followers have persisted them as due', () => {
   const { leader, report, delivery } = withDueRecords();
   delivery.storedDueOffset = 2;
   report(2, 5, { dueOffset: 3 });
@@ -34,12 +34,12 @@ test('A28: records are shown as far as the leader and all in-sync followers have
   assert.equal(delivery.shownOffset, 3);
 });
 
-test('A28: nothing more is shown while the ISR is too small, for a replica outside it may be elected', () => {
+test('A28: no more records become visible below min ISR, because a replica outside the ISR could be elected', () => {
   assert.equal(withDueRecords({ state: { isr: [1] }, minInsyncReplicas: 2 }).delivery.shownOffset, 0);
   assert.equal(withDueRecords({ state: { isr: [1] }, minInsyncReplicas: 1 }).delivery.shownOffset, 3);
 });
 
-test('A28: a follower joins the ISR only when it knows all that was shown', () => {
+test('A28: a follower joins the ISR only after its due offset covers all visible records', () => {
   const { report, proposed } = withDueRecords({ state: { isr: [1, 2] } });
   report(2, 5, { dueOffset: 3 });
   report(3, 5, { dueOffset: 2 });
@@ -48,7 +48,7 @@ test('A28: a follower joins the ISR only when it knows all that was shown', () =
   assert.deepEqual(proposed(0), [1, 2, 3]);
 });
 
-test('A16: a follower that has all records and does not confirm the due offset leaves the ISR', () => {
+test('A16: a follower with all records leaves the ISR if it does not confirm the due offset', () => {
   const { leader, report, proposed } = withDueRecords();
   report(2, 5, { dueOffset: 3 });
   report(3, 5);

@@ -13,20 +13,20 @@ function positionAt(fetchOffset: number, durableOffset = fetchOffset): FollowerP
   return { brokerEpoch: 102, fetchOffset, durableOffset, logStartOffset: 0 };
 }
 
-test('A16: a member of the ISR at the election has the lag time from then on', () => {
+test('A16: the lag timer of an ISR member starts at the election', () => {
   const progress = new FollowerProgress(2, 100);
   assert.equal(progress.hasReported, false);
   assert.equal(progress.isCaughtUp(10, 1_100, lagTimeMaxMs), true);
   assert.equal(progress.isCaughtUp(10, 1_101, lagTimeMaxMs), false);
 });
 
-test('A16: a burst does not put a follower behind that had everything before it', () => {
+test('A16: a burst of appends does not make a caught-up follower lag', () => {
   const progress = new FollowerProgress(2, 0);
   progress.onReport(positionAt(10), 10, 5_000);
   assert.equal(progress.isCaughtUp(1_000_000, 5_500, lagTimeMaxMs), true);
 });
 
-test('A16: a follower of a quiet partition is not behind in the moment after the first append', () => {
+test('A16: a follower of an idle partition is not lagging right after the next append', () => {
   const progress = new FollowerProgress(2, 0);
   progress.onReport(positionAt(10), 10, 0);
   progress.observe(10, 60_000);
@@ -35,7 +35,7 @@ test('A16: a follower of a quiet partition is not behind in the moment after the
   assert.equal(progress.isCaughtUp(11, 61_001, lagTimeMaxMs), false);
 });
 
-test('A16: steady load with many reports within one round trip keeps a follower caught up', () => {
+test('A16: a follower stays caught up under steady load with pipelined reports', () => {
   const progress = new FollowerProgress(2, 0);
   // The leader appends ten records per millisecond. The follower is always 20 ms behind, so it never reaches the log end.
   for (let nowMs = 1; nowMs < 10_000; nowMs++) {
@@ -46,7 +46,7 @@ test('A16: steady load with many reports within one round trip keeps a follower 
   }
 });
 
-test('A16: a follower that reports and yet falls back further and further is behind after the lag time', () => {
+test('A16: a follower that keeps falling further behind is lagging after the lag time', () => {
   const progress = new FollowerProgress(2, 0);
   let isCaughtUp = true;
   for (let nowMs = 1; nowMs < 10_000; nowMs++) {
@@ -56,7 +56,7 @@ test('A16: a follower that reports and yet falls back further and further is beh
   assert.equal(isCaughtUp, false);
 });
 
-test('B1: a follower that has written but not synced is not caught up by that', () => {
+test('B1: records that a follower has written but not synced do not count', () => {
   const progress = new FollowerProgress(2, 0);
   progress.onReport(positionAt(10, 4), 10, 5_000);
   assert.equal(progress.isCaughtUp(10, 5_000, lagTimeMaxMs), false);

@@ -21,7 +21,7 @@ function withOutsider(): LeaderFixture {
   return fixture;
 }
 
-test('A14: a follower with everything of the earlier epochs joins, under the broker epoch that it reports', () => {
+test('A14: a follower with all records of earlier epochs joins the ISR with its reported broker epoch', () => {
   const { leader, report } = withOutsider();
   report(3, 5);
   assert.deepEqual(leader.maybeProposeIsr(0), {
@@ -35,11 +35,11 @@ test('A14: a follower with everything of the earlier epochs joins, under the bro
   });
 });
 
-test('A14: not before it has fetched in this leader epoch', () => {
+test('A14: a follower does not join the ISR before it has fetched in this leader epoch', () => {
   assert.equal(withOutsider().leader.maybeProposeIsr(0), null);
 });
 
-test('B14: not before it knows which records were deleted while it was away: it could lead at once', () => {
+test("B14: a follower does not join the ISR before it has the leader's log start offset", () => {
   const { leader, log, report } = withOutsider();
   log.deleteBelow(3);
   report(3, 5, { logStartOffset: 1 });
@@ -48,7 +48,7 @@ test('B14: not before it knows which records were deleted while it was away: it 
   assert.deepEqual(members(leader.maybeProposeIsr(0)), [1, 2, 3]);
 });
 
-test('A14: not below the high watermark', () => {
+test('A14: a follower does not join the ISR below the high watermark', () => {
   const { leader, append, report } = withOutsider();
   append(3);
   report(2, 8);
@@ -59,7 +59,7 @@ test('A14: not below the high watermark', () => {
   assert.deepEqual(members(leader.maybeProposeIsr(0)), [1, 2, 3]);
 });
 
-test('A14: not below the start of the epoch, although the high watermark lags behind it', () => {
+test('A14: a follower does not join the ISR below the epoch start offset, even at the high watermark', () => {
   const { leader, report } = leaderFixture({ log: MemoryLog.of(0, 0, 0, 0, 0), state: { isr: [1, 2] }, highWatermark: 2 });
   report(3, 4);
   assert.equal(leader.highWatermark, 2);
@@ -68,13 +68,13 @@ test('A14: not below the start of the epoch, although the high watermark lags be
   assert.deepEqual(members(leader.maybeProposeIsr(0)), [1, 2, 3]);
 });
 
-test('A14: not with records that it has not synced', () => {
+test('A14: a follower does not join the ISR on the basis of unsynced records', () => {
   const { leader, report } = withOutsider();
   report(3, 5, { durableOffset: 3 });
   assert.equal(leader.maybeProposeIsr(0), null);
 });
 
-test('A14: not under another broker epoch than the registered one', () => {
+test('A14: a follower does not join the ISR with a stale broker epoch', () => {
   const { leader, report, brokers } = withOutsider();
   report(3, 5, { brokerEpoch: 99 });
   assert.equal(leader.maybeProposeIsr(0), null);
@@ -83,7 +83,7 @@ test('A14: not under another broker epoch than the registered one', () => {
   assert.equal(leader.maybeProposeIsr(0), null);
 });
 
-test('A14: not while it is fenced, shutting down or not registered', () => {
+test('A14: a follower does not join the ISR while it is fenced, shutting down or unregistered', () => {
   const { leader, report, brokers } = withOutsider();
   report(3, 5);
   brokers.set(3, { brokerEpoch: 103, isFenced: true, isShuttingDown: false });
@@ -94,7 +94,7 @@ test('A14: not while it is fenced, shutting down or not registered', () => {
   assert.equal(leader.maybeProposeIsr(0), null);
 });
 
-test('A14: a follower that is about to join is waited for, so that it can join', () => {
+test('A14: the high watermark waits for a follower that is about to join the ISR', () => {
   const { leader, append, report } = withOutsider();
   report(3, 5);
   append(2);
@@ -104,7 +104,7 @@ test('A14: a follower that is about to join is waited for, so that it can join',
   assert.equal(leader.highWatermark, 7);
 });
 
-test('KIP-858: one whose disk has failed is neither taken in nor waited for, whatever it reported before', () => {
+test('KIP-858: a replica on a failed disk neither joins the ISR nor holds back the high watermark', () => {
   const { leader, append, report, brokers } = withOutsider();
   report(3, 5);
   brokers.set(3, { brokerEpoch: 103, isFenced: false, isShuttingDown: false, isOffline: true });
@@ -114,7 +114,7 @@ test('KIP-858: one whose disk has failed is neither taken in nor waited for, wha
   assert.equal(leader.highWatermark, 7);
 });
 
-test('A15: a committed answer counts once, older ones and those of another leader epoch not at all', () => {
+test('A15: a committed ISR is applied, and responses with a stale partition or leader epoch are ignored', () => {
   const { leader, report } = withOutsider();
   report(3, 5);
   leader.maybeProposeIsr(0);
@@ -128,7 +128,7 @@ test('A15: a committed answer counts once, older ones and those of another leade
   assert.deepEqual([...leader.committedIsr], [1, 2, 3]);
 });
 
-test('A15: after a refusal that says "not applied" the leader is back at the committed ISR', () => {
+test('A15: after a definite rejection, the leader reverts to the committed ISR', () => {
   const { leader, append, report } = withOutsider();
   report(3, 5);
   leader.maybeProposeIsr(0);
@@ -144,7 +144,7 @@ for (const [name, error] of [
   ['INVALID_UPDATE_VERSION', ErrorCode.INVALID_UPDATE_VERSION],
   ['FENCED_LEADER_EPOCH', ErrorCode.FENCED_LEADER_EPOCH],
 ] as const) {
-  test(`A15: after ${name} an earlier attempt may have been applied: the maximal ISR stays until the metadata tells`, () => {
+  test(`A15: after ${name}, the maximal ISR is kept until new metadata arrives`, () => {
     const { leader, append, report } = withOutsider();
     report(3, 5);
     leader.maybeProposeIsr(0);
@@ -161,7 +161,7 @@ for (const [name, error] of [
   });
 }
 
-test('A15: a change whose outcome is unknown is asked for again with the same epochs', () => {
+test('A15: a change with an unknown outcome is retried with the same epochs', () => {
   const { leader, report } = withOutsider();
   report(3, 5);
   const asked = leader.maybeProposeIsr(0);
@@ -170,7 +170,7 @@ test('A15: a change whose outcome is unknown is asked for again with the same ep
   assert.equal(leader.maybeProposeIsr(0), null);
 });
 
-test('A16: a member is out after the lag time, and then does not delay anybody', () => {
+test('A16: a follower is removed from the ISR after the lag time and no longer holds back the high watermark', () => {
   const { leader, append, report } = leaderFixture();
   append(1);
   report(2, 1, { nowMs: lagTimeMaxMs });
@@ -180,7 +180,7 @@ test('A16: a member is out after the lag time, and then does not delay anybody',
   assert.equal(leader.highWatermark, 1);
 });
 
-test('A16: a quiet partition keeps its ISR when the next append finds silent followers', () => {
+test('A16: the first append after an idle period does not shrink the ISR', () => {
   const { leader, log, append, report } = leaderFixture();
   append(1);
   report(2, 1);
@@ -190,7 +190,7 @@ test('A16: a quiet partition keeps its ISR when the next append finds silent fol
   assert.equal(leader.maybeProposeIsr(10 * lagTimeMaxMs + 1_000), null);
 });
 
-test('A18: a member that the controller has taken out counts no longer, and may come back when it has caught up', () => {
+test('A18: a follower that the controller removed from the ISR can rejoin after catching up', () => {
   const { leader, append, report, brokers } = leaderFixture();
   append(4);
   report(2, 4);
@@ -204,7 +204,7 @@ test('A18: a member that the controller has taken out counts no longer, and may 
   assert.deepEqual(leader.maybeProposeIsr(0)?.isr.at(-1), { brokerId: 3, brokerEpoch: 203 });
 });
 
-test('A24: a replica that is added is heard, one that is removed is forgotten', () => {
+test('A24: an added replica is tracked, and a removed one is dropped', () => {
   const { leader, report, brokers } = leaderFixture();
   brokers.set(4, { brokerEpoch: 104, isFenced: false, isShuttingDown: false });
   report(4, 0);
@@ -216,7 +216,7 @@ test('A24: a replica that is added is heard, one that is removed is forgotten', 
   assert.deepEqual(members(leader.maybeProposeIsr(0)), [1, 2, 4]);
 });
 
-test('A23: a leader that was elected uncleanly says once that it has recovered, though its ISR stays', () => {
+test('A23: an uncleanly elected leader reports its recovery once, although the ISR is unchanged', () => {
   const { leader } = leaderFixture({ state: { isr: [1], replicas: [1, 2, 3] } });
   assert.equal(leader.maybeProposeIsr(0), null);
   assert.deepEqual(members(leader.maybeProposeIsr(0, { isRecovering: true })), [1]);
@@ -224,7 +224,7 @@ test('A23: a leader that was elected uncleanly says once that it has recovered, 
   assert.equal(leader.maybeProposeIsr(0, { isRecovering: false }), null);
 });
 
-test('A16: a member that fell silent is left out once, and is not let in again before it has reported', () => {
+test('A16: an unresponsive follower is removed once and does not rejoin until it reports again', () => {
   const { leader, append, report } = leaderFixture({ log: MemoryLog.of(0, 0), state: { isr: [1, 2] }, highWatermark: 2 });
   report(2, 2);
   append(1);
@@ -237,7 +237,7 @@ test('A16: a member that fell silent is left out once, and is not let in again b
   assert.deepEqual(members(leader.maybeProposeIsr(late)), [1, 2]);
 });
 
-test('A15: an answer in the known partition epoch settles a change that changed nothing, and the next one can be made', () => {
+test('A15: a response with the current partition epoch completes a no-op change and allows the next one', () => {
   const { leader, report } = withOutsider();
   // The metadata that ends the recovery has not arrived yet, so the leader reports it again.
   assert.deepEqual(members(leader.maybeProposeIsr(0, { isRecovering: true })), [1, 2]);
@@ -247,7 +247,7 @@ test('A15: an answer in the known partition epoch settles a change that changed 
   assert.deepEqual(members(leader.maybeProposeIsr(0)), [1, 2, 3]);
 });
 
-test('A16: one that is stuck at a high watermark that stands still is left out once, and not let in again at each report', () => {
+test('A16: a follower that is stuck at a stalled high watermark does not flap in and out of the ISR', () => {
   const { leader, append, report } = leaderFixture({ log: MemoryLog.of(0, 0), state: { isr: [1, 2] }, highWatermark: 2 });
   report(2, 2);
   append(1);

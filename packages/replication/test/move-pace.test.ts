@@ -10,7 +10,7 @@ function exactly(ms: number) {
   return { ms, leastMs: ms, mostMs: ms };
 }
 
-test('whatever is measured, calm never slows a move, a disturbance never speeds it up, and no move stands still', () => {
+test('the rate never falls at low latency, never rises at high latency, and never reaches zero', () => {
   const look = fc.record({ p99Ms: fc.double({ min: 0.1, max: 500, noNaN: true }), sentBytes: fc.integer({ min: 0, max: 2e9 }) });
   fc.assert(
     fc.property(fc.array(look, { maxLength: 100 }), (looks) => {
@@ -28,7 +28,7 @@ test('whatever is measured, calm never slows a move, a disturbance never speeds 
   );
 });
 
-test('without producers there is no limit', () => {
+test('reassignments are not throttled if there are no producers', () => {
   const pace = nextPace(null, { nowMs: 0, p99: exactly(5), sentBytes: 0 });
   assert.equal(nextPace(pace, { nowMs: 1_000, p99: null, sentBytes: 1 }), null);
 });
@@ -53,7 +53,7 @@ function copy({ capacity, seconds, baseMs }: { capacity: number; seconds: number
   return { rates, latencies };
 }
 
-test('producers hardly notice a move, and it uses what they leave', () => {
+test('a reassignment uses spare capacity and barely affects producer latency', () => {
   fc.assert(
     fc.property(fc.integer({ min: 48, max: 4_000 }), fc.constantFrom(5, 100), (capacityMib, calmMs) => {
       const capacity = capacityMib * mib;
@@ -66,13 +66,13 @@ test('producers hardly notice a move, and it uses what they leave', () => {
   );
 });
 
-test('when latency has risen for another reason, the move slows down and then gets on again', () => {
+test('after an unrelated rise in latency, the reassignment slows down and then recovers', () => {
   const { rates } = copy({ capacity: 1_000 * mib, seconds: 900, baseMs: (second) => (second < 100 ? 50 : 150) });
   assert.ok(Math.min(...rates.slice(100, 200)) < (rates[99] ?? 0) / 3);
   assert.ok((rates.at(-1) ?? 0) > 100 * mib);
 });
 
-test('a percentile that chance moves by a third to each side does not slow a move down', () => {
+test('random variation of a third in the percentile does not slow a reassignment', () => {
   let pace: MovePace | null = null;
   for (let second = 0; second < 300; second++) {
     const ms = 5 * (1 + Math.sin(second) / 3);
@@ -88,7 +88,7 @@ test('a percentile that chance moves by a third to each side does not slow a mov
   assert.ok((pace?.bytesPerSecond ?? 0) > 1_000 * mib);
 });
 
-test('a move that was slowed down when a thousand began at once is fast again within a minute', () => {
+test('a reassignment that was slowed by an initial latency spike recovers within a minute', () => {
   const { rates } = copy({ capacity: 1_000 * mib, seconds: 60, baseMs: (second) => (second < 9 ? 60 : 15) });
   assert.ok((rates.at(-1) ?? 0) > 100 * mib, `${Math.round((rates.at(-1) ?? 0) / mib)} MiB/s`);
 });

@@ -5,7 +5,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { MemoryLog } from './memory-log.ts';
 import { leaderFixture, stateOf } from './partition-fixture.ts';
 
-test('A24: a partition with one replica takes records while two more catch up, and asks for two from then on', () => {
+test('A24: a single-replica partition accepts writes while two replicas catch up, and then enforces min ISR 2', () => {
   const state = { replicas: [1, 2, 3], adding: [2, 3], isr: [1] };
   const { leader, append, report } = leaderFixture({ state, minInsyncReplicas: 2 });
   assert.equal(leader.checkAppend(-1), ErrorCode.NONE);
@@ -29,7 +29,7 @@ test('A24: a partition with one replica takes records while two more catch up, a
   assert.equal(leader.effectiveMinIsr, 2, 'older news of the move change nothing');
 });
 
-test('A24: a newcomer that is behind holds back no producer, and one that has caught up is waited for', () => {
+test('A24: the high watermark waits for a new replica only once it has caught up', () => {
   const { leader, append, report } = leaderFixture({ state: { replicas: [1, 2], adding: [2], isr: [1] } });
   append(100);
   report(2, 10, { nowMs: 0 });
@@ -40,7 +40,7 @@ test('A24: a newcomer that is behind holds back no producer, and one that has ca
   assert.equal(leader.isAwaited(2, 41_000), true);
 });
 
-test('producers that wait when the epoch of their leader rises are answered by its next one', () => {
+test('pending produce requests survive a leader epoch bump on the same broker', () => {
   const log = new MemoryLog();
   const first = leaderFixture({ log });
   first.append(2);
@@ -63,7 +63,7 @@ test('producers that wait when the epoch of their leader rises are answered by i
   ]);
 });
 
-test('producers that wait when a move leaves too few in sync are told so', () => {
+test('pending produce requests fail if a reassignment leaves the ISR below its minimum', () => {
   const log = new MemoryLog();
   const first = leaderFixture({ log, minInsyncReplicas: 2 });
   first.append(1);

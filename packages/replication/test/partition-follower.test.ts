@@ -47,7 +47,7 @@ for (const { name, leader, follower, truncatesTo } of cases) {
   });
 }
 
-test('A1: a high watermark that lags costs no record', () => {
+test('A1: a stale high watermark does not cause truncation', () => {
   const followerLog = MemoryLog.of(0, 0, 0, 0);
   const { truncatedTo, follower } = reconcile(MemoryLog.of(0, 0, 0, 0, 1), followerLog, 2);
   assert.deepEqual(truncatedTo, []);
@@ -55,14 +55,14 @@ test('A1: a high watermark that lags costs no record', () => {
   assert.equal(follower.highWatermark, 2);
 });
 
-test('A3: after two fast fail-overs without a common epoch the logs agree in several rounds', () => {
+test('A3: after two quick failovers without a common epoch, the logs converge in several rounds', () => {
   const followerLog = MemoryLog.of(1, 1, 2, 2, 4, 4);
   const { truncatedTo } = reconcile(MemoryLog.of(1, 1, 1, 3, 3, 5), followerLog);
   assert.deepEqual(truncatedTo, [4, 2]);
   assert.equal(followerLog.toString(), '1:0 1:1');
 });
 
-test('A3: any two logs that grew from a common history agree, and keep only common records', () => {
+test("A3: after reconciliation, a follower has only records that match the leader's log", () => {
   for (let bits = 0; bits < 1 << 12; bits++) {
     const leader = epochsFrom(bits & 63, [1, 3, 5]);
     const follower = epochsFrom(bits >> 6, [0, 2, 4]);
@@ -82,7 +82,7 @@ function epochsFrom(bits: number, own: readonly number[]): number[] {
   return epochs;
 }
 
-test('A2: an epoch in which the follower led without appending is forgotten, although no record has to go', () => {
+test('A2: an epoch in which the follower led without appending is dropped, and no record is truncated', () => {
   const followerLog = MemoryLog.of(0, 0);
   followerLog.assignEpochStartOffset(1, 2);
   const { truncatedTo, follower } = reconcile(MemoryLog.of(0, 0, 2), followerLog);
@@ -91,7 +91,7 @@ test('A2: an epoch in which the follower led without appending is forgotten, alt
   assert.equal(follower.position().lastFetchedEpoch, 0);
 });
 
-test('A2: a position tells end, last epoch, durable end and the leader epoch', () => {
+test('A2: a position has the log end offset, last epoch, durable offset and current leader epoch', () => {
   const log = MemoryLog.of(0, 3);
   log.append(3, 7);
   const follower = new PartitionFollower({ state: stateOf({ leaderEpoch: 4 }), log, highWatermark: 0 });
@@ -110,7 +110,7 @@ function followerOf(log: MemoryLog, highWatermark: number): PartitionFollower {
   return new PartitionFollower({ state: stateOf(), log, highWatermark });
 }
 
-test('A5: the high watermark of an answer counts up to the own end only, and never goes back', () => {
+test("A5: a follower's high watermark is capped at its log end offset and never decreases", () => {
   const log = MemoryLog.of(0, 0, 0);
   const follower = followerOf(log, 1);
   follower.onAppended(10);
@@ -119,11 +119,11 @@ test('A5: the high watermark of an answer counts up to the own end only, and nev
   assert.equal(follower.highWatermark, 3);
 });
 
-test('A5: a high watermark beyond a log that has lost its end starts at that end', () => {
+test('A5: an initial high watermark beyond the log end is clamped to it', () => {
   assert.equal(followerOf(MemoryLog.of(0, 0), 5).highWatermark, 2);
 });
 
-test('A5: truncation lowers the high watermark with the log end', () => {
+test('A5: truncation lowers the high watermark to the new log end', () => {
   const log = MemoryLog.of(0, 0, 1, 1);
   const follower = followerOf(log, 4);
   follower.truncate(follower.planTruncation({ leaderEpoch: 0, endOffset: 2 }));
@@ -131,7 +131,7 @@ test('A5: truncation lowers the high watermark with the log end', () => {
   assert.equal(follower.highWatermark, 2);
 });
 
-test('A5: full truncation makes the log and the high watermark start at the start of the leader', () => {
+test("A5: full truncation resets the log and the high watermark to the leader's log start offset", () => {
   const log = MemoryLog.of(0, 0);
   const follower = followerOf(log, 2);
   const plan = follower.planOutOfRange({ logStartOffset: 50, logEndOffset: 90, highWatermark: 80 });
@@ -140,14 +140,14 @@ test('A5: full truncation makes the log and the high watermark start at the star
   assert.deepEqual([log.logStartOffset, log.logEndOffset, follower.highWatermark], [50, 50, 50]);
 });
 
-test('A6: a plan says when it gives up records below the high watermark', () => {
+test('A6: a truncation plan reports whether it removes records below the high watermark', () => {
   const plan = followerOf(MemoryLog.of(0, 0, 1, 1), 3).planTruncation({ leaderEpoch: 0, endOffset: 2 });
   assert.deepEqual(plan, { offset: 2, isFull: false, isBelowHighWatermark: true });
   const harmless = followerOf(MemoryLog.of(0, 0, 1, 1), 2).planTruncation({ leaderEpoch: 0, endOffset: 2 });
   assert.equal(harmless.isBelowHighWatermark, false);
 });
 
-test('A6: a leader that has lost its log makes the follower truncate below the high watermark, and the plan says so', () => {
+test('A6: truncating to a leader that has lost its log is reported as below the high watermark', () => {
   const log = MemoryLog.of(0, 0, 0, 0);
   const shorter = followerOf(log, 3).planOutOfRange({ logStartOffset: 0, logEndOffset: 1, highWatermark: 1 });
   assert.deepEqual(shorter, { offset: 1, isFull: false, isBelowHighWatermark: true });
@@ -156,7 +156,7 @@ test('A6: a leader that has lost its log makes the follower truncate below the h
   assert.deepEqual(gone, { offset: 0, isFull: true, isBelowHighWatermark: true });
 });
 
-test('A6: starting again inside the range of a leader that knows none of our epochs gives up what was committed', () => {
+test('A6: full truncation for a leader without a common epoch is reported as below the high watermark', () => {
   const plan = followerOf(MemoryLog.of(0, 0, 0), 2).planOutOfRange({ logStartOffset: 1, logEndOffset: 9, highWatermark: 9 });
   assert.deepEqual(plan, { offset: 1, isFull: true, isBelowHighWatermark: true });
 });

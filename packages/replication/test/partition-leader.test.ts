@@ -13,7 +13,7 @@ import { leaderFixture, stateOf } from './partition-fixture.ts';
 
 const start = { brokerId: 2, currentLeaderEpoch: 5, fetchOffset: 0, lastFetchedEpoch: -1 };
 
-test('A2: a follower whose log is a prefix of ours is accepted', () => {
+test("A2: a follower whose log is a prefix of the leader's is accepted", () => {
   const { leader } = leaderFixture({ log: MemoryLog.of(0, 0, 3) });
   for (const [fetchOffset, lastFetchedEpoch] of [
     [0, -1],
@@ -25,7 +25,7 @@ test('A2: a follower whose log is a prefix of ours is accepted', () => {
   }
 });
 
-test('A2: a mismatch is answered with the largest common epoch and where it ends here', () => {
+test('A2: a diverging follower gets the largest common epoch and its end offset', () => {
   const { leader } = leaderFixture({ log: MemoryLog.of(0, 0, 3) });
   const tooLong = leader.checkFetchStart({ ...start, fetchOffset: 3, lastFetchedEpoch: 0 });
   assert.deepEqual(tooLong, { kind: 'diverging', epochEnd: { leaderEpoch: 0, endOffset: 2 } });
@@ -33,7 +33,7 @@ test('A2: a mismatch is answered with the largest common epoch and where it ends
   assert.deepEqual(unknownEpoch, { kind: 'diverging', epochEnd: { leaderEpoch: 0, endOffset: 2 } });
 });
 
-test('A4: an epoch that the leader cannot know is out of range, and never answered with the log end', () => {
+test('A4: an epoch that the leader does not know is out of range instead of resolving to the log end', () => {
   const { leader, log } = leaderFixture({ log: MemoryLog.of(0, 0, 3) });
   assert.deepEqual(log.endOffsetForEpoch(6), { leaderEpoch: -1, endOffset: -1 });
   assert.deepEqual(log.endOffsetForEpoch(-1), { leaderEpoch: -1, endOffset: -1 });
@@ -41,7 +41,7 @@ test('A4: an epoch that the leader cannot know is out of range, and never answer
   assert.deepEqual(answer, { kind: 'error', error: ErrorCode.OFFSET_OUT_OF_RANGE });
 });
 
-test('A2: positions outside the log are out of range', () => {
+test('A2: offsets outside the log are out of range', () => {
   const log = MemoryLog.of(0, 0, 0, 0);
   log.deleteBelow(2);
   const { leader } = leaderFixture({ log });
@@ -55,7 +55,7 @@ test('A2: positions outside the log are out of range', () => {
   }
 });
 
-test('A20: a follower whose log parts from ours below our start starts over there', () => {
+test("A20: a follower that diverges below the leader's log start offset is out of range", () => {
   const log = MemoryLog.of(0, 0, 3, 3, 3);
   log.deleteBelow(3);
   const { leader } = leaderFixture({ log });
@@ -65,7 +65,7 @@ test('A20: a follower whose log parts from ours below our start starts over ther
   assert.deepEqual(answer, { kind: 'error', error: ErrorCode.OFFSET_OUT_OF_RANGE });
 });
 
-test('A20: so does one that ends exactly at our start, for what it has below may come back in a crash', () => {
+test("A20: a divergent follower that ends exactly at the leader's log start offset is out of range", () => {
   const log = MemoryLog.of(0, 3, 3, 3);
   log.deleteBelow(3);
   const { leader } = leaderFixture({ log });
@@ -74,14 +74,14 @@ test('A20: so does one that ends exactly at our start, for what it has below may
   assert.deepEqual(leader.checkFetchStart({ ...start, fetchOffset: 3, lastFetchedEpoch: 3 }), { kind: 'accepted' });
 });
 
-test('A20: a follower of our newest epoch keeps what it has, though we have deleted every record', () => {
+test('A20: a follower in the current epoch keeps its log even if the leader has deleted every record', () => {
   const log = MemoryLog.of(0, 5, 5, 5);
   log.deleteBelow(4);
   const { leader } = leaderFixture({ log });
   assert.deepEqual(leader.checkFetchStart({ ...start, fetchOffset: 4, lastFetchedEpoch: 5 }), { kind: 'accepted' });
 });
 
-test('A7: an older epoch is fenced, a newer one unknown, a broker that is no replica refused', () => {
+test('A7: an older epoch is fenced, a newer one is unknown, and a non-replica is rejected', () => {
   const { leader } = leaderFixture();
   assert.deepEqual(leader.checkFetchStart({ ...start, currentLeaderEpoch: 4 }), {
     kind: 'error',
@@ -99,7 +99,7 @@ test('A7: an older epoch is fenced, a newer one unknown, a broker that is no rep
   assert.equal(leader.checkEpoch(5), ErrorCode.NONE);
 });
 
-test('A8: an ex-leader that slept while another was elected gets no position of its epoch, and answers no producer', () => {
+test('A8: a deposed leader without follower reports never acknowledges a produce request', () => {
   const { leader, append } = leaderFixture();
   const answers: number[] = [];
   append(1);
@@ -111,7 +111,7 @@ test('A8: an ex-leader that slept while another was elected gets no position of 
   assert.deepEqual(answers, [ErrorCode.NOT_LEADER_OR_FOLLOWER]);
 });
 
-test('A8: whatever reaches a leader after it has resigned moves nothing', () => {
+test('A8: a leader ignores all input after it has resigned', () => {
   const { leader, append, report, highWatermarks } = leaderFixture();
   append(1);
   leader.resign();
@@ -130,7 +130,7 @@ test('A8: whatever reaches a leader after it has resigned moves nothing', () => 
   assert.deepEqual(answers, [ErrorCode.NOT_LEADER_OR_FOLLOWER]);
 });
 
-test('A9: a leader object belongs to one epoch', () => {
+test('A9: a PartitionLeader is bound to one leader epoch', () => {
   const { leader } = leaderFixture();
   assert.throws(() => leader.onMetadata(stateOf({ leaderEpoch: 6, partitionEpoch: 11 }), 0), /another epoch/);
   const other = stateOf({ leader: 2 });
@@ -141,7 +141,7 @@ test('A9: a leader object belongs to one epoch', () => {
   );
 });
 
-test('A9: what a follower told an earlier leader object counts for nothing under the next', () => {
+test('A9: follower positions from a previous leader epoch are discarded', () => {
   const log = new MemoryLog();
   const first = leaderFixture({ log });
   first.append(3);
@@ -154,7 +154,7 @@ test('A9: what a follower told an earlier leader object counts for nothing under
   assert.equal(second.leader.highWatermark, 3);
 });
 
-test('A10: the high watermark is ready when it has reached the start of the epoch', () => {
+test('A10: the high watermark is ready once it reaches the epoch start offset', () => {
   const { leader, report } = leaderFixture({ log: MemoryLog.of(0, 0, 0), highWatermark: 1 });
   assert.equal(leader.leaderEpochStartOffset, 3);
   assert.equal(leader.isHighWatermarkReady, false);
@@ -166,7 +166,7 @@ test('A10: the high watermark is ready when it has reached the start of the epoc
   assert.equal(leader.isHighWatermarkReady, true);
 });
 
-test('B1: the high watermark is the least durable offset of the ISR, the own one included', () => {
+test("B1: the high watermark is the lowest durable offset in the ISR, including the leader's", () => {
   const { leader, log, append, report, highWatermarks } = leaderFixture();
   append(4);
   log.append(5, 99);
@@ -181,7 +181,7 @@ test('B1: the high watermark is the least durable offset of the ISR, the own one
   assert.deepEqual(highWatermarks, [2, 4, 5]);
 });
 
-test('A5: the high watermark never goes back, and a position beyond our end is not believed', () => {
+test('A5: the high watermark never decreases, and a position beyond the log end is ignored', () => {
   const { leader, append, report } = leaderFixture();
   append(3);
   report(2, 3);
@@ -193,7 +193,7 @@ test('A5: the high watermark never goes back, and a position beyond our end is n
   assert.equal(leader.follower(2)?.fetchOffset, 3);
 });
 
-test('A11: while a change is in flight, the proposed member counts as much as the committed ones', () => {
+test('A11: a proposed ISR member holds back the high watermark while the change is in flight', () => {
   const { leader, append, report } = leaderFixture({ state: { isr: [1, 2] } });
   report(2, 0);
   report(3, 0);
@@ -210,7 +210,7 @@ test('A11: while a change is in flight, the proposed member counts as much as th
   assert.equal(leader.highWatermark, 2);
 });
 
-test('A11: a member that is being removed counts until the removal is committed', () => {
+test('A11: a member that is being removed holds back the high watermark until the removal is committed', () => {
   const { leader, append, report } = leaderFixture();
   append(2);
   report(2, 2, { nowMs: 40_000 });
@@ -224,7 +224,7 @@ test('A11: a member that is being removed counts until the removal is committed'
   assert.equal(leader.highWatermark, 2);
 });
 
-test('A12: the high watermark stands still while the ISR is below its minimum, for acks=1 records too', () => {
+test('A12: the high watermark does not advance below min ISR, even for acks=1 records', () => {
   const { leader, append, report } = leaderFixture({ state: { isr: [1] }, minInsyncReplicas: 2 });
   append(2);
   assert.equal(leader.highWatermark, 0);
@@ -235,20 +235,20 @@ test('A12: the high watermark stands still while the ISR is below its minimum, f
   assert.equal(leader.highWatermark, 2);
 });
 
-test('A12: min ISR is never more than there are replicas', () => {
+test('A12: min ISR is capped at the number of replicas', () => {
   const { leader } = leaderFixture({ state: { replicas: [1, 2], isr: [1, 2] }, minInsyncReplicas: 5 });
   assert.equal(leader.effectiveMinIsr, 2);
   assert.equal(leader.isUnderMinIsr, false);
 });
 
-test('A13: acks=all below min ISR is refused before the append, other acks are not', () => {
+test('A13: below min ISR, only acks=all is rejected before the append', () => {
   const { leader } = leaderFixture({ state: { isr: [1] }, minInsyncReplicas: 2 });
   assert.equal(leader.checkAppend(-1), ErrorCode.NOT_ENOUGH_REPLICAS);
   assert.equal(leader.checkAppend(1), ErrorCode.NONE);
   assert.equal(leader.checkAppend(0), ErrorCode.NONE);
 });
 
-test('A13: a shrink below min ISR after the append fails the waiting producers', () => {
+test('A13: pending produce requests fail if the ISR shrinks below its minimum after the append', () => {
   const { leader, append } = leaderFixture({ minInsyncReplicas: 2 });
   const answers: number[] = [];
   append(1);
@@ -258,7 +258,7 @@ test('A13: a shrink below min ISR after the append fails the waiting producers',
   assert.equal(leader.waitingProducers, 0);
 });
 
-test('A13: a retry of a committed batch below min ISR is not answered with success', () => {
+test('A13: a retry of a committed batch fails below min ISR', () => {
   const { leader, append, report } = leaderFixture({ minInsyncReplicas: 2 });
   append(1);
   report(2, 1);
@@ -269,7 +269,7 @@ test('A13: a retry of a committed batch below min ISR is not answered with succe
   assert.deepEqual(answers, [ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND]);
 });
 
-test('D2: a coordinator waits for its record while the ISR is too small, and hears of nothing but the commit or the end', () => {
+test("D2: a coordinator's write keeps waiting below min ISR, until it commits or the leader resigns", () => {
   const { leader, append, report } = leaderFixture({ minInsyncReplicas: 2 });
   const answers: string[] = [];
   append(2);
@@ -288,7 +288,7 @@ test('D2: a coordinator waits for its record while the ISR is too small, and hea
   assert.deepEqual(answers, ['first:0', 'again:0', `second:${over}`, `late:${over}`]);
 });
 
-test('A22: each waiting producer has exactly one answer, and none when its timeout was first', () => {
+test('A22: each pending produce request completes exactly once, unless it was cancelled', () => {
   const { leader, append, report } = leaderFixture();
   const answers: string[] = [];
   append(3);
@@ -305,7 +305,7 @@ test('A22: each waiting producer has exactly one answer, and none when its timeo
   assert.deepEqual(answers, ['a:0', 'retry:0', `c:${ErrorCode.KAFKA_STORAGE_ERROR}`]);
 });
 
-test('A26: a leader is held up while a member of its ISR is behind for the given time; who waits can be sent away', () => {
+test('A26: a leader detects that a lagging ISR member stalls it, and can fail pending produce requests', () => {
   const { leader, append, report } = leaderFixture({ minInsyncReplicas: 2 });
   report(2, 0, { nowMs: 0 });
   report(3, 0, { nowMs: 0 });
@@ -323,7 +323,7 @@ test('A26: a leader is held up while a member of its ISR is behind for the given
   assert.equal(leader.highWatermark, 1, 'what was waited for is acknowledged to whoever asks again');
 });
 
-test('a replica outside the ISR, or whose log claims to be durable beyond its end, does not become leader', () => {
+test('a replica cannot become leader if it is outside the ISR or its durable offset exceeds its log end', () => {
   const outside = { leader: 1, leaderEpoch: 5, partitionEpoch: 1, replicas: [1, 2, 3], isr: [2, 3] };
   const inside = { ...outside, isr: [1, 2, 3] };
   const config = { minInsyncReplicas: () => 1, replicaLagTimeMaxMs: () => 1, broker: () => undefined };
@@ -334,7 +334,7 @@ test('a replica outside the ISR, or whose log claims to be durable beyond its en
   }
 });
 
-test('A14: what a process says that was replaced does not count for the one that has its place', () => {
+test('A14: reports with a stale broker epoch do not count for the restarted broker', () => {
   const { leader, append, report, brokers } = leaderFixture({ minInsyncReplicas: 2 });
   append(10);
   report(2, 4);
@@ -348,7 +348,7 @@ test('A14: what a process says that was replaced does not count for the one that
   assert.equal(leader.highWatermark, 10);
 });
 
-test('A14: a new leader does not believe a process that was replaced either', () => {
+test('A14: a new leader also ignores reports with a stale broker epoch', () => {
   const { leader, append, report, brokers } = leaderFixture();
   append(10);
   brokers.set(2, { brokerEpoch: 200, isFenced: false, isShuttingDown: false });
@@ -357,7 +357,7 @@ test('A14: a new leader does not believe a process that was replaced either', ()
   assert.equal(leader.highWatermark, 0);
 });
 
-test('A26: a leader that may have been replaced appends nothing', () => {
+test('A26: a leader that may have been replaced rejects appends', () => {
   let mayAppend = true;
   const config = {
     minInsyncReplicas: () => 1,

@@ -7,7 +7,7 @@ function replica(nodeId: number, rack: string | null, fields: Partial<ReadableRe
   return { nodeId, rack, logEndOffset: 10, lastCaughtUpMs: 0, ...fields };
 }
 
-test('a consumer reads in its rack; the leader serves its own rack and those that have none', () => {
+test('a consumer is sent to a follower in its rack, unless the leader is in that rack or no follower is', () => {
   const followers = [replica(2, 'b'), replica(3, 'c'), replica(4, null)];
   assert.equal(replicaInRack('b', { leaderRack: 'a', followers }), 2);
   assert.equal(replicaInRack('a', { leaderRack: 'a', followers: [...followers, replica(5, 'a')] }), null);
@@ -15,7 +15,7 @@ test('a consumer reads in its rack; the leader serves its own rack and those tha
   assert.equal(replicaInRack('', { leaderRack: 'a', followers: [replica(6, '')] }), null);
 });
 
-test('of several in the rack it is the one that is furthest, then the one that was last seen to have everything', () => {
+test('within a rack, the highest log end offset wins, then the most recent caught-up time', () => {
   const behind = replica(2, 'b', { logEndOffset: 9, lastCaughtUpMs: 100 });
   const late = replica(3, 'b', { lastCaughtUpMs: 50 });
   const best = replica(4, 'b', { lastCaughtUpMs: 60 });

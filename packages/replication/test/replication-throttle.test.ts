@@ -6,7 +6,7 @@ import { ReplicationThrottle } from '../src/index.ts';
 const lagging = { isInSync: false };
 const inSync = { isInSync: true };
 
-test('what a replica that lags takes over a minute is the limit, whatever the size of a read', () => {
+test("a lagging replica's average rate equals the limit, regardless of the read size", () => {
   for (const readBytes of [100, 10_000, 512 * 1024]) {
     const throttle = new ReplicationThrottle(() => 100_000, 0);
     let taken = 0;
@@ -24,7 +24,7 @@ test('what a replica that lags takes over a minute is the limit, whatever the si
   }
 });
 
-test('without a limit nobody waits, and nothing has to be paid back when there is one', () => {
+test('nothing is throttled without a limit, and earlier traffic does not count when one is set', () => {
   let limit = Number.POSITIVE_INFINITY;
   const throttle = new ReplicationThrottle(() => limit, 0);
   throttle.record(1e12, { nowMs: 0, ...lagging });
@@ -37,7 +37,7 @@ test('without a limit nobody waits, and nothing has to be paid back when there i
   assert.equal(throttle.pauseMs(21), 0, 'a limit that is taken away holds back nobody');
 });
 
-test('a limit of 0 stops who lags for as long as it is there', () => {
+test('a limit of 0 pauses lagging replicas until it is raised', () => {
   let limit = 0;
   const throttle = new ReplicationThrottle(() => limit, 0);
   assert.equal(throttle.pauseMs(1_000_000), Number.POSITIVE_INFINITY);
@@ -45,7 +45,7 @@ test('a limit of 0 stops who lags for as long as it is there', () => {
   assert.ok(throttle.pauseMs(1_000_200) <= 100);
 });
 
-test('traffic of replicas in sync counts, and costs who lags no more than a second afterwards', () => {
+test('in-sync traffic counts toward the limit, but delays lagging replicas by at most a second after it stops', () => {
   const throttle = new ReplicationThrottle(() => 1_000, 0);
   for (let nowMs = 0; nowMs <= 10_000; nowMs += 100) throttle.record(5_000, { nowMs, ...inSync });
   assert.ok(throttle.pauseMs(10_000) > 0);
@@ -53,7 +53,7 @@ test('traffic of replicas in sync counts, and costs who lags no more than a seco
   assert.equal(throttle.pauseMs(11_010), 0);
 });
 
-test('the rate is that of the last eleven seconds, as in Kafka', () => {
+test('the rate metric covers the last eleven seconds, as in Kafka', () => {
   const throttle = new ReplicationThrottle(() => Number.POSITIVE_INFINITY, 0);
   for (let second = 0; second < 30; second++) throttle.record(1_100, { nowMs: second * 1_000, ...lagging });
   assert.equal(throttle.byteRate(29_500), 1_100);

@@ -16,7 +16,7 @@ function settled(): LeaderFixture {
   return fixture;
 }
 
-test('a leader settles when every replica is in the ISR and has everything', () => {
+test('a leader settles when every replica is in the ISR and fully caught up', () => {
   const { leader, append, report, timesUnsettled } = leaderFixture();
   assert.equal(leader.maybeSettle(), false, 'nobody has reported');
   append(3);
@@ -28,7 +28,7 @@ test('a leader settles when every replica is in the ISR and has everything', () 
   assert.equal(timesUnsettled(), 0);
 });
 
-test('a leader with a replica outside the ISR, or with a change under way, does not settle', () => {
+test('a leader does not settle with a replica outside the ISR or a change in flight', () => {
   const { leader, report } = leaderFixture({ state: { isr: [1, 2] } });
   report(2, 0);
   report(3, 0);
@@ -37,7 +37,7 @@ test('a leader with a replica outside the ISR, or with a change under way, does 
   assert.equal(leader.maybeSettle(), false);
 });
 
-test('A16: an append after a long quiet time does not make the followers look late, and one that stays behind is', () => {
+test('A16: after an idle period, follower lag is measured from the next append', () => {
   const { leader, append, report, timesUnsettled } = settled();
   const appendedMs = 10 * lagTimeMaxMs;
   append(1, appendedMs);
@@ -52,7 +52,7 @@ test('A16: an append after a long quiet time does not make the followers look la
   );
 });
 
-test('A16: a follower that has less than it had is late from that moment on', () => {
+test('A16: a follower whose position moves backwards starts lagging at that moment', () => {
   const { leader, report, timesUnsettled } = settled();
   const lostMs = 10 * lagTimeMaxMs;
   report(3, 2, { nowMs: lostMs });
@@ -61,7 +61,7 @@ test('A16: a follower that has less than it had is late from that moment on', ()
   assert.notEqual(leader.maybeProposeIsr(lostMs + lagTimeMaxMs + 1), null);
 });
 
-test('a leader says once that it has to be looked at, and again after it has settled again', () => {
+test('onUnsettled is called once each time a settled leader becomes unsettled', () => {
   const { leader, append, report, timesUnsettled } = settled();
   append(1);
   append(1);
@@ -73,7 +73,7 @@ test('a leader says once that it has to be looked at, and again after it has set
   assert.equal(timesUnsettled(), 2);
 });
 
-test('news of the partition are looked at: another replica is one that has not reported', () => {
+test('adding a replica unsettles the leader', () => {
   const { leader, timesUnsettled } = settled();
   leader.onMetadata(stateOf({ replicas: [1, 2, 3, 4], partitionEpoch: 11 }), 5);
   assert.equal(timesUnsettled(), 1);

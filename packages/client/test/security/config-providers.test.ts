@@ -35,7 +35,7 @@ function errorOf(text: string, settings?: Record<string, string>, variables?: Re
   return resolved.error;
 }
 
-test('env, file and directory are there without a configuration', () => {
+test('the env, file and directory providers are available by default', () => {
   assert.equal(valueOf('EXTERNAL://${env:HOST}:9092'), 'EXTERNAL://b1.example:9092');
   assert.equal(valueOf('${env:EMPTY}'), '');
   assert.equal(valueOf('${file:/p:password}'), 'p=w');
@@ -44,16 +44,16 @@ test('env, file and directory are there without a configuration', () => {
   assert.equal(valueOf('x ${HOST} $HOST ${ {"a:b"} {}'), 'x ${HOST} $HOST ${ {"a:b"} {}');
 });
 
-test('what a provider returns is not looked at again', () => {
+test('resolved values are not resolved recursively', () => {
   assert.equal(valueOf('${env:SECRET}'), '${env:HOST}');
 });
 
-test('a path may have a colon, and so may a key', () => {
+test('paths and keys may contain colons', () => {
   assert.equal(valueOf('${file:/p:a:b}'), 'c');
   assert.equal(valueOf('${file:/odd:name:key}'), 'v');
 });
 
-test('config.providers gives the classes their names and limits', () => {
+test('config.providers names the providers, and their parameters restrict them', () => {
   const named = {
     'config.providers': 'secrets, dir,vars',
     'config.providers.secrets.class': `${kafkas}.FileConfigProvider`,
@@ -73,7 +73,7 @@ test('config.providers gives the classes their names and limits', () => {
   assert.match(errorOf('${vars:HOST}', java), /cannot be read here/);
 });
 
-test('what leads nowhere is an error that says what to do, and repeats no part of a password', () => {
+test('an unresolvable reference causes an error with a remedy that does not leak the password', () => {
   const vault = { 'config.providers': 'vault,new', 'config.providers.vault.class': 'com.example.VaultConfigProvider' };
   assert.match(errorOf('${env:NONE}'), /the environment variable NONE is not set/);
   assert.match(errorOf('${file:/none:x}'), /cannot read \/none \(ENOENT\)/);
@@ -87,12 +87,12 @@ test('what leads nowhere is an error that says what to do, and repeats no part o
   assert.doesNotMatch(unknown, /hunter2|abc/);
 });
 
-test("Kafka's switch for providers counts for all of them", () => {
+test('org.apache.kafka.automatic.config.providers also restricts the default providers', () => {
   const options = { KAFKA_OPTS: '-Xmx1g -Dorg.apache.kafka.automatic.config.providers=none', HOST: 'h' };
   assert.match(errorOf('${env:HOST}', {}, options), /automatic\.config\.providers=none does not allow/);
 });
 
-test('text that is not the operator’s reaches only providers that he has declared', () => {
+test('untrusted text can use only the providers that the operator declared', () => {
   const sources = { env, readFile };
   const closed = new ConfigProviders(new Map(), sources, { hasDefaults: false });
   for (const text of ['${env:HOST}', '${file:/p:user}', '${file:/s/admin}', '${directory:/s:admin}']) {
@@ -107,14 +107,14 @@ test('text that is not the operator’s reaches only providers that he has decla
   assert.equal(open.resolve('${file:/p:user}').ok, false);
 });
 
-test('a sentence has the reference where it had the value, also where that was cut', () => {
+test('resolved values in a message are replaced with their references, even if truncated', () => {
   const long = 'x'.repeat(200);
   const one = providers({}, { LONG: long, WORD: 'hunter2' });
   assert.ok(one.resolve('${env:LONG} ${env:WORD}').ok);
   assert.equal(one.hide(`a=hunter2, b=${long}, c=${long.slice(0, 80)}…`), 'a=${env:WORD}, b=${env:LONG}, c=${env:LONG}…');
 });
 
-test('a login file has Java properties, from the variables that give them to Kafka', () => {
+test('JAAS files expand the system properties set in KAFKA_OPTS and similar variables', () => {
   const options = { JAVA_TOOL_OPTIONS: '-Da=1', KAFKA_OPTS: '-Xmx1g -Da=2 -Dadmin.password=right -Dquoted="x y" -Dflag' };
   assert.deepEqual(
     [...javaProperties(options)],

@@ -23,7 +23,7 @@ for (const name of keyStores) {
     assert.ok(own.checkPrivateKey(entry.key) && own.verify(issuer.publicKey));
   });
 
-  test(`a wrong password of ${name} is called that, and quoted nowhere`, () => {
+  test(`a wrong password for ${name} is reported without being quoted`, () => {
     assert.throws(
       () => readKeyStore(bytesOf(name), { store: 'wrong-secret', key: null }),
       (error: Error) => /wrong password/.test(error.message) && !error.message.includes('wrong-secret'),
@@ -32,7 +32,7 @@ for (const name of keyStores) {
 }
 
 for (const name of ['trust.p12', 'trust.jks', 'trust.pem']) {
-  test(`authorities are read from ${name}`, () => {
+  test(`CA certificates are read from ${name}`, () => {
     const store = readKeyStore(bytesOf(name), { store: name === 'trust.pem' ? null : 'changeit', key: null });
     assert.deepEqual(
       store.trusted.map(({ subject }) => subject),
@@ -42,7 +42,7 @@ for (const name of ['trust.p12', 'trust.jks', 'trust.pem']) {
   });
 }
 
-test('keys are read as old releases of OpenSSL encrypted them', () => {
+test('keys encrypted by old OpenSSL versions can be read', () => {
   const text = bytesOf('old-keys.pem').toString();
   const certificate = text.slice(text.indexOf('-----BEGIN CERTIFICATE'));
   const keys = text.match(/-+BEGIN ENC[^]*?END ENCRYPTED PRIVATE KEY-+/g) ?? [];
@@ -54,7 +54,7 @@ test('keys are read as old releases of OpenSSL encrypted them', () => {
   }
 });
 
-test('what encrypts a key and is not read names the command that converts it', () => {
+test('the error for an unsupported encryption scheme includes the conversion command', () => {
   const open = (bytes: Buffer) => (): unknown => readKeyStore(bytes, { store: 'changeit', key: null });
   assert.throws(open(bytesOf('unread.pem')), /encrypted with DES-CBC, which is not read here; convert it: openssl pkcs8 -topk8/);
   const md5AndDes = Buffer.from('06092a864886f70d010503', 'hex');
@@ -73,14 +73,14 @@ test('a JKS trust store opens without its password, as in Java', () => {
   assert.equal(readKeyStore(bytesOf('trust.jks'), { store: null, key: null }).trusted.length, 1);
 });
 
-test('what is no key store names the command that makes one', () => {
+test('the error for an unsupported format includes the conversion command', () => {
   const open = (bytes: Buffer) => (): unknown => readKeyStore(bytes, { store: 'x', key: null });
   assert.throws(open(Buffer.from('hello, world')), /neither PEM nor PKCS#12 nor JKS.*keytool -importkeystore/);
   assert.throws(open(Buffer.from('cececece00000002', 'hex')), /JCEKS.*keytool/);
   assert.throws(() => readPem('-----BEGIN NOTHING-----\n-----END NOTHING-----', null), /no certificate and no key/);
 });
 
-test('a store that is cut off or changed anywhere is an error, never a crash', () => {
+test('a truncated or corrupt keystore throws only KeyStoreError', () => {
   for (const name of [...keyStores, 'trust.jks']) {
     const whole = bytesOf(name);
     for (let i = 0; i < 60; i++) {
@@ -95,7 +95,7 @@ test('a store that is cut off or changed anywhere is an error, never a crash', (
   }
 });
 
-test('RC2 decrypts the examples of RFC 2268', () => {
+test('RC2 decrypts the test vectors of RFC 2268', () => {
   const examples: readonly (readonly [string, number, string, string])[] = [
     ['0000000000000000', 63, 'ebb773f993278eff', '0000000000000000'],
     ['ffffffffffffffff', 64, '278b27e42e2f0d49', 'ffffffffffffffff'],

@@ -11,7 +11,7 @@ import { JaasError, parseJaasFile, parseJaasLine } from '../../src/security/jaas
 
 const dates = { notBefore: new Date('2026-01-01'), notAfter: new Date('2051-01-01') };
 
-test('an authority signs certificates for brokers and clients that OpenSSL accepts', () => {
+test('OpenSSL accepts the certificates that a generated CA issues', () => {
   const authority = issueCertificate({ commonName: 'authority', usage: 'authority', ...dates });
   const hosts = ['kafka1.example', '10.0.0.7', '2001:db8::17'];
   const broker = issueCertificate(
@@ -29,7 +29,7 @@ test('an authority signs certificates for brokers and clients that OpenSSL accep
   assert.equal(subjectOf(own.raw), String.raw`CN=kafka1,O=Example\, Inc.`);
 });
 
-test('subjects are written as X500Principal.getName writes them', () => {
+test('subjects are formatted like X500Principal.getName', () => {
   const part = (id: string, tag: number, text: string): Buffer => der(0x31, sequence(oid(id), der(tag, Buffer.from(text))));
   const name = sequence(
     part('2.5.4.6', 0x13, 'DE'),
@@ -45,7 +45,7 @@ test('subjects are written as X500Principal.getName writes them', () => {
   assert.equal(distinguishedName(readValue(name)), expected);
 });
 
-test('what a subject holds is escaped as Java escapes it, whatever its type', () => {
+test('subject values of every string type are escaped as in Java', () => {
   const utf8 = 0x0c;
   const cases: readonly (readonly [number, string, string])[] = [
     [utf8, 'a#b', String.raw`a\#b`],
@@ -67,7 +67,7 @@ test('what a subject holds is escaped as Java escapes it, whatever its type', ()
   }
 });
 
-test('JAAS lines of Kafka’s documentation are read, with quotes, comments and escapes', () => {
+test('inline JAAS configs are parsed, including quotes, comments and escapes', () => {
   const line = `org.apache.kafka.common.security.plain.PlainLoginModule required // the brokers
     username="admin" password='a"b\\'c' /* all */ user_admin="p=1;2" user_alice=plain;`;
   const { name, options } = parseJaasLine(line);
@@ -83,13 +83,13 @@ test('JAAS lines of Kafka’s documentation are read, with quotes, comments and 
   );
 });
 
-test('a login file has contexts by name', () => {
+test('a JAAS file is parsed into named sections', () => {
   const contexts = parseJaasFile(`KafkaServer { a.B required x="1"; c.D optional; };\nsasl_ssl.KafkaServer { a.B required; };`);
   assert.deepEqual([...contexts.keys()], ['KafkaServer', 'sasl_ssl.KafkaServer']);
   assert.equal(contexts.get('KafkaServer')?.length, 2);
 });
 
-test('what is wrong with a JAAS text is told by its line, without the text', () => {
+test('a JAAS syntax error does not quote the input', () => {
   for (const text of [
     'a.B',
     'a.B required x',
@@ -107,7 +107,7 @@ test('what is wrong with a JAAS text is told by its line, without the text', () 
   }
 });
 
-test('protocols and cipher suites have Java’s names or OpenSSL’s', () => {
+test('protocols and cipher suites can have Java or OpenSSL names', () => {
   assert.deepEqual(protocolRange(['TLSv1.1', 'TLSv1.2']), { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' });
   assert.equal(protocolRange(['TLSv1', 'SSLv3']), null);
   const names = [
