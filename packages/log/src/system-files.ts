@@ -1,29 +1,32 @@
 /**
- * Files as the system guards them: what Windows does otherwise than Linux, and in one point macOS.
+ * Platform-specific file handling for Windows and macOS.
  *
- * Under Windows no file is replaced, and no directory moved, while anybody has it or something in it open; and somebody often
- * has: virus scanners and indexers open what has just been written, for a moment. So what is refused is tried again.
+ * Windows cannot replace an open file, or rename a directory that contains one. Virus scanners and indexers often open newly
+ * written files briefly, so denied operations are retried.
  */
 import { closeSync, constants, lstatSync, openSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Nothing else happens in the process meanwhile, and scanners take milliseconds. Elsewhere a refusal is meant. */
+/**
+ * How long a synchronous retry may block the process. Scanners need only milliseconds, and on other platforms a denial is
+ * permanent.
+ */
 const maxBlockedMs = process.platform === 'win32' ? 1_000 : 0;
-/** The pause between two tries begins with 1 ms and doubles up to this. */
+/** The retry backoff starts at 1 ms and doubles up to this limit. */
 const maxPauseMs = 100;
-/** After so long it is no scanner: `onHeld` is called. */
+/** A file that stays open this long is not being held by a scanner, so `onHeld` is called. */
 const heldAfterMs = 3_000;
 
-/** What Node makes of Windows' ERROR_ACCESS_DENIED and ERROR_SHARING_VIOLATION, and macOS of a lock that is taken. */
+/** Node's error codes for ERROR_ACCESS_DENIED and ERROR_SHARING_VIOLATION on Windows, and for a held lock on macOS. */
 const refusals: ReadonlySet<unknown> = new Set(['EPERM', 'EACCES', 'EBUSY', 'EAGAIN']);
 
-/** Whether somebody else has the file, or this process may not touch it: Windows does not say which. */
+/** Whether the error means that the file is in use or that permission is denied. Windows does not distinguish the two. */
 export function isRefusal(error: unknown): boolean {
   return error instanceof Error && 'code' in error && refusals.has(error.code);
 }
 
-/** Calls again what Windows refuses, blocking the event loop, for a second at most; then throws the error. */
+/** Synchronously retries an operation that is denied, for up to `maxMs`, and then rethrows the error. */
 export function insist<T>(operation: () => T, maxMs: number = maxBlockedMs): T {
   for (let pauseMs = 1, waitedMs = 0; ; waitedMs += pauseMs, pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
     try {
@@ -35,7 +38,7 @@ export function insist<T>(operation: () => T, maxMs: number = maxBlockedMs): T {
   }
 }
 
-/** The same without an end, and without blocking anything. */
+/** Asynchronously retries an operation that is denied, with no time limit. */
 export async function insistForLong<T>(operation: () => T, onHeld: () => void = () => undefined): Promise<T> {
   let isTold = false;
   for (let pauseMs = 1, waitedMs = 0; ; waitedMs += pauseMs, pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
@@ -52,11 +55,11 @@ export async function insistForLong<T>(operation: () => T, onHeld: () => void = 
   }
 }
 
-// Files that one process has to itself --------------------------------------------------------------------------
+// Exclusive file locks ------------------------------------------------------------------------------------------
 
-/** Of libuv (UV_FS_O_EXLOCK, UV_FS_O_TEMPORARY): nobody else can open the file, and it goes when it is closed. */
+/** libuv's UV_FS_O_EXLOCK and UV_FS_O_TEMPORARY: open the file exclusively, and delete it on close. */
 const heldByWindows = 0x1000_0000 | 0x0040;
-/** O_EXLOCK, and O_NONBLOCK: an error instead of a wait. */
+/** O_EXLOCK and O_NONBLOCK: take an exclusive lock, and fail instead of waiting for it. */
 const heldByMacOs = 0x0020 | 0x0004;
 
 export interface HeldFile {
@@ -65,9 +68,9 @@ export interface HeldFile {
 }
 
 /**
- * Takes a file, created when it is absent, for as long as this process lives, or any that inherits the descriptor: the system
- * sees to that, however they end. `taken`: another process has it, and has not let go of it for `patienceMs`; null: no such
- * locks here, as on Linux.
+ * Creates a file if necessary and takes an OS-level lock on it. The OS releases the lock when this process, and any that
+ * inherit the descriptor, have exited. Returns `taken` if another process still holds the lock after the timeout, or null if
+ * the platform has no such locks, as on Linux.
  */
 export function holdFile(path: string, patienceMs = 0): HeldFile | 'taken' | null {
   const { platform } = process;
@@ -78,17 +81,16 @@ export function holdFile(path: string, patienceMs = 0): HeldFile | 'taken' | nul
     return { descriptor, release: () => closeSync(descriptor) };
   } catch (error) {
     if (isRefusal(error)) return 'taken';
-    // Some file systems of macOS have none.
+    // Some macOS file systems do not support locks.
     if (platform === 'darwin') return null;
     throw error;
   }
 }
 
-// Removing, with `unlink` and `rmdir` only ----------------------------------------------------------------------
-// Under Windows `fs.rm` and `fs.rmSync` of Node 24, up to 24.13, remove nothing or end the process when the path has a letter
-// outside ASCII in it (nodejs/node#61067), as the home directories of many people have.
+// Removal helpers that use only `unlink` and `rmdir`. On Windows with Node 24 up to 24.13, `fs.rm` and `fs.rmSync` do nothing
+// or crash if the path has a non-ASCII character, as many home directories do (nodejs/node#61067).
 
-/** One that is absent is fine. */
+/** Removes a file. Succeeds if it does not exist. */
 export function removeFile(path: string): void {
   try {
     unlinkSync(path);
@@ -97,7 +99,7 @@ export function removeFile(path: string): void {
   }
 }
 
-/** A file, or a directory with all that is in it; one that is absent is fine. Links are removed, not followed. */
+/** Removes a file or a directory tree without following symbolic links. Succeeds if the path does not exist. */
 export function removeTree(path: string): void {
   if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return removeFile(path);
   for (const name of readdirSync(path)) removeTree(join(path, name));

@@ -1,5 +1,5 @@
 /**
- * A log manager over several log directories in memory, and a disk whose process dies at a chosen call.
+ * Test helpers: a log manager with several in-memory log directories, and a file system that crashes at a chosen call.
  */
 import { ManualClock, Prng } from '@jackdaw/base';
 import { uuidOf } from '@jackdaw/protocol';
@@ -40,7 +40,7 @@ export function keyOf(topicName: string): PartitionKey {
   return { topicName, topicId: newUuid(), partition: 0 };
 }
 
-/** As fast as the disk is, with the event loop free after each piece. */
+/** No throttling: the move only yields to the event loop after each chunk. */
 export const unhurried: MovePace = {
   pace: () => nextTurn(),
   pause: () => nextTurn(),
@@ -56,7 +56,7 @@ const changes = new Set<string | symbol>([
   ...['rename', 'moveDirectory', 'link', 'unlink', 'remove', 'removeDirectory'],
 ]);
 
-/** Calls `die` before each call that changes something and of which `isLast` says so; `fs` is to fail from then on. */
+/** Wraps `fs` to call `die` before a mutating call if `isLast` returns true. `die` must make `fs` fail from then on. */
 export function dying(fs: Fs, isLast: () => boolean, die: () => void): Fs {
   return new Proxy(fs, {
     get: (target, name) => {

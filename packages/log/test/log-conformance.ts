@@ -1,5 +1,5 @@
 /**
- * What a partition log must do on every disk, as a function that runs over any `Fs`.
+ * The conformance suite for a partition log, which runs on any `Fs` implementation.
  */
 
 import { batchBaseOffset, batchLeaderEpoch, eachBatch } from '@jackdaw/protocol';

@@ -1,5 +1,5 @@
 /**
- * What the tests of this package share: batches to append and a log on any file system.
+ * Shared test helpers for building batches and opening a log on any file system.
  */
 
 import { ManualClock } from '@jackdaw/base';
@@ -44,7 +44,7 @@ after(() => {
   for (const directory of temporaryDirectories) rmSync(directory, { recursive: true });
 });
 
-/** The open log of a partition; fails when there is none. */
+/** Returns a partition's open log, or throws if it has none. */
 export function logOf(manager: LogManager, topicName: string, partition = 0): PartitionLog {
   const log = manager.get(topicName, partition);
   if (log === undefined) throw new Error(`there is no log of ${topicName}-${partition}`);
@@ -87,7 +87,7 @@ export async function openTestLog(fs: Fs, options: TestLogOptions = {}): Promise
   return { log, flusher, durable, failures, clock };
 }
 
-/** Appends as leader and returns the base offset; fails when the append is refused. */
+/** Appends as the leader and returns the base offset. Throws if the append is rejected. */
 export function append(log: PartitionLog, batch: Uint8Array, leaderEpoch = 0): number {
   const result = log.appendAsLeader(batch, { leaderEpoch, nowMs: startMs });
   if (result.kind !== 'appended') throw new Error(`append was refused: ${JSON.stringify(result)}`);

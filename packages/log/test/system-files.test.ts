@@ -1,4 +1,4 @@
-/** Files as Windows and macOS guard them, with those systems played by operations that refuse and by a lock in memory. */
+/** Tests the Windows and macOS file handling, simulated by operations that fail and by an in-memory lock. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { MemoryFs } from '../src/disk/memory-fs.ts';
 import { holdFile, insist, insistForLong, removeFile, removeTree } from '../src/system-files.ts';
 import { putFile, temporaryDirectory } from './support.ts';
 
-/** Refuses so many calls, then returns how many there were. */
+/** Returns a function that throws `code` for its first `times` calls, and then returns the call count. */
 function refusing(times: number, code = 'EPERM'): () => number {
   let calls = 0;
   return () => {
@@ -24,7 +24,7 @@ test('what a virus scanner holds for a moment is tried again; what is refused fo
   const missing = refusing(1, 'ENOENT');
   assert.throws(() => insist(missing, 100), /ENOENT/);
   assert.equal(missing(), 2, 'not called again');
-  // What waits for a directory does not keep a process alive.
+  // The retry timer is unref'd, so keep the process alive explicitly.
   const alive = setInterval(() => {}, 1_000);
   assert.equal(await insistForLong(refusing(5)), 6);
   await assert.rejects(insistForLong(refusing(1, 'ENOSPC')), /ENOSPC/);
@@ -57,7 +57,7 @@ test('Linux has no file that is locked as it is opened; the others let nobody el
   }
 });
 
-/** A process on a system that locks files; `locks` are those of the machine. */
+/** Simulates a process on a platform with OS-level file locks. `locks` holds the machine's locked paths. */
 function onMachine(processId: number, { locks, alive }: { locks: Set<string>; alive: Set<number> }): Processes {
   return {
     self: { processId, startTime: '', bootId: '' },
@@ -77,7 +77,7 @@ test('where the system locks files, the lock of a crashed process is stale altho
   lockDirectory(fs, '/data', { processes: onMachine(1, machine), token: 'a' });
   const second = { processes: onMachine(2, machine), token: 'b' };
   assert.throws(() => lockDirectory(fs, '/data', second), /in use by process 1;/);
-  // The system has let go of the file; some other program has the pid now.
+  // The OS has released the lock, and another program now has the pid.
   machine.locks.clear();
   const lock = lockDirectory(fs, '/data', second);
   assert.match(Buffer.from(readSmallFile(fs, '/data/.lock') ?? []).toString(), /"processId":2/);

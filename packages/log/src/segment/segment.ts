@@ -38,27 +38,27 @@ export interface SegmentContext {
 export class Segment {
   readonly baseOffset: Offset;
   readonly context: SegmentContext;
-  /** Wall clock of the creation, or of the last change of a file that was there already. */
+  /** The wall-clock creation time or, for a segment found at startup, its file's modification time. */
   readonly createdMs: number;
   lastAppendMs: number;
-  /** Drawn once, so that many logs do not roll at the same time (`segment.jitter.ms`). */
+  /** A fixed per-segment jitter that keeps many logs from rolling at the same time (`segment.jitter.ms`). */
   jitterMs = 0;
   /** Transactions that were aborted by a marker in this segment, in order. */
   aborted: AbortedTransaction[] = [];
   isActive = false;
-  /** True while the index files do not show what the indexes and `aborted` hold. They stay in memory until then. */
+  /** True while the index files are out of date. The indexes stay in memory until they are saved. */
   hasUnsavedIndexes = false;
-  /** The file was shortened and that is not synced: a crash could bring the old end back. */
+  /** True if the file has an unsynced truncation, which a crash could undo. */
   hasUnsyncedTruncation = false;
-  /** The file was shortened, after a truncation or a failed append, and no append has made sure since that this lasts. */
+  /** True if the file was truncated, or a failed append was rolled back, and the next append must sync it first. */
   #mayGrowBack = false;
   #sizeBytes: BytePosition;
-  /** Null while not loaded; never null in the active segment. */
+  /** The loaded indexes, or null. Always loaded for the active segment. */
   #indexes: SegmentIndexes | null = null;
   #loading: Promise<SegmentIndexes> | null = null;
-  /** What is still known of the timestamps while the indexes are not loaded. */
+  /** The max timestamp and its offset, cached for when the indexes are not loaded. */
   #knownTimestamp: { timestamp: number; offset: Offset };
-  /** The largest timestamp that this process has seen in the batches themselves; null if it only has the time index's word. */
+  /** The max timestamp as read from the batches by this process, or null if it is known only from the time index. */
   #confirmedTimestamp: number | null = null;
   #file: FileHandle | null = null;
   #pins = 0;
@@ -73,13 +73,13 @@ export class Segment {
     this.#knownTimestamp = { timestamp: -1, offset: baseOffset };
   }
 
-  /** Creates the segment's file. The name is durable after the next sync of the directory. */
+  /** Creates an empty active segment. Its directory entry is not durable until the directory is synced. */
   static create(context: SegmentContext, baseOffset: Offset, nowMs: number): Segment {
     const segment = new Segment(context, baseOffset, { sizeBytes: 0, createdMs: nowMs });
     const file = context.fs.open(segment.path(logSuffix), 'write');
     segment.#file = file;
     segment.#confirmedTimestamp = -1;
-    // Left-over bytes of a roll that a crash undid in part.
+    // Discard any data left by a roll that a crash partly undid.
     if (context.fs.size(file) > 0) context.fs.truncate(file, 0);
     segment.becomeActive(new SegmentIndexes(baseOffset));
     return segment;
@@ -101,7 +101,7 @@ export class Segment {
     return this.#indexes?.sizeBytes ?? 0;
   }
 
-  /** The indexes of the active segment, or of one that was just loaded. */
+  /** The segment's indexes. They must be loaded, as they always are for the active segment. */
   get indexes(): SegmentIndexes {
     assert(this.#indexes !== null, 'the indexes of a segment are not loaded', this.baseOffset);
     return this.#indexes;
@@ -113,7 +113,7 @@ export class Segment {
     return { timestamp: this.#indexes.maxTimestamp, offset: this.#indexes.maxTimestampOffset };
   }
 
-  /** Says what the last entry of the time index is, while the indexes are not loaded. */
+  /** Caches the time index's last entry, so that the max timestamp is available without loading the indexes. */
   setKnownTimestamp(known: { timestamp: number; offset: Offset }): void {
     this.#knownTimestamp = known;
   }
@@ -127,8 +127,8 @@ export class Segment {
   }
 
   /**
-   * The time from which the segment ages: its newest record's. A record from the future would keep it for ever, so then the
-   * time of the last append counts (B19).
+   * Returns the time from which retention measures the segment's age: its max timestamp. If that is missing or in the future,
+   * returns the last append time, so that the segment still expires (B19).
    */
   agesFrom(nowMs: number): number {
     const timestamp = Math.max(this.maxTimestamp.timestamp, this.#confirmedTimestamp ?? -1);
@@ -141,24 +141,22 @@ export class Segment {
 
   // Appending ---------------------------------------------------------------------------------------------------
 
-  /** Whether an offset can be expressed relative to this segment (B13). */
+  /** Whether the offset fits this segment's 32-bit relative offsets (B13). */
   canHold(offset: Offset): boolean {
     return offset >= this.baseOffset && offset - this.baseOffset <= maxRelativeOffset;
   }
 
   /**
-   * Writes whole batches at the end, into the page cache, and returns where. When that fails the file is truncated
-   * to its length before, and the StorageError says whether the disk is full (`noSpace`) or broken (`io`, also when the
-   * truncation fails).
+   * Appends whole batches without syncing, and returns their file position. A failed write is rolled back and throws
+   * StorageError: `noSpace` if the disk is full, or `io` if the disk or the rollback failed.
    */
   append(batches: Uint8Array, nowMs: number): BytePosition {
     assert(this.isActive, 'append to a sealed segment', this.baseOffset);
     const position = this.#sizeBytes;
     const file = this.file();
     if (this.#mayGrowBack) {
-      // A crash that undoes the truncation but keeps the next append would bring back what was removed, with sound batches
-      // behind it: nobody could tell that it is not of this log any more, for a replica is asked for the epoch of its last
-      // batch only.
+      // Sync the truncation first. A crash that undid it but kept this append would restore the removed batches, followed by
+      // valid ones. Replication would not notice, because it compares only the epoch of the last batch.
       this.context.fs.dataSyncNow(file);
       this.#mayGrowBack = false;
     }
@@ -185,20 +183,20 @@ export class Segment {
     }
   }
 
-  /** Makes this the segment that is appended to. */
+  /** Makes this the active segment. */
   becomeActive(indexes: SegmentIndexes): void {
     this.context.openSegments.forget(this);
     this.#indexes = indexes;
     this.isActive = true;
   }
 
-  /** Indexes that a scan has built; they are saved by the next flush. */
+  /** Installs indexes that a scan has built. The next flush saves them. */
   takeIndexes(indexes: SegmentIndexes): void {
     this.#indexes = indexes;
     this.hasUnsavedIndexes = true;
   }
 
-  /** No more appends. The index files are written by the next flush. */
+  /** Closes the segment to further appends. The next flush writes its index files. */
   seal(): void {
     this.indexes.complete();
     if (this.#confirmedTimestamp !== null)
@@ -209,7 +207,7 @@ export class Segment {
 
   // Reading -----------------------------------------------------------------------------------------------------
 
-  /** Loads what a read needs and keeps it until `release`. */
+  /** Loads the indexes if necessary, and pins the segment until `release` is called. */
   async acquire(): Promise<SegmentIndexes> {
     this.#pins++;
     try {
@@ -234,14 +232,14 @@ export class Segment {
 
   async #loadAndNote(): Promise<SegmentIndexes> {
     const { indexes, wereRebuilt } = await loadIndexes(this.indexedLog());
-    // A truncation may have made this the active segment meanwhile, with indexes of its own.
+    // A truncation during the load may have made this the active segment, with its own indexes.
     if (this.#indexes !== null) return this.#indexes;
     this.#indexes = indexes;
     if (wereRebuilt) this.hasUnsavedIndexes = true;
     return indexes;
   }
 
-  /** Builds the indexes of a sealed segment again, because they turned out to be wrong. The caller holds it. */
+  /** Rebuilds a sealed segment's indexes after they have proved wrong. The caller must have acquired the segment. */
   async rebuildIndexes(): Promise<SegmentIndexes> {
     assert(!this.isActive, 'the indexes of the active segment are made in memory');
     const rebuilt = await rebuildIndexes(this.indexedLog());
@@ -263,13 +261,13 @@ export class Segment {
     };
   }
 
-  /** The log file, opened for reading and writing; one that has been deleted is not created again. */
+  /** Returns the `.log` file's handle, opening it if necessary. A deleted segment's file is never recreated. */
   file(): FileHandle {
     this.#file ??= this.context.fs.open(this.path(logSuffix), this.#isDeleted ? 'read' : 'write');
     return this.#file;
   }
 
-  /** Closes the file unless somebody is at work on it; it is opened again when it is needed. */
+  /** Closes the file unless the segment is pinned. It is reopened on demand. */
   rest(): void {
     if (this.#pins === 0) this.#closeFile();
   }
@@ -285,9 +283,9 @@ export class Segment {
     this.#file = null;
   }
 
-  // Ending ------------------------------------------------------------------------------------------------------
+  // Truncating, saving and closing ------------------------------------------------------------------------------
 
-  /** Truncates the file at a batch boundary and takes `indexes`, which describe what is left. */
+  /** Truncates the file at a batch boundary. `indexes` must describe the remaining batches. */
   truncateTo(position: BytePosition, indexes: SegmentIndexes): void {
     this.context.fs.truncate(this.file(), position);
     this.hasUnsyncedTruncation = true;
@@ -304,14 +302,14 @@ export class Segment {
     if (!this.hasUnsavedIndexes || this.#isDeleted) return;
     const indexes = await this.acquire();
     try {
-      // Appends that come while the files are written keep the flag of an active segment up.
+      // An active segment stays dirty, because it may be appended to during the write.
       this.hasUnsavedIndexes = this.isActive;
       // A crash must not leave the indexes without the segment: recovery would report it as lost.
       const { fs, directory } = this.context;
       if (!this.isActive && fs.stat(this.path(timeIndexSuffix)) === null) await fs.syncDirectory(directory.path);
       if (this.aborted.length > 0) {
         const bytes = encodeTransactionIndex(this.aborted);
-        // The checksum first: an index that a crash leaves incomplete must not pass for one of an older release.
+        // Write the checksum first, so that an incomplete index is not mistaken for an older release's index without one.
         await this.#saveFile(transactionChecksumSuffix, transactionIndexChecksum(bytes));
         await this.#saveFile(transactionIndexSuffix, bytes);
         await this.#markAborts();
@@ -331,7 +329,7 @@ export class Segment {
     }
   }
 
-  /** Most segments have no transaction index, so without this file a lost one would go unnoticed. */
+  /** Creates the `.hasaborts` marker. Most segments have no transaction index, so a lost one would otherwise go unnoticed. */
   async #markAborts(): Promise<void> {
     const { fs, directory } = this.context;
     if (this.#isDeleted || fs.stat(this.path(hasAbortsSuffix)) !== null) return;
@@ -353,7 +351,7 @@ export class Segment {
     }
   }
 
-  /** The segment is no longer part of the log: its file closes when the last read is done (B14). */
+  /** Marks the segment as removed from the log. Its file is closed when the last read finishes (B14). */
   markDeleted(): void {
     this.#isDeleted = true;
     this.isActive = false;
@@ -366,7 +364,7 @@ export class Segment {
     if (this.#pins === 0) this.evict();
   }
 
-  /** The log is closed: files that a read or a sync still holds close when it is done. */
+  /** Closes the segment when its log closes. The file stays open until any read or sync in progress finishes. */
   close(): void {
     this.markDeleted();
   }

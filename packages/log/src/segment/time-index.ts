@@ -1,9 +1,9 @@
 /**
- * A segment's sparse time index: from a timestamp to the offset of a batch after which no earlier batch has a later one.
+ * A segment's sparse time index, which maps a timestamp to an offset. Every record up to an entry's offset has a timestamp ≤
+ * the entry's.
  *
- * Held in memory in the file's own format (Kafka's TimeIndex: timestamp int64, relative offset int32, big endian). The
- * last entry of a sealed segment is its largest timestamp; an entry says that everything up to its offset has a
- * timestamp ≤ its own.
+ * It is held in memory in Kafka's TimeIndex file format (big-endian int64 timestamp and int32 relative offset). A sealed
+ * segment's last entry holds its max timestamp.
  */
 
 import type { Offset } from '@jackdaw/base';
@@ -29,7 +29,7 @@ export class TimeIndex {
     this.#count = Math.floor(bytes.length / entryBytes);
   }
 
-  /** The index that `bytes` hold, or null when it cannot be true. */
+  /** Parses an index file. Returns null if it is invalid. */
   static load(baseOffset: Offset, bytes: Uint8Array): TimeIndex | null {
     if (bytes.length % entryBytes !== 0) return null;
     const index = new TimeIndex(baseOffset, bytes);
@@ -59,7 +59,7 @@ export class TimeIndex {
     return this.#count === 0 ? null : this.#entry(this.#count - 1);
   }
 
-  /** Adds an entry unless its timestamp is no larger than the last one. */
+  /** Adds an entry if its timestamp is greater than the last entry's. */
   maybeAppend(timestamp: number, offset: Offset): void {
     const last = this.lastEntry();
     if (timestamp < 0 || (last !== null && timestamp <= last.timestamp)) return;
@@ -71,7 +71,7 @@ export class TimeIndex {
     this.#count++;
   }
 
-  /** The last entry whose timestamp is < `timestamp`, or null: the search starts behind its offset. */
+  /** Returns the last entry whose timestamp is < `timestamp`, or null. A search starts after that entry's offset. */
   lookupBefore(timestamp: number): TimeIndexEntry | null {
     let low = 0;
     let high = this.#count;

@@ -1,9 +1,9 @@
 /**
- * The aborted transactions whose markers lie in one segment (Kafka's TransactionIndex, AbortedTxn).
+ * The index of aborted transactions whose markers are in one segment (Kafka's TransactionIndex and AbortedTxn).
  *
- * A read with isolation `read_committed` returns aborted records too, with the list that lets the client skip them.
- * The list is short, so it stays in memory; `.txnindex` is written when the segment is sealed or the log closes and
- * exists only when there is something in it. After an unclean stop recovery rebuilds it (B6).
+ * A `read_committed` fetch includes aborted records, together with a list that lets the client skip them. The index is small,
+ * so it stays in memory. `.txnindex` is written when the segment is sealed or the log is closed, and only if it has entries.
+ * Recovery rebuilds it after an unclean shutdown (B6).
  *
  * A wrong entry would hide committed records from consumers, and compaction would delete them. The format has no checksum, so
  * `.txnindex.crc` holds one (`recovery/aborted-transactions.ts`).
@@ -12,7 +12,7 @@
 import { floorIndex, utf8Encode, type Offset } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
 
-/** An aborted transaction that overlaps a read (KIP-98). */
+/** An aborted transaction, from its first offset to its abort marker (KIP-98). */
 export interface AbortedTransaction {
   producerId: number;
   firstOffset: Offset;
@@ -44,7 +44,7 @@ export function transactionIndexChecksum(index: Uint8Array): Uint8Array {
   return utf8Encode(`${crc32c(index).toString(16).padStart(8, '0')}\n`);
 }
 
-/** The file's entries, or null when it cannot be true; then the log is scanned instead. */
+/** Parses a transaction index. Returns null if it is invalid and must be rebuilt from the log. */
 export function decodeTransactionIndex(bytes: Uint8Array, baseOffset: Offset): AbortedTransaction[] | null {
   if (bytes.length % entryBytes !== 0) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -61,15 +61,15 @@ export function decodeTransactionIndex(bytes: Uint8Array, baseOffset: Offset): A
 }
 
 /**
- * Adds to `found` what overlaps [fetchOffset, upperBoundOffset). Returns true when no later segment can add more,
- * because an entry's last stable offset has passed the upper bound.
+ * Adds the transactions that overlap [fetchOffset, upperBoundOffset) to `found`. Returns true if later segments need not be
+ * searched, because an entry's last stable offset has reached the upper bound.
  */
 export function collectAborted(
   aborted: readonly AbortedTransaction[],
   range: { fetchOffset: Offset; upperBoundOffset: Offset },
   found: AbortedTransaction[],
 ): boolean {
-  // Markers come in the order of the log.
+  // The entries are sorted by marker offset.
   for (let i = floorIndex(aborted, range.fetchOffset - 1, ({ lastOffset }) => lastOffset) + 1; i < aborted.length; i++) {
     const entry = aborted[i] as AbortedTransaction;
     if (entry.firstOffset < range.upperBoundOffset) found.push(entry);

@@ -1,4 +1,4 @@
-/** Compaction and transactions: what an aborted one wrote goes, what a committed one wrote counts, and markers do their work. */
+/** Tests the compaction of transactional data: aborted records, committed records and marker expiry. */
 import { batchBaseOffset, eachBatch, encodeBatch, encodeEndTxnMarker, isControlBatch, RecordCursor } from '@jackdaw/protocol';
 import { batchRecordsCount, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
@@ -39,7 +39,7 @@ function end(log: PartitionLog, producerId: number, isCommit: boolean): void {
   assert.equal(log.appendAsLeader(marker, { leaderEpoch: 0, nowMs: startMs, origin: 'coordinator' }).kind, 'appended');
 }
 
-/** Seals what is there and compacts it. */
+/** Rolls the active segment and compacts the log. */
 async function compact({ log }: TestLog, nowMs = startMs): Promise<void> {
   log.roll(nowMs);
   await log.flush();
@@ -51,7 +51,7 @@ async function compact({ log }: TestLog, nowMs = startMs): Promise<void> {
   await log.flush();
 }
 
-/** `offset key=value` of each record, `offset marker` of each marker. */
+/** Lists the log's content as `offset key=value` for records and `offset marker` for markers. */
 async function contents(log: PartitionLog): Promise<string[]> {
   const bytes = await readAll(log, log.current.segments.first.baseOffset);
   return [...eachBatch(bytes)].flatMap((position) => {
@@ -88,7 +88,7 @@ test('C9: a transaction of which nothing is left is no longer named, one with a 
   const fs = new MemoryFs();
   const opened = await openTestLog(fs, options);
   const { log } = opened;
-  // More batches than are remembered: of the first transaction none has to stay for the producer's sake.
+  // Write more than five batches, so that none of the first transaction's is retained for duplicate detection.
   for (let i = 0; i < 2; i++) write(log, [`k${i}`, 'first'], { producerId: 1 });
   end(log, 1, false);
   for (let i = 0; i < 6; i++) write(log, [`k${i}`, 'second'], { producerId: 1 });

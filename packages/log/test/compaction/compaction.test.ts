@@ -1,4 +1,4 @@
-/** Compaction: what stays of a log, what it costs nobody, and what a crash in the midst of it leaves. */
+/** Tests which records compaction keeps, how it interacts with other operations, and its crash safety. */
 import { Prng } from '@jackdaw/base';
 import {
   batchBaseOffset,
@@ -46,7 +46,7 @@ interface Found {
   readonly value: string | null;
 }
 
-/** All records of a log, which must have no hole and no damage. */
+/** Reads all records of a log, asserting that it has no offset gaps or corrupt batches. */
 async function recordsOf(log: PartitionLog): Promise<Found[]> {
   const bytes = await readAll(log, log.current.segments.first.baseOffset);
   let nextOffset = log.current.segments.first.baseOffset;
@@ -62,7 +62,7 @@ async function recordsOf(log: PartitionLog): Promise<Found[]> {
   });
 }
 
-/** What a reader from the start on ends with. */
+/** Returns the key-value state that a consumer builds by reading the log from the start. */
 async function stateOf(log: PartitionLog): Promise<Map<string, string>> {
   const state = new Map<string, string>();
   for (const { key, value } of await recordsOf(log)) {
@@ -91,7 +91,7 @@ async function compact({ log, flusher }: TestLog, how: How = {}): Promise<Compac
   return result;
 }
 
-/** Rolls, so that all that is there may be compacted. */
+/** Rolls the active segment, so that all records become eligible for compaction. */
 async function seal({ log, flusher }: TestLog): Promise<void> {
   log.roll(startMs);
   await flusher.whenIdle();
@@ -198,7 +198,7 @@ test('B15: where there are more keys than memory for them, the log is compacted 
   let rounds = 0;
   while ((await compact(opened, { maxKeys: 12 })) !== null) rounds++;
   assert.ok(rounds > 3, `${rounds} rounds`);
-  // Each round knows the keys of its own part only, and what was there before goes all the same.
+  // Each round maps only the keys of its own range, but still removes their earlier records.
   assert.deepEqual(await stateOf(opened.log), new Map(Array.from({ length: 30 }, (_, i) => [`k${i}`, `v${90 + i}`])));
   assert.equal((await recordsOf(opened.log)).length, 30);
 });
@@ -328,7 +328,7 @@ test('B15: a log that is cut meanwhile is not compacted by what was read before'
   assert.deepEqual(await stateOf(log), new Map([['k', 'v4']]));
 });
 
-/** The file system as a process has it that dies at one of its calls. */
+/** Wraps a file system so that every call fails after the first `calls`, as if the process had died. */
 function dyingAfter(fs: Fs, calls: number): { fs: Fs; hasDied: () => boolean } {
   let left = calls;
   const proxy = new Proxy(fs, {

@@ -1,4 +1,4 @@
-/** The lock of a data directory and the real processes that hold it, or held it until they were killed. */
+/** Tests the log directory lock with real processes, both running and killed. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,7 +14,7 @@ test('the lock of a process that was killed is stale, that of a running one is n
   await once(child, 'spawn');
   const mine = systemProcesses();
   const theirs = { ...mine, self: { ...mine.self, processId: child.pid ?? 0 } };
-  // The start time is the child's own, so that another process under its id would not pass for it.
+  // Use the child's start time, so that another process with the same id is not mistaken for it.
   const identity = { ...theirs.self, startTime: mine.startTimeOf(child.pid ?? 0) };
   lockDirectory(fs, directory, { processes: { ...theirs, self: identity }, token: 'child' });
   assert.throws(() => lockDirectory(fs, directory, { processes: mine, token: 'me' }), /in use/);
@@ -24,7 +24,7 @@ test('the lock of a process that was killed is stale, that of a running one is n
 });
 
 test('the lock of a process that was killed is stale before its parent has asked for it', async () => {
-  // The shell becomes a process that asks for no child, so the killed one stays behind as a zombie.
+  // The shell execs a program that never reaps its children, so the killed child stays a zombie.
   const parent = spawn('sh', ['-c', 'sleep 60 & echo $!; exec sleep 60']);
   const [line] = (await once(parent.stdout, 'data')) as [Buffer];
   const processId = Number(line.toString());

@@ -1,4 +1,4 @@
-/** How large a disk is, where the size of a transfer is not that of a block. */
+/** Tests the disk size calculation, including file systems whose transfer size differs from their block size. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { diskSpaceOf } from '../../src/disk/disk-space.ts';

@@ -1,5 +1,5 @@
 /**
- * What every `Fs` must do, as a function that runs over any of them.
+ * The conformance suite that every `Fs` implementation must pass.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** The simulated disk: it passes what every disk must, and loses in a crash exactly what a real one may lose. */
+/** Tests that the simulated disk conforms to `Fs`, and that a crash loses only what a real disk could lose. */
 import { Prng, type Scheduler } from '@jackdaw/base';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

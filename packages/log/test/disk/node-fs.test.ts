@@ -1,4 +1,4 @@
-/** The real disk passes what every disk must (fs-conformance.ts). */
+/** Runs the `Fs` conformance suite on the real disk. */
 import { NodeFs } from '../../src/disk/node-fs.ts';
 import { fsConformance } from './fs-conformance.ts';
 import { temporaryDirectory } from '../support.ts';

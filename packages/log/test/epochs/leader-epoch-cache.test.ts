@@ -1,4 +1,4 @@
-/** Which epoch began where: assignments, truncations, and lookups held against a scan of all entries. */
+/** Tests the leader epoch cache's assignments, truncations and lookups. */
 import fc from 'fast-check';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

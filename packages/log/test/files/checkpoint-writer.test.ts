@@ -1,4 +1,4 @@
-/** Checkpoints that are replaced by the clock: what is on the disk already is not written again, and an order is kept. */
+/** Tests that the checkpoint writer skips unchanged content, and orders synchronous and asynchronous writes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CheckpointWriter } from '../../src/files/checkpoint-writer.ts';

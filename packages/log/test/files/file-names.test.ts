@@ -1,4 +1,4 @@
-/** Which names in a log directory are partitions' and segments'. */
+/** Tests the parsing of partition directory names and segment file names. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logSuffix, offsetOfFileName, parsePartitionDirectory } from '../../src/files/file-names.ts';
@@ -7,7 +7,7 @@ test('only a directory with the name of a possible topic and partition is a part
   assert.deepEqual(parsePartitionDirectory('__a.b-c-12'), { topicName: '__a.b-c', partition: 12, kind: 'live' });
   assert.equal(parsePartitionDirectory('orders-0.0123abcd-delete')?.kind, 'deleted');
   assert.equal(parsePartitionDirectory('orders-0.0123abcd-stray')?.kind, 'stray');
-  // With such a name in it, nobody could read the checkpoint of recovery points.
+  // Such names would make the recovery point checkpoint unparsable.
   for (const name of ['copy of orders-0', 'orders\t-0', 'é-0', 'orders-00', 'orders-9999999999', '-0', 'orders', 'lost+found']) {
     assert.equal(parsePartitionDirectory(name), null, name);
   }

@@ -1,4 +1,4 @@
-/** The directory of a log that is renamed while files in it wait to be removed. */
+/** Tests delayed file deletion in a partition directory that is renamed in the meantime. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';

@@ -1,4 +1,4 @@
-/** How far a log is durable while its end is synced, written to the journal and truncated. */
+/** Tests how a log's durable offset responds to syncs, journaling and truncation. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
@@ -9,7 +9,7 @@ import { SegmentList } from '../../src/segment/segment-list.ts';
 import { Segment } from '../../src/segment/segment.ts';
 import { batchOf, startMs } from '../support.ts';
 
-/** An empty log and its durable end, without anything else of a log. */
+/** Creates an empty segment list and its `DurableEnd`, without the rest of a log. */
 function emptyLog() {
   const fs = new MemoryFs();
   fs.makeDirectory('/data/topic-0');

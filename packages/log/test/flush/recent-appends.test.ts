@@ -1,4 +1,4 @@
-/** The ends of logs that are not on the disk yet: copied as the file has them, or not at all. */
+/** Tests that the buffer of recent appends returns either exactly the file's bytes or nothing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -12,7 +12,7 @@ function bytesAt(position: number, length: number): Uint8Array {
 
 const step = fc.record({
   length: fc.oneof({ weight: 9, arbitrary: fc.integer({ min: 1, max: 12 }) }, fc.integer({ min: 1, max: 2 * maxBytes })),
-  /** How much of what is not safe is safe from then on. */
+  /** The fraction of the unsynced bytes that becomes durable after this append. */
   safeShare: fc.constantFrom(0, 0, 0.5, 0.8, 1),
 });
 

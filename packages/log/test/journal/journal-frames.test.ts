@@ -1,4 +1,4 @@
-/** The journal's bytes: what was written is read, whatever is damaged is left out, and records are no frames. */
+/** Tests the journal's frame format: round trips, corrupt frames and forged frames. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';

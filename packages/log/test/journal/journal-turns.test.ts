@@ -1,4 +1,4 @@
-/** The two files of the journal take turns, but what is in one stays there until the logs have it in their own files. */
+/** Tests that a journal file is not reused until its logs have synced their own segments. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
@@ -18,7 +18,7 @@ function logNamed(name: string): Journaled {
   };
 }
 
-/** Writes what the log has, again and again, until the journal takes no more; returns how often it did. */
+/** Journals the log repeatedly until the journal is full, and returns the number of rounds. */
 async function fill(journal: SyncJournal<Journaled>, log: Journaled): Promise<number> {
   for (let rounds = 0; rounds < 100; rounds++) {
     const round = journal.begin([log]);

@@ -1,6 +1,5 @@
 /**
- * The journal: the ends of many logs are durable with one sync, and after a crash at any moment the logs have what was called
- * durable.
+ * Tests that one journal sync makes many logs durable, and that durable records survive a crash at any point.
  */
 import { Prng } from '@jackdaw/base';
 import assert from 'node:assert/strict';
@@ -23,7 +22,7 @@ async function open(disk: MemoryFs, options: Partial<LogManagerOptions> = {}): P
   return manager;
 }
 
-/** A log, what was appended to it, and who it is. */
+/** A log, with its partition key and the batches that it should contain. */
 interface Kept {
   key: PartitionKey;
   log: PartitionLog;
@@ -40,7 +39,7 @@ function add(kept: Kept, bytes: Uint8Array): void {
   kept.batches.push({ baseOffset: append(kept.log, bytes, kept.epoch), bytes });
 }
 
-/** As a replica that has diverged: what comes next is of a later epoch. */
+/** Truncates the log like a diverged follower. Later appends use a higher epoch. */
 function cut(kept: Kept, offset: number): void {
   kept.log.truncateTo(offset);
   kept.batches = kept.batches.filter(({ baseOffset }) => baseOffset < kept.log.logEndOffset);
@@ -68,7 +67,7 @@ interface Claim {
   readonly start: number;
 }
 
-/** Each log has all that it had called durable, and where it has more, that is its own. */
+/** Asserts that each log still has every record that it had reported as durable. */
 async function check(manager: LogManager, claims: readonly Claim[], seed: number): Promise<void> {
   for (const { kept, durable, start } of claims) {
     const { topicName } = kept.key;
@@ -114,7 +113,7 @@ test('B1, B2: after a power loss or a kill at any moment every log has what it h
   const runs = [];
   for (let seed = 0; seed < 120; seed++) runs.push(await crashAndCheck(seed, seed % 3 === 0 ? 'processOnly' : 'random'));
   assert.ok(runs.filter(({ hadJournal }) => hadJournal).length > 80);
-  // What was cut off in the last moment may be missed, and bytes behind a torn end taken for what had been on the disk.
+  // A few false reports are expected: a last-moment truncation or the bytes after a torn write can look like lost data.
   const damaged = runs.reduce((sum, run) => sum + run.damaged, 0);
   assert.ok(damaged < (runs.length * count) / 30, `${damaged} logs are called damaged`);
 });
@@ -126,7 +125,7 @@ test('many logs share one sync, and their records are durable', async () => {
   const untilDurable = async () => {
     while (logs.some(({ log }) => log.durableOffset < log.logEndOffset)) await nextTurn();
   };
-  // The first time the logs' own files are synced, and then the journal is made.
+  // The first rounds sync the logs individually and create the journal.
   for (let round = 0; round < 4; round++) {
     for (const kept of logs) add(kept, batchOf(['a']));
     await untilDurable();
@@ -157,7 +156,7 @@ test('B3: damage in the journal is noticed when frames follow, and when the reco
   }
 });
 
-/** With a journal that has been made, and one record in each log's own files. */
+/** Sets up logs whose journal already exists, with at least one record synced in each log's segments. */
 async function journaling(options: Partial<LogManagerOptions> = {}) {
   const fs = new MemoryFs();
   const manager = await open(fs, options);
@@ -198,7 +197,7 @@ test('A25: a log that is made anew under an old name takes nothing from the jour
   const { fs, manager, logs } = await journaling();
   const [first] = logs as [Kept];
   await manager.remove(first.log);
-  // The same topic: the replica has left this broker and comes back.
+  // The topic id is the same: the replica is reassigned away from this broker and back.
   const log = await manager.getOrCreate(first.key, config);
   for (let n = 0; n < 8; n++) await nextTurn();
   append(log, batchOf(['new']), 5);

@@ -1,4 +1,4 @@
-/** Which high watermark a log begins with: its own, in its own directory, and not that of a former log of its name. */
+/** Tests that a recreated log does not inherit the checkpointed high watermark of an earlier log with the same name. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defaultLogConfig } from '../../src/log-config.ts';
@@ -20,7 +20,7 @@ function created(manager: LogManager, topicName: string): Promise<PartitionLog> 
   return manager.getOrCreate({ topicName, topicId: newUuid(), partition: 0 }, defaultLogConfig);
 }
 
-/** A second start, with `orders` and `b` in the first directory and `a` and `c` in the second; that of `orders` is 17. */
+/** Restarts with `orders` (high watermark 17) and `b` in the first directory, and `a` and `c` in the second. */
 async function restarted(fs: MemoryFs): Promise<LogManager> {
   const manager = await open(fs);
   const orders = await created(manager, 'orders');

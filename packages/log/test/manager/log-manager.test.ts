@@ -1,4 +1,4 @@
-/** The logs of one data directory: its identity and lock, clean and unclean starts, removal, failed disks, checkpoints. */
+/** Tests the log manager: directory identity and locking, clean and unclean startup, deletion, disk failures and checkpoints. */
 import { ManualClock, Prng } from '@jackdaw/base';
 import { batchLeaderEpoch, eachBatch, ErrorCode, isUuid, patchBaseOffset, uuidOf } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
@@ -88,7 +88,7 @@ test('no checkpoint looks at all logs in one turn of the event loop', async () =
     highWatermarks: () => manager.checkpointHighWatermarks(() => 0),
     compacted: () => directory?.checkpointCompactedOffsets(),
   };
-  // Each look at the clock stands for 2 ms of work, and a slice ends after 8.
+  // Each clock read simulates 2 ms of work, and a time slice lasts 8 ms.
   const monotonicMs = clock.monotonicMs.bind(clock);
   clock.monotonicMs = () => {
     clock.advance(2);
@@ -271,7 +271,7 @@ test('a partition whose metadata file is unreadable and has no copy is left alon
     ['/data/orders-0'],
   );
   assert.ok(again.get('orders', 1) !== undefined);
-  // When the partition is created again, the old directory is put aside.
+  // When the partition is recreated, the old directory is renamed as a stray.
   await again.getOrCreate(key, config);
   assert.ok(fs.list('/data').some((name) => name.startsWith('orders-0.') && name.endsWith('-stray')));
 });
@@ -313,7 +313,7 @@ test('a cut across segments lowers the recovery point on disk before anything is
   const onDisk = () => readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-0');
   assert.equal(onDisk(), 20);
   log.truncateTo(5);
-  // The start of the segment that was cut: recovery will look at all of it.
+  // This is the truncated segment's base offset, so recovery will scan the whole segment.
   assert.equal(onDisk(), 4);
 });
 
@@ -363,7 +363,7 @@ test('B2: a recovery point that is on its way to the disk is lowered, too, when 
   fs.holdSyncs = false;
   fs.releaseSyncs();
   await waiting;
-  // All of the segment that was cut: the cut is not synced yet.
+  // The whole truncated segment must be recovered, because the truncation is not synced yet.
   assert.equal(readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-0'), 3);
 });
 
@@ -407,7 +407,7 @@ test('B2: a log that lowers its recovery point on the disk leaves those of other
   fs.releaseSyncs();
 });
 
-/** One run of random work on a log with power losses in between; `seed` decides everything. */
+/** Runs random operations and power losses on a log. Deterministic for a given `seed`. */
 async function runCrashes(seed: number): Promise<{ truncations: number; crashes: number }> {
   const random = new Prng(seed);
   const fs = new MemoryFs();

@@ -1,4 +1,4 @@
-/** What is renamed or removed while somebody reads it, on a disk with the rules of Windows, and on one that ignores case. */
+/** Tests renames and deletions of open files under Windows rules, and case-insensitive file systems. */
 import { encodeBatch, uuidOf } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -20,12 +20,12 @@ function open(fs: Fs, options: Partial<LogManagerOptions> = {}): Promise<LogMana
 }
 
 interface SlowRead {
-  /** Lets the disk answer. */
+  /** Lets the blocked disk read complete. */
   readonly end: () => void;
   readonly kind: Promise<string>;
 }
 
-/** Begins to read the first segment; the disk takes until `end` is called. */
+/** Starts a read of the first segment that blocks until `end` is called. */
 async function beginRead(fs: MemoryFs, log: PartitionLog): Promise<SlowRead> {
   const read = fs.read.bind(fs);
   let end = (): void => undefined;
@@ -58,7 +58,7 @@ test('a topic is deleted while it is read: its directory goes when the reader is
   await new Promise((resolve) => setImmediate(resolve));
   assert.deepEqual([steps, held, manager.get('orders', 0)], [[], ['/data/orders-0'], undefined]);
   reader.end();
-  // It goes on to the next segment, whose file is closed already.
+  // The read continues with the next segment, whose file is already closed.
   await assert.rejects(reader.kind, { kind: 'notFound' });
   await removal;
   const again = await manager.getOrCreate({ ...key, topicId: uuidOf(new Uint8Array(16).fill(8)) }, config);
@@ -102,7 +102,7 @@ test('a checkpoint that somebody reads stays as it was, and the log directory on
   assert.equal(again.highWatermarkCheckpoint(logOf(again, 'orders')), 1);
 });
 
-/** Keys from a small set, so that there is always something to compact. */
+/** Appends records with a few repeating keys, and compacts the log. */
 async function compactAgain({ log, flusher, failures }: TestLog): Promise<void> {
   for (let i = 0; i < 12; i++) {
     const record = { key: Buffer.from(`k${i % 3}`), value: Buffer.alloc(100), timestamp: startMs };
@@ -132,7 +132,7 @@ test('B14, B15: a segment is compacted again and again while a reader has open w
   assert.deepEqual(deleted(), []);
 });
 
-/** For this disk `META.PROPERTIES` and `meta.properties` are one name, and so are all others. */
+/** Makes the file system's `stat` case-insensitive. */
 function ignoringCase(fs: MemoryFs): MemoryFs {
   const stat = fs.stat.bind(fs);
   fs.stat = (path) => {

@@ -1,4 +1,4 @@
-/** The clock by which records expire does not jump. */
+/** Tests that the retention clock ignores forward jumps of the wall clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { maxDoubtMs, RetentionClock } from '../../src/manager/retention-clock.ts';

@@ -1,4 +1,4 @@
-/** Several log directories, each on a disk of its own: some fail, before a start or later, and come back. */
+/** Tests multiple log directories on separate disks that fail, before or after startup, and return. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -20,7 +20,7 @@ async function written(manager: LogManager, key: PartitionKey, value: string): P
   return log;
 }
 
-/** The disk below it is dead. */
+/** Asserts that an append fails because the log's disk is dead. */
 function refused(log: PartitionLog): void {
   const outcome = log.appendAsLeader(batchOf(['lost']), { leaderEpoch: 0, nowMs: startMs });
   assert.equal(outcome.kind === 'error' && outcome.error, ErrorCode.KAFKA_STORAGE_ERROR);
@@ -77,7 +77,7 @@ test('B9: a disk that dies takes its own logs offline, closes their files, and w
   assert.deepEqual([...manager.logs()], [kept]);
   await assert.rejects(async () => lost.read({ fetchOffset: 0, maxOffset: 1, maxBytes: 1, minOneBatch: true }), StorageError);
   await nextTurn();
-  // As an operator would, before the disk is taken out.
+  // Check that no file is still open, as an operator would before removing the disk.
   fs.deadPaths.clear();
   fs.holdsDirectories = true;
   await fs.moveDirectory('/one/a-0', '/one/b-0', () => assert.fail('a file in it is still open'));

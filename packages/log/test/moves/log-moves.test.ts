@@ -1,4 +1,4 @@
-/** A log moves from one directory to another while it is written, cut and read, and whatever fails or dies meanwhile. */
+/** Tests moves between log directories during appends, truncations, reads, disk failures and crashes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
@@ -25,7 +25,7 @@ async function withLog(fs: Fs, batches = 20, options = {}): Promise<{ manager: L
   return { manager, log };
 }
 
-/** To the directory in which it is not. */
+/** Moves the log to the other directory. */
 async function move(manager: LogManager, log: PartitionLog, pace = unhurried): Promise<MoveOutcome> {
   const to = manager.directories.find((directory) => directory !== manager.directoryOf(log));
   assert.ok(to !== undefined);
@@ -116,7 +116,7 @@ test('A1: a log that is cut and written again during any read of its copy is cop
       if (reads++ !== number) return count;
       cuts++;
       log.truncateTo(1);
-      // Further than before, so that the copy finds something where it ends.
+      // Append past the old end, so that the log has data at the copy's end offset.
       for (let i = 0; i < 30; i++) append(log, batchOf([`again ${i}`]), 1);
       return count;
     };
@@ -217,7 +217,7 @@ test('B7: what the former directory still writes of a log that has moved does no
   assert.equal(checkpointed(), 50);
   held.release();
   await writing;
-  // Segments go, and a crash may bring them back: recovery has to look there.
+  // A crash may restore the truncated segments, so recovery must scan them.
   const endOffset = 1 + (log.segmentBaseOffsets.find((baseOffset) => baseOffset > 20) ?? 0);
   log.truncateTo(endOffset);
   assert.ok(checkpointed() < endOffset, `the checkpoint says ${checkpointed()} of a log that was truncated to ${endOffset}`);
@@ -239,7 +239,7 @@ test('B14: the same of where the log begins', async () => {
   assert.equal(checkpointed(), 10);
   held.release();
   await writing;
-  // After a crash, a higher start would hide what is appended from there on.
+  // After a crash, a higher start offset would hide the records appended from here on.
   log.truncateFullyAndStartAt(7);
   assert.ok(checkpointed() <= 7, `the checkpoint says ${checkpointed()} of a log that begins at 7`);
 });
@@ -261,7 +261,7 @@ test('a copy whose log is gone with its disk becomes the log', async () => {
   assert.ok((await readAll(found)).length > 0);
 });
 
-/** The process, or its machine, dies at one call to the disk; what the next start finds. */
+/** Crashes the process or the machine at the given disk call of a move, and checks the state after a restart. */
 async function crashAt(calls: number, mode: CrashMode): Promise<{ hasDied: boolean; directory: string }> {
   const disk = new MemoryFs();
   const prng = new Prng(calls);
@@ -306,7 +306,7 @@ async function crashAt(calls: number, mode: CrashMode): Promise<{ hasDied: boole
     `${only?.logEndOffset} of ${promised} after call ${calls} (${mode})`,
   );
   await readAll(only);
-  // Where a copy is left, the move goes on.
+  // If a copy remains, resume the move.
   if (again.moves.of(only) !== undefined) assert.equal((await again.moves.run(only, unhurried)).kind, 'moved');
   const { directory } = only;
   append(only, batchOf(['after all']));
@@ -329,7 +329,7 @@ for (const mode of ['processOnly', 'loseUnsynced', 'random'] as const) {
   });
 }
 
-/** A disk on which the syncs of one file wait, once `hold` has been called, until `release`. */
+/** Wraps a disk so that syncs of one file block between `hold` and `release`. */
 function holding(fs: MemoryFs, path: string): { fs: Fs; hold: () => void; release: () => void } {
   let [isOver, release] = [Promise.resolve(), (): void => undefined];
   const handles = new Set<FileHandle>();

@@ -1,4 +1,4 @@
-/** One partition's log beyond the conformance suite: follower appends, failing and full disks, group commit, retention. */
+/** Tests a partition log beyond the conformance suite: follower appends, failed and full disks, group commit and retention. */
 import { Prng } from '@jackdaw/base';
 import { CorruptRecordError, ErrorCode, patchBaseOffset, patchCrc, patchLeaderEpoch } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';

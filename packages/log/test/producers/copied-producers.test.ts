@@ -1,4 +1,4 @@
-/** A log that was copied from another cluster forgets its producers where the copy ends: their ids belong to others here. */
+/** Tests that a mirrored log resets its producer state where the mirror ends, because local producers may reuse the ids. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeEndTxnMarker } from '@jackdaw/protocol';

@@ -1,4 +1,4 @@
-/** A client that takes a new producer id for each batch: a partition remembers so many, and no more. */
+/** Tests the limit on producers per partition, with a client that uses a new producer id for each batch. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';

@@ -1,4 +1,4 @@
-/** Idempotent and transactional producers in the log: duplicates, sequences, epochs, snapshots, the last stable offset. */
+/** Tests idempotent and transactional producers: duplicates, sequences, epochs, snapshots and the last stable offset. */
 import { Prng } from '@jackdaw/base';
 import { encodeBatch, encodeEndTxnMarker, ErrorCode } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
@@ -28,7 +28,7 @@ function produce(log: PartitionLog, send: Send, options: Partial<LeaderAppendOpt
   return log.appendAsLeader(batch, { leaderEpoch: 0, nowMs: startMs, ...options });
 }
 
-/** Base offset of an append or a duplicate, or the error code as a negative number. */
+/** Produces a batch and summarizes the result as `appended <offset>`, `duplicate <offset>` or `error <code>`. */
 function outcome(log: PartitionLog, send: Send, options: Partial<LeaderAppendOptions> = {}): string {
   const result = produce(log, send, options);
   return result.kind === 'error' ? `error ${result.error}` : `${result.kind} ${result.baseOffset}`;
@@ -168,7 +168,7 @@ test('C2: what comes before the first batch that is known of a producer was neve
       await log.close();
       ({ log } = await openTestLog(fs));
     }
-    // Sent first and overtaken: an acknowledgement would lose it.
+    // These batches were sent first but overtaken. Acknowledging them as duplicates would lose them.
     assert.equal(outcome(log, { sequence: 0 }), outOfOrder);
     assert.equal(outcome(log, { sequence: 4 }), outOfOrder);
     assert.equal(outcome(log, { sequence: 5 }), duplicateSequence);
@@ -456,7 +456,7 @@ test('C1: records that DeleteRecords took out of the midst of a segment are know
   assert.equal(outcome(again, { sequence: 0, producerId: 8 }), 'duplicate 8');
 });
 
-/** Three segments, from 0, 3 and 5 on, with the records 0 to 5 of one producer, all on the disk. */
+/** Opens a log with segments at offsets 0, 3 and 5 that hold six synced records from one producer. */
 async function openThreeSegments(fs: MemoryFs) {
   const { log, flusher } = await openTestLog(fs, { settings: { retentionMs: 1_000 }, isNew: true });
   fs.syncDirectoryNow('/');

@@ -1,4 +1,4 @@
-/** A replica that takes in many batches at once knows as much of their transactions as the leader, which got them one by one. */
+/** Tests that a follower that appends many batches at once ends up with the same transaction state as the leader. */
 import { encodeBatch, encodeEndTxnMarker } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Producer snapshots inside of long segments. */
+/** Tests the periodic producer snapshots within large segments. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
@@ -17,7 +17,7 @@ test('C1: a long segment has two snapshots of its producers behind its start, an
     schedule.onAppended(64 << 20);
   }
   assert.deepEqual(producers.snapshots.offsets, [4, 5]);
-  // A full disk leaves it for later: only the next recovery takes longer.
+  // On a full disk the snapshot is skipped, which only lengthens the next recovery.
   fs.capacityBytes = fs.usedBytes;
   producers.endOffset++;
   schedule.onAppended(64 << 20);

@@ -1,6 +1,6 @@
 /**
- * Bit by bit, every header field of a batch on disk is damaged: a read gives the records that were written, or says that
- * the log is damaged, and never passes over any (B3). The same for recovery, truncation and a clean start.
+ * Flips the bits of every batch header field on disk. A read must return the original records or report corruption, and never
+ * skip records (B3). Recovery, truncation and a clean startup are tested in the same way.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -14,7 +14,7 @@ const headerBits = 61 * 8;
 const batches = 7;
 const recordsPerBatch = 2;
 const endOffset = batches * recordsPerBatch;
-/** Fields of a batch header with their positions, for the names of failures. */
+/** The batch header fields and their byte positions, used to label failures. */
 const fields: [string, number][] = [
   ['baseOffset', 0],
   ['batchLength', 8],
@@ -30,11 +30,11 @@ const fields: [string, number][] = [
 interface Image {
   fs: MemoryFs;
   whole: Buffer;
-  /** The batch's place in the log, and in which file and where. */
+  /** Each batch's file, byte position and index in the log. */
   at: { file: string; position: number; batch: number }[];
 }
 
-/** A log of several segments and epochs, closed in order. All batches have one size, so a length can be that of two. */
+/** Builds a cleanly closed log with several segments and epochs. All batches are the same size, so a bad length can span two. */
 async function makeImage(indexIntervalBytes?: number): Promise<Image> {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, options({}, indexIntervalBytes));
@@ -64,7 +64,7 @@ function options(more: Partial<TestLogOptions> = {}, indexIntervalBytes = 100): 
   return { settings, tailBytes: 0, recoveryPoint: endOffset, ...more };
 }
 
-/** All bits that the CRC does not cover, and those of the last offset; of the others, one in each byte. */
+/** The bits to flip: all outside the CRC, all of the last offset delta, and one in every other header byte. */
 const bits = Array.from({ length: headerBits }, (_, bit) => bit).filter(
   (bit) => bit < 17 * 8 || isOfLastOffset(bit) || bit % 8 === 3,
 );
@@ -88,7 +88,7 @@ async function eachFlip(image: Image, visit: (fs: MemoryFs, label: string, batch
   }
 }
 
-/** Reads from `fetchOffset` to the end: the bytes from there on, or those before the first damage. */
+/** Reads from `fetchOffset` to the log end, or to the first corrupt batch. */
 async function readUntilDamage(log: PartitionLog, fetchOffset: number): Promise<{ bytes: Buffer; isCorrupt: boolean }> {
   const chunks: Uint8Array[] = [];
   const maxOffset = log.logEndOffset;
@@ -103,8 +103,8 @@ async function readUntilDamage(log: PartitionLog, fetchOffset: number): Promise<
 }
 
 /**
- * What is read from each of several places is what was written there, all of it or up to the damage. Only an epoch that
- * fits between those of its neighbours may be another one: nothing tells.
+ * Asserts that reads from several offsets return the original bytes, up to any corruption. Only an epoch that still fits
+ * between its neighbors may differ, since that is undetectable. Returns the number of reads that hit corruption.
  */
 async function expectSoundReads(image: Image, log: PartitionLog, label: string): Promise<number> {
   let damaged = 0;
@@ -127,7 +127,7 @@ function withoutEpochs(batchBytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** Damage that is not in the log any more was noticed. */
+/** Asserts that recovery reported any records that it removed. */
 function expectNotice(log: PartitionLog, label: string): void {
   const { lostDurableRecords, wasCutInTheMiddle } = log.recovery;
   assert.ok(log.logEndOffset === endOffset || lostDurableRecords || wasCutInTheMiddle, label);
@@ -169,7 +169,7 @@ test('B3: recovery that has to read everything keeps no damaged header, and says
 });
 
 test('B3: a log that is cut where a read says that it is damaged ends with a sound whole batch (seed 13476)', async () => {
-  // Without entries between, so that a read walks from the start of each segment.
+  // The index has no entries, so every read scans from the start of its segment.
   const interval = 10_000;
   const image = await makeImage(interval);
   let cuts = 0;
@@ -217,7 +217,7 @@ test('B3: a sound batch from lower offsets at the end of a closed log takes no l
   patchBaseOffset(foreign, 0, 0);
   fs.write(file, [foreign], fs.size(file));
   fs.close(file);
-  // No entry of the index points behind it.
+  // Use a large index interval, so that no index entry points past the stray batch.
   const settings = { segmentBytes: 5_000, indexIntervalBytes: 5_000 };
   const { log } = await openTestLog(fs, options({ settings }));
   assert.equal(log.logEndOffset, endOffset);

@@ -1,4 +1,4 @@
-/** Memory that is used again for reads from disk: only when it is given back, and by one reader at a time. */
+/** Tests that pooled read buffers are reused only after they are returned, and by one reader at a time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -17,7 +17,7 @@ test('whoever takes and gives back what, no two readers have the same memory', (
         assert.equal(taken.length, sizeBytes);
         assert.ok(!inUse.some(({ buffer }) => buffer === taken.buffer));
         inUse.push(taken);
-        // Twice, as two batches of one read would.
+        // Return it twice, as two batches from one read would.
         for (const given of inUse.splice(back, 1)) for (let i = 0; i < 2; i++) buffers.giveBack(given.subarray(0, 10));
       }
     }),

@@ -1,4 +1,4 @@
-/** A reader that goes on where it ended costs one read from the file, and gets what a search would have found. */
+/** Tests that a sequential reader needs one disk read per fetch, and gets the same data as with a search. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';

@@ -1,4 +1,4 @@
-/** What the tail cache holds on to, counted in whole buffers, and what it lets go first. */
+/** Tests the tail cache's memory accounting and eviction order. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';

@@ -1,6 +1,6 @@
 /**
- * Damage to single files of a log directory: what is recovered, and what is reported. The simulator's bit-flip sweep does the
- * same to whole clusters; these tests cover the cases that random flips rarely reach.
+ * Tests what is recovered and reported when single files in a log directory are corrupt. The simulator's bit-flip sweep does
+ * the same for whole clusters; these tests cover the cases that random flips rarely reach.
  */
 import { ManualClock, Prng } from '@jackdaw/base';
 import { batchBaseOffset, batchRecordsCount, eachBatch } from '@jackdaw/protocol';
@@ -47,7 +47,7 @@ function positionsIn(disk: MemoryFs, path: string): number[] {
   return [...eachBatch(disk.contentOf(path) ?? assert.fail(path))];
 }
 
-/** Twelve logs with eight durable records each, most of which a power cut has left in the journal only. */
+/** Builds twelve logs with eight durable records each, most of which exist only in the journal after a power loss. */
 async function afterPowerCut(): Promise<MemoryFs> {
   const disk = new MemoryFs();
   const { manager } = await open(disk);

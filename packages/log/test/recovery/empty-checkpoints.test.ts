@@ -1,4 +1,4 @@
-/** A checkpoint that has lost its content is damage; one without entries is not. */
+/** Tests that a zero-length checkpoint file is reported as corrupt, while a valid checkpoint without entries is not. */
 import { ManualClock } from '@jackdaw/base';
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
@@ -43,7 +43,7 @@ for (const { name, isEligible } of checkpoints) {
     putFile(disk, `/data/${name}`, new Uint8Array());
     assert.deepEqual(await restart(disk), { reported: [name], isEligible });
     assert.deepEqual(await restart(disk), healthy);
-    // As an older release writes it, next to what a crash leaves of an unfinished replacement.
+    // Write the file as an older release would, next to a temporary file left by a crash.
     putFile(disk, `/data/${name}`, encodeCheckpoint([]));
     putFile(disk, `/data/${name}.tmp`, new Uint8Array());
     assert.deepEqual(await restart(disk), healthy);

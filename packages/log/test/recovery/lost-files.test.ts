@@ -1,6 +1,6 @@
 /**
- * Segments and transaction indexes that are missing or empty, and transaction markers that are damaged: each is reported.
- * What retention, compaction or a crash leaves behind is not.
+ * Tests that missing or empty segments and transaction indexes, and corrupt transaction markers, are reported. The files that
+ * retention, compaction or a crash leaves behind must not be.
  */
 import { ManualClock, Prng } from '@jackdaw/base';
 import {

@@ -1,4 +1,4 @@
-/** Opening a log after a crash or with damaged files: what is kept, what is cut off and what is rebuilt. */
+/** Tests what recovery keeps, truncates and rebuilds after a crash or file corruption. */
 import { Prng } from '@jackdaw/base';
 import { batchBaseOffset, batchLeaderEpoch, eachBatch, isValidCrc } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
@@ -329,7 +329,7 @@ test('a segment whose predecessor lost its end in the crash goes, unless the top
     await log.close();
     const first = baseOf('00000000000000000000.log');
     const bytes = readSmallFile(fs, first) ?? new Uint8Array(0);
-    // A whole batch is missing, so the file looks sound by itself.
+    // A whole batch is missing, so the file looks valid on its own.
     const lastBatch = [...eachBatch(bytes)].at(-1) ?? 0;
     putFile(fs, first, bytes.slice(0, lastBatch));
     const again = await openTestLog(fs, { settings: { ...settings, isCompact }, tailBytes: 0, hadCleanShutdown: false });
@@ -375,7 +375,7 @@ test('B10, B2: what a full disk made the log refuse does not come back in a cras
     fs.syncDirectoryNow('/');
     append(log, batchOf(['first']));
     await log.flush();
-    // Of two batches of one append the first fits, and some of the second.
+    // The disk has room for the append's first batch and part of its second.
     const [a, b] = [batchOf(['refused a']), batchOf(['refused b'])];
     fs.capacityBytes = fs.usedBytes + a.length + b.length - 1;
     const refused = log.appendAsLeader(Buffer.concat([a, b]), { leaderEpoch: 0, nowMs: startMs });
