@@ -26,7 +26,7 @@ export function logConformance(name: string, setUp: () => Place): void {
 }
 
 function testReads(setUp: () => Place): void {
-  test('an append gets the next offsets and the leader epoch, and is read back as it is', async () => {
+  test('an append is assigned the next offsets and the leader epoch, and can be read back', async () => {
     const { log } = await open(setUp());
     assert.equal(append(log, batchOf(['a', 'b']), 3), 0);
     assert.equal(append(log, batchOf(['c']), 3), 2);
@@ -59,7 +59,7 @@ function testReads(setUp: () => Place): void {
     }
   });
 
-  test('a read honours maxBytes, minOneBatch and maxOffset alike from memory and from disk', async () => {
+  test('maxBytes, minOneBatch and maxOffset have the same effect on cached reads and disk reads', async () => {
     const at = setUp();
     const results: unknown[][] = [];
     for (const tailBytes of [1 << 20, 0]) {
@@ -80,7 +80,7 @@ function testReads(setUp: () => Place): void {
     assert.deepEqual(results[0], results[1]);
   });
 
-  test('offsets outside the log are out of range; the log end is empty', async () => {
+  test('a read outside the log is out of range, and a read at the log end is empty', async () => {
     const { log } = await open(setUp());
     append(log, batchOf(['a']));
     const read = (fetchOffset: number) => log.read({ fetchOffset, maxOffset: 10, maxBytes: 100, minOneBatch: true });
@@ -93,7 +93,7 @@ function testReads(setUp: () => Place): void {
 }
 
 function testDurability(setUp: () => Place): void {
-  test('segments roll by size and the log reads the same across them, before and after a reopen', async () => {
+  test('segments roll by size, and reads across them are the same after a reopen', async () => {
     const at = setUp();
     const settings = { segmentBytes: 4096, indexIntervalBytes: 512 };
     const first = await open(at, { settings, tailBytes: 0 });
@@ -111,7 +111,7 @@ function testDurability(setUp: () => Place): void {
     }
   });
 
-  test('durableOffset follows once the flusher has synced', async () => {
+  test('durableOffset advances once the flusher has synced', async () => {
     const { log, flusher, durable } = await open(setUp());
     append(log, batchOf(['a']));
     assert.equal(log.durableOffset, 0);
@@ -122,7 +122,7 @@ function testDurability(setUp: () => Place): void {
     await log.close();
   });
 
-  test('in page-cache mode what is written counts as durable at once', async () => {
+  test('in page-cache mode, appended records count as durable immediately', async () => {
     const { log } = await open(setUp(), { settings: { flushMode: 'pageCache' } });
     append(log, batchOf(['a']));
     assert.equal(log.durableOffset, 1);
@@ -135,7 +135,7 @@ function testDurability(setUp: () => Place): void {
 }
 
 function testTruncation(setUp: () => Place): void {
-  test('truncation removes the end, in the active segment and across segments, and appends go on there', async () => {
+  test('truncation works within and across segments, and appends continue from the new end', async () => {
     const at = setUp();
     const settings = { segmentBytes: 2048, indexIntervalBytes: 256 };
     const { log } = await open(at, { settings });
@@ -166,7 +166,7 @@ function testTruncation(setUp: () => Place): void {
     await log.close();
   });
 
-  test('a full truncation starts the log again where it is told', async () => {
+  test('a full truncation restarts the log at the given offset', async () => {
     const at = setUp();
     const { log } = await open(at);
     append(log, batchOf(['a', 'b']));

@@ -18,7 +18,7 @@ function refusing(times: number, code = 'EPERM'): () => number {
   };
 }
 
-test('what a virus scanner holds for a moment is tried again; what is refused for good, or fails otherwise, is not', async () => {
+test('a briefly denied operation is retried, while permanent denials and other errors are thrown', async () => {
   for (const code of ['EPERM', 'EACCES', 'EBUSY']) assert.equal(insist(refusing(3, code), 100), 4);
   assert.throws(() => insist(refusing(1_000), 10), /EPERM/);
   const missing = refusing(1, 'ENOENT');
@@ -31,7 +31,7 @@ test('what a virus scanner holds for a moment is tried again; what is refused fo
   clearInterval(alive);
 });
 
-test('trees and files are removed, links in them are not followed, and what is absent is fine', () => {
+test('removing files and trees does not follow links and tolerates missing paths', () => {
   const directory = temporaryDirectory();
   const outside = join(directory, 'outside');
   writeFileSync(outside, 'stays');
@@ -46,7 +46,7 @@ test('trees and files are removed, links in them are not followed, and what is a
   assert.equal(existsSync(outside), false);
 });
 
-test('Linux has no file that is locked as it is opened; the others let nobody else in while it is open', () => {
+test('holdFile takes an exclusive lock on Windows and macOS, and returns null on Linux', () => {
   const path = join(temporaryDirectory(), 'held');
   const held = holdFile(path);
   if (process.platform !== 'win32' && process.platform !== 'darwin') assert.equal(held, null);
@@ -70,7 +70,7 @@ function onMachine(processId: number, { locks, alive }: { locks: Set<string>; al
   };
 }
 
-test('where the system locks files, the lock of a crashed process is stale although its pid runs again', () => {
+test('with OS-level locks, a crashed process has a stale lock even if its pid is reused', () => {
   const fs = new MemoryFs();
   fs.makeDirectory('/data');
   const machine = { locks: new Set<string>(), alive: new Set([1, 2]) };
@@ -85,7 +85,7 @@ test('where the system locks files, the lock of a crashed process is stale altho
   assert.deepEqual([fs.list('/data'), machine.locks.size], [[], 0]);
 });
 
-test('a release that knew only the lock file keeps the others out, and they it', () => {
+test('an older release that uses only the lock file and a newer release exclude each other', () => {
   const fs = new MemoryFs();
   fs.makeDirectory('/data');
   const machine = { locks: new Set<string>(), alive: new Set([1, 2]) };
@@ -99,7 +99,7 @@ test('a release that knew only the lock file keeps the others out, and they it',
   assert.throws(() => lockDirectory(fs, '/data', { processes: old, token: 'c' }), /in use by process 2;/);
 });
 
-test('a process whose lock file cannot be read is another process', () => {
+test('an unreadable lock file is reported as held by another process', () => {
   const fs = new MemoryFs();
   fs.makeDirectory('/data');
   putFile(fs, '/data/.lock', Buffer.from('{"processId":'));

@@ -66,7 +66,7 @@ async function contents(log: PartitionLog): Promise<string[]> {
   });
 }
 
-test('B15, C9: compaction takes what was aborted, and lets no aborted record replace a committed one', async () => {
+test('B15, C9: compaction removes aborted records, which never supersede committed ones', async () => {
   const opened = await openTestLog(new MemoryFs(), options);
   const { log } = opened;
   write(log, ['a', 'old'], { producerId: 1 });
@@ -84,7 +84,7 @@ test('B15, C9: compaction takes what was aborted, and lets no aborted record rep
   );
 });
 
-test('C9: a transaction of which nothing is left is no longer named, one with a batch is, also after a restart', async () => {
+test('C9: the aborted list keeps only transactions that still have a batch, also after a restart', async () => {
   const fs = new MemoryFs();
   const opened = await openTestLog(fs, options);
   const { log } = opened;
@@ -109,7 +109,7 @@ test('C9: a transaction of which nothing is left is no longer named, one with a 
   }
 });
 
-test('B15: a marker without records stays for delete.retention.ms, so that no follower misses it', async () => {
+test('B15: a marker without records is kept for delete.retention.ms, so that no follower misses it', async () => {
   const opened = await openTestLog(new MemoryFs(), options);
   const { log } = opened;
   write(log, ['a', 'aborted'], { producerId: 1 });

@@ -97,7 +97,7 @@ async function seal({ log, flusher }: TestLog): Promise<void> {
   await flusher.whenIdle();
 }
 
-test('B15: the newest record of each key stays at its offset, no offset is missing, none is read from memory', async () => {
+test('B15: compaction keeps the latest record per key at its offset, leaves no gaps and evicts the cache', async () => {
   const opened = await openTestLog(new MemoryFs(), { settings });
   const { log } = opened;
   for (let round = 0; round < 40; round++) {
@@ -131,7 +131,7 @@ test('B15: the newest record of each key stays at its offset, no offset is missi
   );
 });
 
-test('B15: a tombstone stays for delete.retention.ms, from the first compaction on that finds it', async () => {
+test('B15: a tombstone is kept for delete.retention.ms after the first compaction that sees it', async () => {
   for (const codec of [0, codecGzip] as const) {
     const opened = await openTestLog(new MemoryFs(), cold);
     const { log } = opened;
@@ -176,7 +176,7 @@ test('B15: a tombstone stays for delete.retention.ms, from the first compaction 
   }
 });
 
-test('B15: what may still be taken back, is young or being written stays as it is', async () => {
+test('B15: uncommitted records, recent records and the active segment are not compacted', async () => {
   const opened = await openTestLog(new MemoryFs(), { ...cold, settings: { ...settings, minCompactionLagMs: 1_000 } });
   const { log } = opened;
   for (let i = 0; i < 10; i++) append(log, pairs([['k', `v${i}`]]));
@@ -191,7 +191,7 @@ test('B15: what may still be taken back, is young or being written stays as it i
   );
 });
 
-test('B15: where there are more keys than memory for them, the log is compacted in rounds', async () => {
+test('B15: a log with more keys than the offset map holds is compacted in several rounds', async () => {
   const opened = await openTestLog(new MemoryFs(), cold);
   for (let i = 0; i < 120; i++) append(opened.log, pairs([[`k${i % 30}`, `v${i}`]]));
   await seal(opened);
@@ -203,7 +203,7 @@ test('B15: where there are more keys than memory for them, the log is compacted 
   assert.equal((await recordsOf(opened.log)).length, 30);
 });
 
-test('B15: records without a key go; nothing does behind an open transaction', async () => {
+test('B15: records without a key are removed, and an open transaction blocks compaction', async () => {
   const opened = await openTestLog(new MemoryFs(), cold);
   const { log } = opened;
   const producer = { producerId: 1, producerEpoch: 0 };
@@ -227,7 +227,7 @@ test('B15: records without a key go; nothing does behind an open transaction', a
   assert.equal(left.length, 2, 'and the marker');
 });
 
-test('B15, C1: a retry is known after a compaction, to the log and to one that has only its batches', async () => {
+test('B15, C1: duplicates are detected after compaction, also by producer state rebuilt from the batches', async () => {
   const fs = new MemoryFs();
   const opened = await openTestLog(fs, { ...cold, isNew: true });
   const sent = (sequence: number): Uint8Array =>
@@ -251,7 +251,7 @@ test('B15, C1: a retry is known after a compaction, to the log and to one that h
   }
 });
 
-test('B15: a follower that ends inside of what its leader has compacted goes on from there', async () => {
+test('B15: a follower whose log ends inside a compacted range continues from there', async () => {
   const opened = await openTestLog(new MemoryFs(), cold);
   for (let i = 0; i < 30; i++) append(opened.log, pairs([['k', `v${i}`]]));
   await seal(opened);
@@ -264,7 +264,7 @@ test('B15: a follower that ends inside of what its leader has compacted goes on 
   assert.deepEqual(await stateOf(replica), new Map([['k', 'v29']]));
 });
 
-test('B15, B3: a damaged batch ends the compaction, and the log stays as it is', async () => {
+test('B15, B3: a corrupt batch aborts the compaction and leaves the log unchanged', async () => {
   const fs = new MemoryFs();
   const opened = await openTestLog(fs, cold);
   for (let i = 0; i < 20; i++) append(opened.log, pairs([['k', `v${i}`]]));
@@ -275,7 +275,7 @@ test('B15, B3: a damaged batch ends the compaction, and the log stays as it is',
   assert.deepEqual(fs.list('/data/topic-0'), names);
 });
 
-test('B15, B3: a batch that is whole but cannot be read is not called damaged, and the log stays as it is', async () => {
+test('B15, B3: an undecodable batch with a valid CRC is reported as unreadable, not corrupt', async () => {
   const fs = new MemoryFs();
   const opened = await openTestLog(fs, cold);
   const unreadable: Codecs = { ...codecs, compress: () => Buffer.from('no gzip') };
@@ -294,7 +294,7 @@ test('B15, B3: a batch that is whole but cannot be read is not called damaged, a
   assert.deepEqual(fs.list('/data/topic-0'), names);
 });
 
-test('B15: a log that closes does not wait for a compaction that is slowed down', async () => {
+test('B15: closing a log does not wait for a throttled compaction', async () => {
   const opened = await openTestLog(new MemoryFs(), cold);
   for (let i = 0; i < 20; i++) append(opened.log, pairs([['k', `v${i}`]]));
   await seal(opened);
@@ -312,7 +312,7 @@ test('B15: a log that closes does not wait for a compaction that is slowed down'
   assert.deepEqual(await compaction, { kind: 'interrupted' });
 });
 
-test('B15: a log that is cut meanwhile is not compacted by what was read before', async () => {
+test('B15: a truncation interrupts a compaction in progress', async () => {
   const opened = await openTestLog(new MemoryFs(), cold);
   const { log } = opened;
   for (let i = 0; i < 30; i++) append(log, pairs([['k', `v${i}`]]));
@@ -344,7 +344,7 @@ function dyingAfter(fs: Fs, calls: number): { fs: Fs; hasDied: () => boolean } {
   return { fs: proxy, hasDied: () => left < 0 };
 }
 
-test('B15, B8: a power loss between any two effects of a compaction leaves the old log or the new one', async () => {
+test('B15, B8: a power loss at any step of a compaction leaves the old log or the new one', async () => {
   let died = 0;
   let swapped = 0;
   for (let seed = 0; seed < 250; seed++) {

@@ -7,7 +7,7 @@ import { lockDirectory, systemProcesses } from '../../src/directories/directory-
 import { NodeFs } from '../../src/disk/node-fs.ts';
 import { temporaryDirectory } from '../support.ts';
 
-test('the lock of a process that was killed is stale, that of a running one is not', async () => {
+test('the lock is held while its process runs, and is stale after the process is killed', async () => {
   const fs = new NodeFs();
   const directory = temporaryDirectory();
   const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)']);
@@ -23,7 +23,7 @@ test('the lock of a process that was killed is stale, that of a running one is n
   lockDirectory(fs, directory, { processes: mine, token: 'me' }).release();
 });
 
-test('the lock of a process that was killed is stale before its parent has asked for it', async () => {
+test('the lock of a zombie process is stale', async () => {
   // The shell execs a program that never reaps its children, so the killed child stays a zombie.
   const parent = spawn('sh', ['-c', 'sleep 60 & echo $!; exec sleep 60']);
   const [line] = (await once(parent.stdout, 'data')) as [Buffer];

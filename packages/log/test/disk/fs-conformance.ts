@@ -15,14 +15,14 @@ const bytes = (text: string): Uint8Array => Buffer.from(text);
 const isKind = (kind: string) => (error: unknown) => error instanceof StorageError && error.kind === kind;
 
 export function fsConformance(name: string, setUp: () => Place): void {
-  describe(`${name} keeps the contract of Fs`, () => {
+  describe(`${name} conforms to the Fs contract`, () => {
     testContents(setUp);
     testNames(setUp);
   });
 }
 
 function testContents(setUp: () => Place): void {
-  test('what is written is read back, at its position and across buffers', async () => {
+  test('data written from several buffers is read back at the same position', async () => {
     const { fs, root } = setUp();
     const file = fs.open(`${root}/a`, 'write');
     assert.equal(writeFully(fs, file, [bytes('one'), bytes('two'), bytes('three')], 0), 11);
@@ -69,7 +69,7 @@ function testContents(setUp: () => Place): void {
 }
 
 function testNames(setUp: () => Place): void {
-  test('modes: read needs the file, exclusive needs its absence', () => {
+  test('read mode requires an existing file, and exclusive mode requires a new one', () => {
     const { fs, root } = setUp();
     assert.throws(() => fs.open(`${root}/a`, 'read'), isKind('notFound'));
     fs.close(fs.open(`${root}/a`, 'exclusive'));
@@ -77,7 +77,7 @@ function testNames(setUp: () => Place): void {
     fs.close(fs.open(`${root}/a`, 'read'));
   });
 
-  test('rename replaces, link does not, unlink of nothing is fine', () => {
+  test('rename replaces its target, link does not, and unlink tolerates a missing file', () => {
     const { fs, root } = setUp();
     for (const name of ['a', 'b']) {
       const file = fs.open(`${root}/${name}`, 'write');
@@ -95,7 +95,7 @@ function testNames(setUp: () => Place): void {
     assert.throws(() => fs.rename(`${root}/x`, `${root}/y`), isKind('notFound'));
   });
 
-  test('directories are made with their parents, listed, moved with what they hold, and removed when empty', () => {
+  test('directories can be created with parents, listed, renamed with their content, and removed when empty', () => {
     const { fs, root } = setUp();
     fs.makeDirectory(`${root}/d/e`);
     fs.makeDirectory(`${root}/d/e`);

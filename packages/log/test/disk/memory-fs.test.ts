@@ -20,7 +20,7 @@ fsConformance('A mount of MemoryFs', () => {
   return { fs, root: '/root' };
 });
 
-test('a process that died with its disk writes nothing to it any more', async () => {
+test('the mount of a crashed process can no longer write to the disk', async () => {
   const fs = new MemoryFs();
   const dead = fs.mount();
   fs.crash('processOnly', new Prng(1));
@@ -57,7 +57,7 @@ test('a random crash tears writes at 512 bytes, differently for each seed', () =
   assert.ok(outcomes.size > 5, `${outcomes.size} outcomes`);
 });
 
-test('a full disk takes what fits and then refuses; freed space is usable again', () => {
+test('a full disk accepts a short write and then fails, until space is freed', () => {
   const fs = new MemoryFs({ capacityBytes: 10 });
   const file = fs.open('/f', 'write');
   assert.equal(fs.write(file, [Buffer.alloc(16)], 0), 10);
@@ -66,7 +66,7 @@ test('a full disk takes what fits and then refuses; freed space is usable again'
   assert.equal(fs.write(file, [Buffer.alloc(6)], 4), 6);
 });
 
-test('B2: a torn write lands or not by whole sectors of the device, wherever it begins', () => {
+test('B2: a write is torn only at sector boundaries, wherever it starts', () => {
   for (let seed = 0; seed < 60; seed++) {
     const fs = new MemoryFs();
     const file = fs.open('/f', 'write');
@@ -83,7 +83,7 @@ test('B2: a torn write lands or not by whole sectors of the device, wherever it 
   }
 });
 
-test('B9: what a failed sync covered is not made durable by a later one that succeeds', async () => {
+test('B9: a later successful sync does not make the data of a failed sync durable', async () => {
   const fs = new MemoryFs();
   const file = fs.open('/f', 'write');
   fs.syncDirectoryNow('/');
@@ -99,7 +99,7 @@ test('B9: what a failed sync covered is not made durable by a later one that suc
   assert.equal(Buffer.from(readSmallFile(fs, '/f') ?? []).toString(), 'one\0\0\0end');
 });
 
-test('a sync covers what was written before it began, also when another one ends in between', async () => {
+test('a sync covers only the writes made before it started, even when syncs overlap', async () => {
   const fs = new MemoryFs();
   const file = fs.open('/f', 'write');
   fs.syncDirectoryNow('/');
@@ -116,7 +116,7 @@ test('a sync covers what was written before it began, also when another one ends
   assert.equal(Buffer.from(readSmallFile(fs, '/f') ?? []).toString(), 'ab');
 });
 
-test('after a crash no handle from before it works, and no sync from before it has an effect', async () => {
+test('a crash invalidates open handles and cancels syncs in progress', async () => {
   const modes: CrashMode[] = ['loseUnsynced', 'random', 'processOnly'];
   for (const mode of modes) {
     const fs = new MemoryFs();
@@ -137,7 +137,7 @@ test('after a crash no handle from before it works, and no sync from before it h
   }
 });
 
-test('windows of failures and single failures are EIO, of reads, writes and syncs', async () => {
+test('persistent and one-time faults make reads, writes and syncs fail with EIO', async () => {
   const fs = new MemoryFs();
   const file = fs.open('/f', 'write');
   const target = new Uint8Array(1);
@@ -159,7 +159,7 @@ test('windows of failures and single failures are EIO, of reads, writes and sync
   assert.equal(fs.readSmall(file, target, 0), 1);
 });
 
-test('with a scheduler, what the disk does takes the time that it is told', async () => {
+test('with a scheduler, operations take the configured latency', async () => {
   const timers: { delayMs: number; callback: () => void }[] = [];
   const scheduler: Scheduler = {
     setTimer: (delayMs, callback) => {
@@ -184,7 +184,7 @@ test('with a scheduler, what the disk does takes the time that it is told', asyn
   await syncing;
 });
 
-test('images, flipped bits, a new disk, and a list of all files', async () => {
+test('the disk supports snapshots, bit flips, wiping and listing all files', async () => {
   const fs = new MemoryFs();
   fs.makeDirectory('/d');
   const file = fs.open('/d/f', 'write');
@@ -208,7 +208,7 @@ test('images, flipped bits, a new disk, and a list of all files', async () => {
   assert.deepEqual([fs.files(), fs.list('/'), fs.usedBytes], [[], [], 0]);
 });
 
-test('a file counts for the space as long as it has a name', () => {
+test('a file uses disk space until its last link is removed', () => {
   const fs = new MemoryFs({ capacityBytes: 8 });
   const file = fs.open('/a', 'write');
   writeFully(fs, file, [Buffer.alloc(8)], 0);
@@ -221,7 +221,7 @@ test('a file counts for the space as long as it has a name', () => {
   assert.equal(fs.usedBytes, 0);
 });
 
-test('B8: a directory that was made durable is there after a crash, with its missing parents', () => {
+test('B8: a durably created directory and its parents survive a crash', () => {
   const fs = new MemoryFs();
   makeDirectoryDurable(fs, '/var/lib/data');
   fs.crash('loseUnsynced', new Prng(1));
@@ -231,7 +231,7 @@ test('B8: a directory that was made durable is there after a crash, with its mis
   assert.deepEqual(fs.list('/var/lib'), ['data']);
 });
 
-test('what was changed in a directory stays with it when it gets another name, and goes with it', () => {
+test('unsynced changes in a directory follow it when it is renamed or removed', () => {
   const inOld = (change: (fs: MemoryFs) => void): string[] => {
     const fs = new MemoryFs();
     fs.makeDirectory('/a');

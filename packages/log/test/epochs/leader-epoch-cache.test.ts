@@ -10,7 +10,7 @@ function cacheOf(...entries: [epoch: number, startOffset: number][]): LeaderEpoc
   return cache;
 }
 
-test('A4: an unknown or undefined epoch is answered with undefined, never with the log end', () => {
+test('A4: an unknown or undefined epoch returns -1, never the log end offset', () => {
   const unknown = { leaderEpoch: -1, endOffset: -1 };
   assert.deepEqual(new LeaderEpochCache().endOffsetFor(0, 100), unknown);
   assert.deepEqual(new LeaderEpochCache().endOffsetFor(-1, 100), unknown);
@@ -23,7 +23,7 @@ test('A4: an unknown or undefined epoch is answered with undefined, never with t
   assert.deepEqual(cache.endOffsetFor(1, 100), { leaderEpoch: 1, endOffset: 10 });
 });
 
-test('assigning removes entries that contradict the new one', () => {
+test('assigning an epoch removes conflicting entries', () => {
   const cache = cacheOf([1, 0], [2, 10], [3, 20]);
   cache.assign(3, 25);
   assert.deepEqual(cache.entries.at(-1), { epoch: 3, startOffset: 20 });
@@ -34,7 +34,7 @@ test('assigning removes entries that contradict the new one', () => {
   ]);
 });
 
-test('truncation keeps the epoch that spans the cut', () => {
+test('truncation keeps the epoch that contains the truncation offset', () => {
   const cache = cacheOf([1, 0], [2, 10], [3, 20]);
   cache.truncateFromStart(15);
   assert.deepEqual(cache.entries[0], { epoch: 2, startOffset: 15 });

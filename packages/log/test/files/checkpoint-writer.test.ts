@@ -22,7 +22,7 @@ function newWriter() {
   return { fs, writer: new CheckpointWriter(fs, path, new Map()), end, renames: () => renames };
 }
 
-test('a checkpoint that says what the disk says is not written', async () => {
+test('an unchanged checkpoint is not rewritten', async () => {
   const { writer, end, renames } = newWriter();
   await writer.write(() => of(1));
   await writer.write(() => of(1));
@@ -36,7 +36,7 @@ test('a checkpoint that says what the disk says is not written', async () => {
   assert.deepEqual([end(), renames()], [2, 4]);
 });
 
-test('a checkpoint written at once is not put away by one that was waiting for the disk', async () => {
+test('a synchronous write is not overwritten by an earlier asynchronous one', async () => {
   const { writer, end } = newWriter();
   let content = 10;
   const waiting = writer.write(() => of(content));
@@ -50,7 +50,7 @@ test('a checkpoint written at once is not put away by one that was waiting for t
   assert.equal(end(), 10);
 });
 
-test('after a write that failed, nothing is believed of the disk', async () => {
+test('after a failed write, the next write is never skipped', async () => {
   const { fs, writer, end } = newWriter();
   await writer.write(() => of(1));
   const syncDirectory = fs.syncDirectory.bind(fs);
@@ -61,7 +61,7 @@ test('after a write that failed, nothing is believed of the disk', async () => {
   assert.equal(end(), 1);
 });
 
-test('what is forgotten has left the disk, also when a write with it was under way', async () => {
+test('forget removes the entry from disk, even if a write in progress includes it', async () => {
   const { fs, writer, end } = newWriter();
   const waiting = writer.write(() => of(7));
   await writer.forget('orders-0');
@@ -76,7 +76,7 @@ test('what is forgotten has left the disk, also when a write with it was under w
   await assert.rejects(next.forget('orders-0'));
 });
 
-test('writes at once do not meet the file of one that waits for the disk', async () => {
+test('synchronous and asynchronous writes use different temporary files', async () => {
   const fs = new MemoryFs();
   const writer = new CheckpointWriter(fs, '/points', new Map());
   fs.holdSyncs = true;
@@ -89,7 +89,7 @@ test('writes at once do not meet the file of one that waits for the disk', async
   assert.ok(readOffsetCheckpoint(fs, '/points').has('a-0'));
 });
 
-test('one entry is changed at once, and the others stay as they were last written', async () => {
+test('writeOneNow changes one entry and keeps the others', async () => {
   const { fs, writer } = newWriter();
   await writer.write(() => new Map(Array.from({ length: 3 }, (_none, i) => [`orders-${i}`, 5])));
   writer.writeOneNow('orders-1', 2);

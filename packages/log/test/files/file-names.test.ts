@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logSuffix, offsetOfFileName, parsePartitionDirectory } from '../../src/files/file-names.ts';
 
-test('only a directory with the name of a possible topic and partition is a partition', () => {
+test('a partition directory needs a legal topic name and partition number', () => {
   assert.deepEqual(parsePartitionDirectory('__a.b-c-12'), { topicName: '__a.b-c', partition: 12, kind: 'live' });
   assert.equal(parsePartitionDirectory('orders-0.0123abcd-delete')?.kind, 'deleted');
   assert.equal(parsePartitionDirectory('orders-0.0123abcd-stray')?.kind, 'stray');
@@ -13,7 +13,7 @@ test('only a directory with the name of a possible topic and partition is a part
   }
 });
 
-test('only twenty digits that are an offset make a segment', () => {
+test('a segment file name is a valid offset of exactly twenty digits', () => {
   assert.equal(offsetOfFileName('00000000000000000007.log', logSuffix), 7);
   for (const name of ['7.log', '99999999999999999999.log', '0000000000000000000a.log', '00000000000000000007.log.swap']) {
     assert.equal(offsetOfFileName(name, logSuffix), null, name);

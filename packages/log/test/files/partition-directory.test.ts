@@ -5,7 +5,7 @@ import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import { PartitionDirectory } from '../../src/files/partition-directory.ts';
 import { putFile } from '../support.ts';
 
-test('files that leave a log from the same place are apart, and go when each is due, wherever the log lies by then', async () => {
+test('deleted files with the same name stay distinct, and are removed when due even after a directory rename', async () => {
   const fs = new MemoryFs();
   fs.makeDirectory('/data/topic-0');
   const directory = new PartitionDirectory(fs, '/data/topic-0');

@@ -26,7 +26,7 @@ function emptyLog() {
   return { segments, durable, append };
 }
 
-test('B1: a sync makes durable what was there when it began, and no more', () => {
+test('B1: a sync makes durable only what was written before it started', () => {
   const { durable, append } = emptyLog();
   append('before');
   const end = durable.beginSync();
@@ -35,7 +35,7 @@ test('B1: a sync makes durable what was there when it began, and no more', () =>
   assert.deepEqual([durable.syncedOffset, durable.offset], [1, 1]);
 });
 
-test('B1: of what was truncated and written again during a sync nothing is durable', () => {
+test('B1: data that is truncated and rewritten during a sync does not become durable', () => {
   const { segments, durable, append } = emptyLog();
   for (const value of ['a', 'b', 'c']) append(value);
   const end = durable.beginSync();
@@ -46,7 +46,7 @@ test('B1: of what was truncated and written again during a sync nothing is durab
   assert.deepEqual([durable.syncedOffset, durable.offset], [1, 1]);
 });
 
-test('the journal takes what lies behind the last sync, as long as that is known and little', () => {
+test('the unsynced tail is offered to the journal only if it is small and its position is known', () => {
   const { segments, durable, append } = emptyLog();
   append('a');
   assert.equal(durable.unsyncedTail(1_000), null, 'the segment has never been synced');

@@ -16,7 +16,7 @@ const step = fc.record({
   safeShare: fc.constantFrom(0, 0, 0.5, 0.8, 1),
 });
 
-test('what was appended is copied as it lies in the file', () => {
+test('copied bytes always match the file content', () => {
   fc.assert(
     fc.property(fc.nat(100), fc.array(step, { maxLength: 40 }), (start, steps) => {
       const recent = new RecentAppends(maxBytes);
@@ -36,7 +36,7 @@ test('what was appended is copied as it lies in the file', () => {
   );
 });
 
-test('little that was appended since the last sync is there', () => {
+test('small appends since the last sync are available in memory', () => {
   const recent = new RecentAppends(maxBytes);
   for (let position = 0; position < 100; position += 10) {
     recent.add(bytesAt(position, 5), position);
@@ -48,7 +48,7 @@ test('little that was appended since the last sync is there', () => {
   }
 });
 
-test('nothing is left of a segment that is not appended to any more', () => {
+test('clear discards the appends of the previous segment', () => {
   const recent = new RecentAppends(maxBytes);
   recent.add(bytesAt(0, 10), 0);
   recent.clear();

@@ -37,7 +37,7 @@ function read(file: Buffer) {
   }));
 }
 
-test('what was written is read; where a bit has flipped, only that frame is missing', () => {
+test('frames round-trip, and a flipped bit loses only the frame that contains it', () => {
   fc.assert(
     fc.property(frames, fc.nat(), (written, anywhere) => {
       const parts = written.map((entries, number) => frameOf(entries, number));
@@ -59,7 +59,7 @@ test('what was written is read; where a bit has flipped, only that frame is miss
   );
 });
 
-test('a record that is made like a frame is none, also where the frame around it is damaged', () => {
+test('a frame forged inside a record is ignored, even if the enclosing frame is corrupt', () => {
   const forged = frameOf([{ name: 'orders-0', topicId, from: 0, to: 9, batches: Buffer.from('forged') }], 7, 'x'.repeat(22));
   const part = frameOf([{ name: 'mine-0', topicId, from: 0, to: 1, batches: forged }], 1);
   const file = Buffer.concat([encodeHeader(secret), part]);
@@ -67,7 +67,7 @@ test('a record that is made like a frame is none, also where the frame around it
   assert.deepEqual(readFrames(file, secret), []);
 });
 
-test('whatever the bytes are, they are read to their end', () => {
+test('arbitrary bytes are parsed without error and yield no frames', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 5_000 }), (bytes) => assert.deepEqual(readFrames(Buffer.from(bytes), secret), [])),
   );

@@ -28,7 +28,7 @@ async function fill(journal: SyncJournal<Journaled>, log: Journaled): Promise<nu
   throw new Error('the journal never gets full');
 }
 
-test('B1: a file of the journal is begun again only when every log in it is settled', async () => {
+test('B1: a journal file is reused only when every log in it has been synced', async () => {
   const fs = new MemoryFs();
   fs.makeDirectory('/data');
   const journal = new SyncJournal<Journaled>({

@@ -109,7 +109,7 @@ async function crashAndCheck(seed: number, mode: CrashMode): Promise<{ damaged: 
   return { damaged, hadJournal };
 }
 
-test('B1, B2: after a power loss or a kill at any moment every log has what it had called durable', async () => {
+test('B1, B2: every log keeps its durable records after a power loss or a kill at any point', async () => {
   const runs = [];
   for (let seed = 0; seed < 120; seed++) runs.push(await crashAndCheck(seed, seed % 3 === 0 ? 'processOnly' : 'random'));
   assert.ok(runs.filter(({ hadJournal }) => hadJournal).length > 80);
@@ -137,7 +137,7 @@ test('many logs share one sync, and their records are durable', async () => {
   manager.abandon();
 });
 
-test('B3: damage in the journal is noticed when frames follow, and when the records before it are gone', async () => {
+test('B3: corruption is detected in a non-final journal frame and in the records before the journaled ones', async () => {
   for (const place of ['journal', 'log'] as const) {
     const fs = new MemoryFs();
     let manager = await open(fs);
@@ -169,7 +169,7 @@ async function journaling(options: Partial<LogManagerOptions> = {}) {
   return { fs, manager, logs };
 }
 
-test('B10: where the disk has no room for the journal, logs are synced by themselves', async () => {
+test('B10: logs are synced individually when the disk has no room for the journal', async () => {
   const { fs, manager, logs } = await journaling();
   fs.capacityBytes = fs.usedBytes + count * 100;
   for (const kept of logs) add(kept, batchOf(['b']));
@@ -179,7 +179,7 @@ test('B10: where the disk has no room for the journal, logs are synced by themse
   manager.abandon();
 });
 
-test('B9: a failed sync of the journal takes the directory offline, and nothing of it counts as durable', async () => {
+test('B9: a failed journal sync takes the directory offline and does not advance durable offsets', async () => {
   const offline: string[] = [];
   const { fs, logs } = await journaling({ onDirectoryOffline: (directory) => offline.push(directory.path) });
   const before = logs.map(({ log }) => log.durableOffset);
@@ -193,7 +193,7 @@ test('B9: a failed sync of the journal takes the directory offline, and nothing 
   );
 });
 
-test('A25: a log that is made anew under an old name takes nothing from the journal of the former one', async () => {
+test('A25: a recreated log does not replay the journal entries of its predecessor', async () => {
   const { fs, manager, logs } = await journaling();
   const [first] = logs as [Kept];
   await manager.remove(first.log);

@@ -34,7 +34,7 @@ async function restarted(fs: MemoryFs): Promise<LogManager> {
   return again;
 }
 
-test('A20: a log that is made again in its directory does not begin with the high watermark of the old one', async () => {
+test('A20: a log recreated in the same directory does not inherit the old high watermark', async () => {
   const manager = await restarted(new MemoryFs());
   await manager.remove(logOf(manager, 'orders'));
   await manager.remove(logOf(manager, 'b'));
@@ -42,7 +42,7 @@ test('A20: a log that is made again in its directory does not begin with the hig
   assert.equal(highWatermarkOf(manager), 0);
 });
 
-test('A20: a log that is made again in another directory does not either, also after a crash', async () => {
+test('A20: a log recreated in another directory does not inherit the old high watermark, even after a crash', async () => {
   const fs = new MemoryFs();
   const manager = await restarted(fs);
   for (const topicName of ['orders', 'a', 'c']) await manager.remove(logOf(manager, topicName));

@@ -47,7 +47,7 @@ async function openWithSegments(): Promise<{ fs: MemoryFs; manager: LogManager; 
 const key = { topicName: 'orders', topicId, partition: 0 };
 const isStorageError = (pattern: RegExp) => (error: unknown) => error instanceof StorageError && pattern.test(error.message);
 
-test('logs, high watermarks and the broker epoch come back after a clean shutdown, without recovery', async () => {
+test('a clean restart restores logs, high watermarks and the broker epoch without recovery', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   assert.equal(manager.previousBrokerEpoch, null);
@@ -71,7 +71,7 @@ test('logs, high watermarks and the broker epoch come back after a clean shutdow
   assert.deepEqual((await readAll(found, 1)).length, bytes.length - bytes.length / 20);
 });
 
-test('no checkpoint looks at all logs in one turn of the event loop', async () => {
+test('every checkpoint is time-sliced across event-loop turns', async () => {
   const clock = new ManualClock(0, startMs);
   let turns = 0;
   const defer = (callback: () => void): void => {
@@ -101,7 +101,7 @@ test('no checkpoint looks at all logs in one turn of the event loop', async () =
   }
 });
 
-test('B7: the clean-shutdown marker is gone, durably, before anything can be appended or truncated', async () => {
+test('B7: the clean shutdown marker is durably removed before any append or truncation', async () => {
   const fs = new MemoryFs();
   const first = await open(fs);
   const log = await first.getOrCreate(key, config);
@@ -119,7 +119,7 @@ test('B7: the clean-shutdown marker is gone, durably, before anything can be app
 
 for (const isKilled of [false, true]) {
   const when = isKilled ? ', also when the process that made it was killed' : '';
-  test(`B8: what a new partition has acknowledged survives a power loss, directory and all${when}`, async () => {
+  test(`B8: acknowledged records of a new partition survive a power loss${when}`, async () => {
     const fs = new MemoryFs();
     let manager = await open(fs);
     fs.syncDirectoryNow('/');
@@ -138,7 +138,7 @@ for (const isKilled of [false, true]) {
   });
 }
 
-test('a directory of another cluster or node is refused, naming both ids', async () => {
+test('a directory of another cluster or node is rejected with an error that names both ids', async () => {
   const fs = new MemoryFs();
   await (await open(fs, { clusterId: 'alpha' })).shutdown({ brokerEpoch: 1 });
   await assert.rejects(open(fs, { clusterId: 'beta' }), isStorageError(/alpha.*beta/));
@@ -146,7 +146,7 @@ test('a directory of another cluster or node is refused, naming both ids', async
   assert.equal((await open(fs)).clusterId, 'alpha');
 });
 
-test('a second process on the same directory is refused while the first lives, and not after', async () => {
+test('a second process cannot open the directory until the first has exited', async () => {
   const fs = new MemoryFs();
   await open(fs, { processes: processesNamed(100, [100]) });
   await assert.rejects(open(fs, { processes: processesNamed(200, [100, 200]) }), isStorageError(/in use by process 100/));
@@ -155,7 +155,7 @@ test('a second process on the same directory is refused while the first lives, a
   assert.equal(fs.stat('/data/.lock'), null);
 });
 
-test('a lock that was cut off while it was written keeps nobody out', () => {
+test('a partly written lock file does not block the directory', () => {
   const fs = new MemoryFs();
   fs.makeDirectory('/data');
   putFile(fs, '/data/.lock', Buffer.from('{"processId":1'));
@@ -173,7 +173,7 @@ test('A25: a directory that belongs to another topic id is reported, not used', 
   assert.equal((await manager.getOrCreate(other, config)).logEndOffset, 0);
 });
 
-test('B19: a wall clock that jumps before retention has run for the first time expires nothing either', async () => {
+test('B19: a clock jump before the first retention run does not expire records', async () => {
   const clock = new ManualClock(0, startMs);
   const manager = await open(new MemoryFs(), { clock });
   const log = await manager.getOrCreate(key, config);
@@ -187,7 +187,7 @@ test('B19: a wall clock that jumps before retention has run for the first time e
   assert.equal(log.logStartOffset, log.logEndOffset);
 });
 
-test('a removed log is renamed at once and deleted after the delay, also over a restart', async () => {
+test('a removed log is renamed immediately and deleted after the delay, even across a restart', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   const log = await manager.getOrCreate(key, config);
@@ -208,7 +208,7 @@ test('a removed log is renamed at once and deleted after the delay, also over a 
   assert.equal(deleted().length, 0);
 });
 
-test('B2: a log that is made again under its name begins without what the checkpoints say of the old one', async () => {
+test('B2: a recreated log does not inherit the checkpoint entries of the old one', async () => {
   const { fs, manager, log } = await openWithSegments();
   log.advanceLogStartOffset(13, 20);
   await manager.checkpointLogStartOffsets();
@@ -227,7 +227,7 @@ test('B2: a log that is made again under its name begins without what the checkp
   assert.deepEqual([reopened?.logStartOffset, reopened?.logEndOffset], [0, 20]);
 });
 
-test('a topic that is deleted while retention runs is passed over, and the others have their turn', async () => {
+test('retention skips a topic that is deleted during the run, and continues with the others', async () => {
   const manager = await open(new MemoryFs());
   const logs: PartitionLog[] = [];
   for (let partition = 0; partition < 3; partition++) logs.push(await manager.getOrCreate({ ...key, partition }, config));
@@ -243,7 +243,7 @@ test('a topic that is deleted while retention runs is passed over, and the other
   assert.deepEqual([logs[0]?.segmentCount, logs[2]?.segmentCount], [1, 1]);
 });
 
-test('B16: a log that nobody knows is put aside and never deleted', async () => {
+test('B16: an unknown log is renamed as a stray and never deleted', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   append(await manager.getOrCreate(key, config), batchOf(['a']));
@@ -257,7 +257,7 @@ test('B16: a log that nobody knows is put aside and never deleted', async () => 
   assert.equal(again.get('orders', 0), undefined);
 });
 
-test('a partition whose metadata file is unreadable and has no copy is left alone and named; the others open', async () => {
+test('a partition with unreadable metadata and no backup is reported and left alone, and the others open', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   await manager.getOrCreate(key, config);
@@ -308,7 +308,7 @@ test('B9: a failed sync takes every log of its directory offline and no log of a
   assert.equal(fs.stat(`${failed}/.kafka_cleanshutdown`), null);
 });
 
-test('a cut across segments lowers the recovery point on disk before anything is removed', async () => {
+test('a truncation across segments lowers the checkpointed recovery point first', async () => {
   const { fs, log } = await openWithSegments();
   const onDisk = () => readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-0');
   assert.equal(onDisk(), 20);
@@ -317,7 +317,7 @@ test('a cut across segments lowers the recovery point on disk before anything is
   assert.equal(onDisk(), 4);
 });
 
-test('B10: a cut for which a full disk cannot keep the recovery point changes nothing (seed 110884)', async () => {
+test('B10: a truncation that cannot lower the checkpoint on a full disk changes nothing (seed 110884)', async () => {
   const { fs, log } = await openWithSegments();
   const bytes = await readAll(log);
   const { segmentCount } = log;
@@ -332,7 +332,7 @@ test('B10: a cut for which a full disk cannot keep the recovery point changes no
   assert.equal(log.logEndOffset, 5);
 });
 
-test('a checkpoint that is written at once is not overwritten by an older one that was waiting', async () => {
+test('a synchronous checkpoint is not overwritten by an older one in progress', async () => {
   const { fs, manager, log } = await openWithSegments();
   fs.holdSyncs = true;
   const waiting = manager.checkpointRecoveryPoints();
@@ -344,7 +344,7 @@ test('a checkpoint that is written at once is not overwritten by an older one th
   assert.equal(readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-0'), 4);
 });
 
-test('B2: a recovery point that is on its way to the disk is lowered, too, when the log is cut below it and rolls', async () => {
+test('B2: a truncation followed by a roll also lowers a recovery point that is still being written', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   const log = await manager.getOrCreate(key, config);
@@ -367,7 +367,7 @@ test('B2: a recovery point that is on its way to the disk is lowered, too, when 
   assert.equal(readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-0'), 3);
 });
 
-test('B6: a log that lowers its recovery point raises no other one past epochs that are in no file (seed 2512)', async () => {
+test('B6: lowering one recovery point does not advance another past uncheckpointed epochs (seed 2512)', async () => {
   const { fs, manager, log } = await openWithSegments();
   const other = await manager.getOrCreate({ ...key, partition: 1 }, config);
   append(other, batchOf(['a']), 0);
@@ -383,7 +383,7 @@ test('B6: a log that lowers its recovery point raises no other one past epochs t
   manager.abandon();
 });
 
-test('B2: a log that lowers its recovery point on the disk leaves those of others as they were', async () => {
+test('B2: lowering one checkpointed recovery point leaves the others unchanged', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   const log = await manager.getOrCreate(key, config);
@@ -461,7 +461,7 @@ async function runCrashes(seed: number): Promise<{ truncations: number; crashes:
   return seen;
 }
 
-test('B1, B2, B7, B8: whatever happens between crashes, durable records stay and epochs never go down', async () => {
+test('B1, B2, B7, B8: durable records survive random operations and crashes, and epochs never decrease', async () => {
   const seen = { truncations: 0, crashes: 0 };
   for (let seed = 0; seed < 80; seed++) {
     const run = await runCrashes(seed);
@@ -471,7 +471,7 @@ test('B1, B2, B7, B8: whatever happens between crashes, durable records stay and
   assert.ok(seen.truncations > 150 && seen.crashes > 150, JSON.stringify(seen));
 });
 
-test('B9: what a failed sync left in the page cache is written again before it counts as durable', async () => {
+test('B9: data left in the page cache by a failed sync is rewritten before it counts as durable', async () => {
   for (const failSyncAfter of [0, 1, 2]) {
     const fs = new MemoryFs();
     const first = await open(fs.mount());
@@ -496,7 +496,7 @@ test('B9: what a failed sync left in the page cache is written again before it c
   }
 });
 
-test('a meta.properties in which a bit has flipped is refused with its path, or names something else', async () => {
+test('a meta.properties with a flipped bit is rejected with its path, or still has well-formed ids', async () => {
   const whole = new MemoryFs();
   (await open(whole)).abandon();
   const { length } = readSmallFile(whole, '/data/meta.properties') ?? assert.fail();
@@ -517,7 +517,7 @@ test('a meta.properties in which a bit has flipped is refused with its path, or 
   }
 });
 
-test('B10: below the floor of free space records are refused; deletion and the cluster’s own topics go on', async () => {
+test('B10: below the free space reserve appends are rejected, but deletion and internal topics continue', async () => {
   const fs = new MemoryFs({ capacityBytes: 100_000 });
   const manager = await open(fs, { minFreeBytes: () => 4000 });
   const log = await manager.getOrCreate(key, config);
@@ -539,7 +539,7 @@ test('B10: below the floor of free space records are refused; deletion and the c
   assert.equal(appendOne(log).kind, 'appended');
 });
 
-test('B10: a sync after a roll on a full disk leaves the epochs for later, and the recovery point with them', async () => {
+test('B10: on a full disk, a sync after a roll postpones the epoch checkpoint and the recovery point', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   const log = await manager.getOrCreate(key, config);
@@ -559,7 +559,7 @@ test('B10: a sync after a roll on a full disk leaves the epochs for later, and t
   assert.equal(log.isOffline, false);
 });
 
-test('B10: when others have filled the disk, what is free next is for metadata and not for records', async () => {
+test('B10: after another process fills the disk, freed space is reserved for metadata before records', async () => {
   const fs = new MemoryFs({ capacityBytes: 1_000_000 });
   const manager = await open(fs, { minFreeBytes: () => 50_000 });
   const log = await manager.getOrCreate(key, config);
@@ -575,7 +575,7 @@ test('B10: when others have filled the disk, what is free next is for metadata a
   assert.equal(appendOne().kind, 'appended');
 });
 
-test('B3: a partition whose directory is gone from the disk is missed, one that was removed on purpose is not', async () => {
+test('B3: a lost partition directory is reported as missing, but a deliberately removed one is not', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   for (const topicName of ['lost', 'removed', 'aside', 'empty']) {

@@ -44,7 +44,7 @@ async function beginRead(fs: MemoryFs, log: PartitionLog): Promise<SlowRead> {
   return { end, kind: reading ?? assert.fail() };
 }
 
-test('a topic is deleted while it is read: its directory goes when the reader is done, and a new log waits', async () => {
+test('deleting a topic during a read waits for the reader before renaming the directory', async () => {
   const fs = new MemoryFs();
   fs.holdsDirectories = true;
   const held: string[] = [];
@@ -70,7 +70,7 @@ test('a topic is deleted while it is read: its directory goes when the reader is
   );
 });
 
-test('a deleted directory that somebody looks at is removed the next time', async () => {
+test('a deleted directory that is in use is removed in the next round', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   await manager.getOrCreate(key, config);
@@ -87,7 +87,7 @@ test('a deleted directory that somebody looks at is removed the next time', asyn
   assert.equal(deleted(), 0);
 });
 
-test('a checkpoint that somebody reads stays as it was, and the log directory online', async () => {
+test('a checkpoint file that another program has open does not take the directory offline', async () => {
   const fs = new MemoryFs();
   const manager = await open(fs);
   append(await manager.getOrCreate(key, config), batchOf(['a']));
@@ -117,7 +117,7 @@ async function compactAgain({ log, flusher, failures }: TestLog): Promise<void> 
   assert.deepEqual([result.kind, failures], ['compacted', []]);
 }
 
-test('B14, B15: a segment is compacted again and again while a reader has open what was there first', async () => {
+test('B14, B15: a segment can be compacted repeatedly while a reader has the original file open', async () => {
   const fs = new MemoryFs();
   const settings = { segmentBytes: 1_000, isCompact: true, isDelete: false, fileDeleteDelayMs: 0 };
   const opened = await openTestLog(fs, { settings, tailBytes: 0 });
@@ -142,7 +142,7 @@ function ignoringCase(fs: MemoryFs): MemoryFs {
   return fs;
 }
 
-test('where the disk ignores case, no log is made in the directory of another; elsewhere both are', async () => {
+test('names that differ only in case collide on a case-insensitive disk, and coexist on others', async () => {
   const other = { ...key, topicName: 'Orders' };
   const both = await open(new MemoryFs());
   await both.getOrCreate(key, config);

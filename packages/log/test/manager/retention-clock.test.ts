@@ -6,7 +6,7 @@ import { maxDoubtMs, RetentionClock } from '../../src/manager/retention-clock.ts
 const hourMs = 3_600_000;
 const startMs = 1_700_000_000_000;
 
-test('B19: a wall clock that jumps ahead, falls back or strobes does not make records older', () => {
+test('B19: a wall clock that jumps forward, backward or back and forth does not age records', () => {
   const clock = new RetentionClock(startMs, 5);
   let monotonicMs = 5;
   for (const offsetMs of [0, hourMs, 0, -hourMs, hourMs, 0, 30 * 24 * hourMs, 0]) {
@@ -17,7 +17,7 @@ test('B19: a wall clock that jumps ahead, falls back or strobes does not make re
   }
 });
 
-test('B19: a clock that was corrected is believed after some hours, and small differences at once', () => {
+test('B19: a large clock correction is accepted after several hours, and a small one immediately', () => {
   const clock = new RetentionClock(startMs, 0);
   assert.equal(clock.trust(startMs + 330_000, 300_000), startMs + 330_000);
   const correctedMs = startMs + 24 * hourMs;

@@ -28,7 +28,7 @@ function refused(log: PartitionLog): void {
 
 const isDead = (error: unknown): boolean => error instanceof StorageError && /dead disk/.test(error.message);
 
-test('KIP-112: a disk that is dead at the start is left out, and the logs on the others are there', async () => {
+test('KIP-112: a disk that is dead at startup is skipped, and the logs on other disks are available', async () => {
   const fs = new MemoryFs();
   const first = await openSeveral(fs);
   const [a, b] = [keyOf('a'), keyOf('b')];
@@ -53,7 +53,7 @@ test('KIP-112: a disk that is dead at the start is left out, and the logs on the
   assert.match((await readAll(logOf(await openSeveral(fs), 'a'))).toString(), /on one/);
 });
 
-test('KIP-112: no start without the indispensable disk, nor without any', async () => {
+test('KIP-112: startup fails if the indispensable disk is dead, or if all disks are', async () => {
   const fs = new MemoryFs();
   await (await openSeveral(fs)).shutdown({ brokerEpoch: 1 });
   fs.deadPaths.add('/one');
@@ -64,7 +64,7 @@ test('KIP-112: no start without the indispensable disk, nor without any', async 
   assert.deepEqual((await openSeveral(fs, { indispensable: '/one' })).failed, []);
 });
 
-test('B9: a disk that dies takes its own logs offline, closes their files, and what is new goes elsewhere', async () => {
+test('B9: a dead disk takes its logs offline and closes their files, and new logs go to other disks', async () => {
   const fs = new MemoryFs();
   const failed: LogDirectory[] = [];
   const manager = await openSeveral(fs, { onDirectoryOffline: (directory) => failed.push(directory) });
@@ -87,7 +87,7 @@ test('B9: a disk that dies takes its own logs offline, closes their files, and w
   await manager.shutdown({ brokerEpoch: 1 });
 });
 
-test('a log for which a disk has no life left is made on the next one', async () => {
+test('a log whose creation fails on a dead disk is created on the next disk', async () => {
   const fs = new MemoryFs();
   const manager = await openSeveral(fs);
   fs.deadPaths.add('/one');
@@ -95,7 +95,7 @@ test('a log for which a disk has no life left is made on the next one', async ()
   assert.equal(manager.failed.length, 1);
 });
 
-test('A25: the log of a deleted topic that comes back with its disk is not taken for that of a new topic', async () => {
+test('A25: the log of a deleted topic on a returning disk is not used for a new topic with the same name', async () => {
   const fs = new MemoryFs();
   const first = await openSeveral(fs);
   const [former, next] = [keyOf('a'), keyOf('a')];
@@ -118,7 +118,7 @@ test('A25: the log of a deleted topic that comes back with its disk is not taken
   for (const stray of strays) assert.match((await again.quarantine(stray)) ?? '', /^\/one\/a-0\..*-stray$/);
 });
 
-test('logs that are made at a time are spread over the disks, too', async () => {
+test('concurrently created logs are spread over the disks', async () => {
   const manager = await openSeveral(new MemoryFs());
   await Promise.all([0, 1, 2, 3, 4, 5].map((partition) => manager.getOrCreate({ ...keyOf('a'), partition }, defaultLogConfig)));
   assert.deepEqual(
@@ -127,7 +127,7 @@ test('logs that are made at a time are spread over the disks, too', async () => 
   );
 });
 
-test('new logs go where the fewest are, and a larger disk counts as several', () => {
+test('new logs go to the directory with the fewest logs, weighted by disk size', () => {
   const fake = (path: string, count: number): LogDirectory =>
     ({
       path,

@@ -33,7 +33,7 @@ async function move(manager: LogManager, log: PartitionLog, pace = unhurried): P
   return manager.moves.run(log, pace);
 }
 
-test('KIP-113: a log moves while it is written, and whoever holds it goes on with it', async () => {
+test('KIP-113: a log moves while it is being written, and references to it stay valid', async () => {
   const fs = new MemoryFs();
   const { manager, log } = await withLog(fs);
   const before = log.directory;
@@ -66,7 +66,7 @@ test('KIP-113: a log moves while it is written, and whoever holds it goes on wit
   assert.ok(bytes.equals(await readAll(again)));
 });
 
-test('a log that has moved knows its epochs, producers and start as before', async () => {
+test('a moved log keeps its epochs, producer state and log start offset', async () => {
   const { manager, log } = await withLog(new MemoryFs());
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
   append(log, batchOf(['first of 7'], producer), 3);
@@ -86,7 +86,7 @@ test('a log that has moved knows its epochs, producers and start as before', asy
   assert.deepEqual(known(), before);
 });
 
-test('a log that is cut while it moves is what it was cut to, in the other directory', async () => {
+test('a truncation during a move is reflected in the destination', async () => {
   for (let truncatedTo = 0; truncatedTo < 25; truncatedTo++) {
     const { manager, log } = await withLog(new MemoryFs());
     let pieces = 0;
@@ -103,7 +103,7 @@ test('a log that is cut while it moves is what it was cut to, in the other direc
   }
 });
 
-test('A1: a log that is cut and written again during any read of its copy is copied as it is then', async () => {
+test('A1: a truncation and rewrite during any read of the move is copied correctly', async () => {
   let cuts = 0;
   for (let number = 0; number < 12; number++) {
     const fs = new MemoryFs();
@@ -135,7 +135,7 @@ test('A1: a log that is cut and written again during any read of its copy is cop
   assert.ok(cuts > 3, `${cuts} cuts`);
 });
 
-test('B10: a copy that finds no room is left as it is, and the log where it is; later it goes on', async () => {
+test('B10: a move that runs out of space leaves the log in place and can be resumed', async () => {
   const fs = new MemoryFs();
   const { manager, log } = await withLog(fs);
   fs.capacityBytes = fs.usedBytes + 3_000;
@@ -147,7 +147,7 @@ test('B10: a copy that finds no room is left as it is, and the log where it is; 
   assert.equal((await manager.moves.run(log, unhurried)).kind, 'moved');
 });
 
-test('B9: a move ends with either disk; the log outlives that of its copy', async () => {
+test('B9: a move stops if either disk fails, and the log survives the failure of the other disk', async () => {
   for (const dead of ['/one', '/two']) {
     for (let turn = 0; turn < 12; turn++) {
       const fs = new MemoryFs();
@@ -168,7 +168,7 @@ test('B9: a move ends with either disk; the log outlives that of its copy', asyn
   }
 });
 
-test('a move that is called off leaves the log where it is, and no copy', async () => {
+test('a cancelled move leaves exactly one log and no copy', async () => {
   const fs = new MemoryFs();
   const { manager, log } = await withLog(fs);
   let isBegun = false;
@@ -188,7 +188,7 @@ test('a move that is called off leaves the log where it is, and no copy', async 
   );
 });
 
-test('B15: a log that moves is not compacted, for its copy could miss a tombstone that goes', async () => {
+test('B15: a log is not compacted during a move, because the copy could miss a tombstone', async () => {
   const compact: LogConfig = { ...config, isCompact: true, isDelete: false, minCleanableDirtyRatio: 0 };
   const { manager, log } = await withLog(new MemoryFs());
   log.updateConfig(compact);
@@ -202,7 +202,7 @@ test('B15: a log that moves is not compacted, for its copy could miss a tombston
   assert.notEqual(log.upkeep.compactionRange(startMs, 20), null);
 });
 
-test('B7: what the former directory still writes of a log that has moved does not count in the new one', async () => {
+test('B7: a late recovery point checkpoint in the source directory does not affect the moved log', async () => {
   const fs = new MemoryFs();
   const held = holding(fs, '/one/recovery-point-offset-checkpoint.tmp');
   const { manager, log } = await withLog(held.fs);
@@ -223,7 +223,7 @@ test('B7: what the former directory still writes of a log that has moved does no
   assert.ok(checkpointed() < endOffset, `the checkpoint says ${checkpointed()} of a log that was truncated to ${endOffset}`);
 });
 
-test('B14: the same of where the log begins', async () => {
+test('B14: a late log start offset checkpoint in the source directory does not affect the moved log', async () => {
   const fs = new MemoryFs();
   const held = holding(fs, '/one/log-start-offset-checkpoint.tmp');
   const { manager, log } = await withLog(held.fs);
@@ -244,7 +244,7 @@ test('B14: the same of where the log begins', async () => {
   assert.ok(checkpointed() <= 7, `the checkpoint says ${checkpointed()} of a log that begins at 7`);
 });
 
-test('a copy whose log is gone with its disk becomes the log', async () => {
+test('a copy becomes the log if the source disk is lost', async () => {
   const fs = new MemoryFs();
   const { manager, log } = await withLog(fs);
   let pieces = 0;
@@ -317,7 +317,7 @@ async function crashAt(calls: number, mode: CrashMode): Promise<{ hasDied: boole
 }
 
 for (const mode of ['processOnly', 'loseUnsynced', 'random'] as const) {
-  test(`F13, B8: at whatever call of a move a process dies, the next finds one log with all that counts (${mode})`, async () => {
+  test(`F13, B8: a crash at any step of a move leaves one log with all durable records (${mode})`, async () => {
     const ends = new Set<string>();
     for (let calls = 0; ; calls++) {
       const { hasDied, directory } = await crashAt(calls, mode);

@@ -39,7 +39,7 @@ function follower(batch: Uint8Array, baseOffset: number, leaderEpoch = 0): Uint8
   return batch;
 }
 
-test('a follower keeps offsets and epochs, gaps included, and refuses what does not continue its log', async () => {
+test('a follower keeps offsets, epochs and gaps, and rejects a batch below its log end', async () => {
   const { log } = await openTestLog(new MemoryFs(), { settings: { isCompact: true } });
   assert.deepEqual(log.appendAsFollower(follower(batchOf(['a', 'b']), 0, 1)), { lastOffset: 1 });
   assert.deepEqual(log.appendAsFollower(follower(batchOf(['c']), 10, 2)), { lastOffset: 10 });
@@ -50,7 +50,7 @@ test('a follower keeps offsets and epochs, gaps included, and refuses what does 
   assert.equal(expectData(await read).startPositionOffset, 10);
 });
 
-test('what a leader appends is read from memory, what a follower appends from the disk, also when it led before', async () => {
+test('leader appends are served from the cache and follower appends from disk, even on a former leader', async () => {
   const { log } = await openTestLog(new MemoryFs());
   const readAt = (fetchOffset: number): ReturnType<typeof log.read> =>
     log.read({ fetchOffset, maxOffset: log.logEndOffset, maxBytes: 1000, minOneBatch: true });
@@ -73,7 +73,7 @@ test('F14, B3: a follower never appends a batch whose CRC is wrong', async () =>
   assert.throws(() => log.appendAsFollower(good.subarray(0, good.length - 3)), CorruptRecordError);
 });
 
-test('F14: a follower refuses a batch whose checksum is right and whose offsets no log can have', async () => {
+test('F14: a follower rejects a batch with a valid CRC but impossible offsets', async () => {
   const { log } = await openTestLog(new MemoryFs());
   log.appendAsFollower(follower(batchOf(['a', 'b', 'c']), 0));
   const endsBefore = follower(batchOf(['d', 'e']), 3);
@@ -113,7 +113,7 @@ test('B9: a failed sync takes the log offline at once and is never retried', asy
   assert.equal(fs.syncCount, syncs);
 });
 
-test('B10: on a full disk an append is cut back, nothing is assigned, and the log goes on once there is space', async () => {
+test('B10: an append on a full disk is rolled back, and appends resume once there is space', async () => {
   const fs = new MemoryFs();
   const { log, failures } = await openTestLog(fs);
   append(log, batchOf(['a']));
@@ -134,7 +134,7 @@ test('B10: on a full disk an append is cut back, nothing is assigned, and the lo
   assert.equal((await readAll(log)).length, fs.stat(logFile)?.sizeBytes);
 });
 
-test('a write error takes the directory offline, and so does a cut that fails after a full disk', async () => {
+test('a write error takes the directory offline, as does a failed rollback on a full disk', async () => {
   for (const cause of ['write', 'cut'] as const) {
     const fs = new MemoryFs();
     const { log, failures } = await openTestLog(fs);
@@ -167,7 +167,7 @@ test('group commit: appends during a sync share the next one', async () => {
   assert.equal(fs.syncCount - before, 2);
 });
 
-test('B1: a log that is given up during a sync does not say that what it has not synced is durable', async () => {
+test('B1: a log that is abandoned during a sync does not advance its durable offset', async () => {
   const fs = new MemoryFs();
   const durations: number[] = [];
   const { log, flusher } = await openTestLog(fs, { onSynced: (durationMs) => void durations.push(durationMs) });
@@ -186,7 +186,7 @@ test('B1: a log that is given up during a sync does not say that what it has not
   assert.deepEqual([log.durableOffset, durations.length], [1, 1]);
 });
 
-test('B1: a log that is given up while it is being closed ends the close (seed 17364)', async () => {
+test('B1: abandoning a log during close lets the close finish (seed 17364)', async () => {
   for (const mayRename of [false, true]) {
     const fs = new MemoryFs();
     const { log, durable } = await openTestLog(fs);
@@ -206,7 +206,7 @@ test('B1: a log that is given up while it is being closed ends the close (seed 1
   }
 });
 
-test('A2, A3: a truncation at the log end takes no record, but the epoch that begins there', async () => {
+test('A2, A3: a truncation at the log end removes no records, but removes the epoch that starts there', async () => {
   const { log } = await openTestLog(new MemoryFs(), { isNew: true });
   append(log, batchOf(['a']));
   log.assignEpochStartOffset(3, 1);
@@ -215,7 +215,7 @@ test('A2, A3: a truncation at the log end takes no record, but the epoch that be
   assert.deepEqual([log.logEndOffset, log.latestEpoch()], [1, 0]);
 });
 
-test('a sync that was under way during a truncation does not count what was appended after it', async () => {
+test('a sync in progress during a truncation does not cover later appends', async () => {
   const fs = new MemoryFs();
   const { log, flusher } = await openTestLog(fs);
   append(log, batchOf(['a']));
@@ -255,7 +255,7 @@ test('B14: retention by time and size deletes whole segments, oldest first, neve
   assert.equal(fs.list('/data/topic-0').filter((name) => name.endsWith('.deleted')).length, 0);
 });
 
-test('a compacted topic that is not deleted from keeps every record: there is no compaction yet', async () => {
+test('retention does not delete records from a compact-only topic', async () => {
   const settings = { segmentBytes: 1000, retentionMs: 1, retentionBytes: 1, isDelete: false, isCompact: true };
   const { log } = await openTestLog(new MemoryFs(), { settings });
   for (let i = 0; i < 10; i++) append(log, batchOfSize(500));
@@ -263,7 +263,7 @@ test('a compacted topic that is not deleted from keeps every record: there is no
   assert.equal(log.logStartOffset, 0);
 });
 
-test('every group commit is told with its duration', async () => {
+test('every group commit reports its duration', async () => {
   const durations: number[] = [];
   const { log, flusher } = await openTestLog(new MemoryFs(), { onSynced: (durationMs) => durations.push(durationMs) });
   append(log, batchOfSize(500));
@@ -273,14 +273,14 @@ test('every group commit is told with its duration', async () => {
   assert.deepEqual(durations, [0, 0], 'the clock of the test stands still');
 });
 
-test('B14: retention.bytes keeps at least that much', async () => {
+test('B14: retention keeps at least retention.bytes of data', async () => {
   const { log } = await openTestLog(new MemoryFs(), { settings: { segmentBytes: 1000, retentionBytes: 2500, retentionMs: -1 } });
   for (let i = 0; i < 20; i++) append(log, batchOfSize(400));
   await log.upkeep.retain(startMs, 20);
   assert.ok(log.sizeBytes >= 2500 && log.sizeBytes < 3500, `${log.sizeBytes}`);
 });
 
-test('B14: a read that holds a segment while it is deleted gets sound data or OFFSET_OUT_OF_RANGE', async () => {
+test('B14: a read of a segment that is being deleted returns valid data or OFFSET_OUT_OF_RANGE', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, { settings: { segmentBytes: 1000, retentionMs: 0 }, tailBytes: 0 });
   for (let i = 0; i < 9; i++) append(log, batchOfSize(400));
@@ -290,7 +290,7 @@ test('B14: a read that holds a segment while it is deleted gets sound data or OF
   assert.deepEqual(await read, { kind: 'outOfRange' });
 });
 
-test('B14: the log start never goes back and never passes the high watermark', async () => {
+test('B14: the log start offset never decreases and never passes the high watermark', async () => {
   const { log } = await openTestLog(new MemoryFs());
   append(log, batchOf(['a', 'b', 'c']));
   assert.equal(log.advanceLogStartOffset(3, 2), ErrorCode.OFFSET_OUT_OF_RANGE);
@@ -299,7 +299,7 @@ test('B14: the log start never goes back and never passes the high watermark', a
   assert.equal(log.logStartOffset, 2);
 });
 
-test('B19: records from the future do not keep a segment for ever', async () => {
+test('B19: future timestamps do not prevent a segment from expiring', async () => {
   const { log } = await openTestLog(new MemoryFs(), { settings: { retentionMs: 1000 } });
   append(log, batchOf(['a'], { timestamp: startMs + 1e12 }));
   await log.upkeep.retain(startMs + 500, 1);
@@ -308,7 +308,7 @@ test('B19: records from the future do not keep a segment for ever', async () => 
   assert.equal(log.logStartOffset, 1);
 });
 
-test('B13: a batch too far from the base offset for an index starts a segment of its own', async () => {
+test('B13: a batch whose relative offset would overflow starts a new segment', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, { settings: { isCompact: true } });
   const far = 0x7fff_ffff + 10;
@@ -330,7 +330,7 @@ test('B13: a full index rolls the segment', async () => {
   assert.ok(log.segmentCount >= 4, `${log.segmentCount} segments`);
 });
 
-test('segments roll by record time, with jitter taken off', async () => {
+test('segments roll by record timestamp', async () => {
   const { log } = await openTestLog(new MemoryFs(), { settings: { segmentMs: 1000 } });
   append(log, batchOf(['a'], { timestamp: 1000 }));
   append(log, batchOf(['b'], { timestamp: 2000 }));
@@ -339,7 +339,7 @@ test('segments roll by record time, with jitter taken off', async () => {
   assert.equal(log.segmentCount, 2);
 });
 
-test('B3: a batch that is damaged on disk is not served, and the log says so', async () => {
+test('B3: a batch that is corrupt on disk is not served, and the log records its offset', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, { tailBytes: 0 });
   for (let i = 0; i < 5; i++) append(log, batchOfSize(300));
@@ -353,7 +353,7 @@ test('B3: a batch that is damaged on disk is not served, and the log says so', a
   assert.equal(log.current.segments.corruptOffset, null);
 });
 
-test('timestamps are found in batches, across segments, and below a bound', async () => {
+test('timestamp lookups work across segments and respect the offset limit', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, { settings: { segmentBytes: 1500, indexIntervalBytes: 200 } });
   for (let i = 0; i < 30; i++) append(log, batchOf(['x'.repeat(100), 'y'], { timestamp: 1000 + i * 10 }), 7);
@@ -370,7 +370,7 @@ test('timestamps are found in batches, across segments, and below a bound', asyn
   assert.deepEqual(await log.maxTimestampOffset(), { offset: 58, timestamp: 1290, leaderEpoch: 7 });
 });
 
-test('sealed segments close again when too many are open', async () => {
+test('sealed segments are closed when too many are open', async () => {
   const { OpenSegments } = await import('../../src/segment/open-segments.ts');
   const openSegments = new OpenSegments({ maxOpenSegments: 3, maxIndexBytes: 1 << 20 });
   const { log, flusher } = await openTestLog(new MemoryFs(), { settings: { segmentBytes: 1000 }, tailBytes: 0, openSegments });
@@ -380,7 +380,7 @@ test('sealed segments close again when too many are open', async () => {
   assert.ok(openSegments.count <= 3, `${openSegments.count} open`);
 });
 
-test('the tail cache stays within its budget and serves the newest appends without waiting', async () => {
+test('the tail cache stays within its budget and serves the latest appends synchronously', async () => {
   const { log } = await openTestLog(new MemoryFs(), { tailBytes: 2000 });
   const prng = new Prng(7);
   for (let i = 0; i < 50; i++) append(log, batchOfSize(prng.between(100, 500)));
@@ -391,7 +391,7 @@ test('the tail cache stays within its budget and serves the newest appends witho
   assert.equal(expectData(await oldest).startPositionOffset, 0);
 });
 
-test('B11: while a sync hangs, appends and reads go on; only what is durable waits', async () => {
+test('B11: while a sync hangs, appends and reads continue and only the durable offset stalls', async () => {
   const fs = new MemoryFs();
   const { log, durable, failures } = await openTestLog(fs, { tailBytes: 0 });
   append(log, batchOf(['a']));
@@ -412,7 +412,7 @@ test('B11: while a sync hangs, appends and reads go on; only what is durable wai
   assert.deepEqual([log.durableOffset, failures.length], [11, 0]);
 });
 
-test('B6: two writes of the leader epochs at a time, on a slow disk, do not take each other’s file away', async () => {
+test('B6: concurrent writes of the leader epoch checkpoint on a slow disk are serialized', async () => {
   const fs = new MemoryFs();
   const { log, flusher } = await openTestLog(fs);
   append(log, batchOf(['a']));
@@ -434,7 +434,7 @@ test('B6: two writes of the leader epochs at a time, on a slow disk, do not take
   assert.equal(Buffer.from(written ?? []).toString(), '0\n2\n0 0\n4 1\n');
 });
 
-test('B9: a disk that fails a read takes the log offline, so that another replica leads', async () => {
+test('B9: a read error takes the log offline, so that another replica can lead', async () => {
   const fs = new MemoryFs();
   const { log, failures } = await openTestLog(fs, { tailBytes: 0 });
   append(log, batchOf(['a']));

@@ -20,7 +20,7 @@ function endCopy(log: PartitionLog): void {
 const foreign = { producerId: 7, producerEpoch: 3, baseSequence: 0 };
 const local = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
 
-test('a producer is not taken for the one that had its id in the cluster from which the log was copied', async () => {
+test('a local producer is not confused with a source cluster producer that had the same id', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs);
   assert.equal(write(log, foreign), 'appended');
@@ -38,7 +38,7 @@ test('a producer is not taken for the one that had its id in the cluster from wh
   assert.deepEqual(reopened.activeProducers(), replica.activeProducers(), 'and so does the log when it is opened again');
 });
 
-test('no client can have all producers forgotten by taking the id that stands for them', async () => {
+test('a client cannot reset all producers by using the reserved producer id', async () => {
   const { log } = await openTestLog(new MemoryFs());
   assert.equal(write(log, foreign), 'appended');
   assert.equal(write(log, { producerId: everyProducerId, producerEpoch: 0, baseSequence: 0 }), 'appended');

@@ -6,7 +6,7 @@ import { PartitionDirectory } from '../../src/files/partition-directory.ts';
 import { ProducerState } from '../../src/producers/producer-state.ts';
 import { batchOf, startMs } from '../support.ts';
 
-test('F3: beyond the limit those are forgotten that were silent longest, but nobody with an open transaction', () => {
+test('F3: beyond the limit the least recently active producers are evicted, except those in a transaction', () => {
   const directory = new PartitionDirectory(new MemoryFs(), '/data/topic-0');
   const state = new ProducerState({ directory, expirationMs: () => 86_400_000, maxProducers: 100 });
   for (let producerId = 1; producerId <= 1_000; producerId++) {

@@ -56,7 +56,7 @@ const outOfOrder = `error ${ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER}`;
 const duplicateSequence = `error ${ErrorCode.DUPLICATE_SEQUENCE_NUMBER}`;
 const invalidEpoch = `error ${ErrorCode.INVALID_PRODUCER_EPOCH}`;
 
-test('C1: batches of several producers in one append are remembered, each of its own', async () => {
+test('C1: an append with batches from several producers updates the state of each', async () => {
   const { log } = await openTestLog(new MemoryFs());
   const sent = [
     { producerId: 7, sequence: 0 },
@@ -89,7 +89,7 @@ test('C1: batches of several producers in one append are remembered, each of its
   assert.equal(log.activeProducers().length, 4);
 });
 
-test('C1: a retry of one of the last five batches gets its first offset and timestamp, also after a restart', async () => {
+test('C1: a retry of one of the last five batches returns its original offset and timestamp, even after a restart', async () => {
   for (const restart of ['none', 'clean', 'crash', 'truncation'] as const) {
     const fs = new MemoryFs();
     let { log, flusher } = await openTestLog(fs, { isNew: true });
@@ -122,7 +122,7 @@ test('C1: a retry of one of the last five batches gets its first offset and time
   }
 });
 
-test('C2: sequence numbers that a leader skipped, as it had forgotten the producer, do not pass for written ones', async () => {
+test('C2: sequences that the leader skipped after expiring a producer are not treated as duplicates', async () => {
   const { log } = await openTestLog(new MemoryFs(), { isNew: true });
   for (const [baseOffset, baseSequence] of [0, 1, 10, 11, 12, 13, 14].entries()) {
     log.appendAsFollower(batchOf(['value'], { producerId: 7, producerEpoch: 0, baseSequence, baseOffset, leaderEpoch: 0 }));
@@ -134,7 +134,7 @@ test('C2: sequence numbers that a leader skipped, as it had forgotten the produc
   assert.equal(outcome(log, { sequence: 10 }), duplicateSequence);
 });
 
-test('C1: a follower that becomes leader knows the batches that it has replicated', async () => {
+test('C1: a follower that becomes leader detects duplicates of the batches it replicated', async () => {
   const { log: leader } = await openTestLog(new MemoryFs(), { isNew: true });
   const { log: follower } = await openTestLog(new MemoryFs(), { isNew: true });
   for (let i = 0; i < 5; i++) {
@@ -145,7 +145,7 @@ test('C1: a follower that becomes leader knows the batches that it has replicate
   for (let i = 0; i < 5; i++) assert.equal(outcome(follower, { sequence: i }, { leaderEpoch: 1 }), `duplicate ${i}`);
 });
 
-test('C2: a gap is out of order; an unknown producer may start anywhere, under version 2 only at 0', async () => {
+test('C2: a sequence gap is rejected, and an unknown producer may start anywhere except under version 2', async () => {
   const { log } = await openTestLog(new MemoryFs());
   assert.equal(outcome(log, { sequence: 5 }), 'appended 0');
   assert.equal(outcome(log, { sequence: 7 }), outOfOrder);
@@ -158,7 +158,7 @@ test('C2: a gap is out of order; an unknown producer may start anywhere, under v
   assert.equal(outcome(log, { sequence: 3, producerId: 9 }, { verification: legacy }), 'appended 3');
 });
 
-test('C2: what comes before the first batch that is known of a producer was never seen: it is no duplicate', async () => {
+test('C2: a sequence before the first known batch of a producer is not treated as a duplicate', async () => {
   for (const isReopened of [false, true]) {
     const fs = new MemoryFs();
     let { log } = await openTestLog(fs, { isNew: true });
@@ -190,7 +190,7 @@ test('C2: sequence numbers wrap from 2^31 − 1 to 0, inside a batch and between
   assert.equal(outcome(log, { ...other, sequence: maxSequence - 5 }), outOfOrder);
 });
 
-test('C3: an older producer epoch is refused; a new one starts at sequence 0', async () => {
+test('C3: an older producer epoch is rejected, and a new one must start at sequence 0', async () => {
   const { log } = await openTestLog(new MemoryFs());
   assert.equal(outcome(log, { sequence: 0, epoch: 2 }), 'appended 0');
   assert.equal(outcome(log, { sequence: 1, epoch: 1 }), invalidEpoch);
@@ -241,7 +241,7 @@ test('B5: producer state survives snapshots that are missing, damaged or newer t
   }
 });
 
-test('a snapshot holds every producer, and Kafka reads its part of it', () => {
+test('a producer snapshot round-trips, and any corruption or truncation is detected', () => {
   const batches = [0, 1, 2].map((i) => ({ lastSequence: i, lastOffset: 100 + i, offsetDelta: 0, timestamp: startMs + i }));
   const entries = [
     {
@@ -273,7 +273,7 @@ test('a snapshot holds every producer, and Kafka reads its part of it', () => {
   }
 });
 
-test('producers are forgotten when they expire, but not while a transaction is open', async () => {
+test('producers expire, but not while they have an open transaction', async () => {
   const { log } = await openTestLog(new MemoryFs(), { maxProducerIdExpirationMs: () => 1000 });
   produce(log, { sequence: 0 });
   produce(log, { sequence: 0, producerId: 8, isTransactional: true });
@@ -345,7 +345,7 @@ test('C5: markers are fenced by coordinator epoch, and under version 2 need a ne
   assert.equal(outcome(log, { sequence: 1, epoch: 1 }), `error ${ErrorCode.INVALID_TXN_STATE}`);
 });
 
-test('B5: a marker that cannot be read, in a batch that is sound otherwise, does not keep a log from opening', async () => {
+test('B5: an unreadable marker in an otherwise valid batch does not prevent the log from opening', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs);
   append(log, batchOf(['first']));
@@ -373,7 +373,7 @@ test('B5: a marker that cannot be read, in a batch that is sound otherwise, does
   }
 });
 
-test('B10: a snapshot for which the disk has no room leaves no part of it behind (seed 1575)', async () => {
+test('B10: a snapshot that fails on a full disk leaves no partial file (seed 1575)', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs);
   produce(log, { sequence: 0 });
@@ -386,7 +386,7 @@ test('B10: a snapshot for which the disk has no room leaves no part of it behind
   assert.deepEqual(snapshots(), ['00000000000000000001.snapshot']);
 });
 
-test('C1, B5: what a producer wrote last outlives a power cut although retention has taken all its records', async () => {
+test('C1, B5: producer state survives a power loss after retention has deleted all its records', async () => {
   for (let seed = 0; seed < 20; seed++) {
     const fs = new MemoryFs();
     const settings = { retentionMs: 1_000 };
@@ -406,7 +406,7 @@ test('C1, B5: what a producer wrote last outlives a power cut although retention
   }
 });
 
-test('C1, B5: the snapshot at a roll is on the disk with the first record behind it, and outlives a power cut', async () => {
+test('C1, B5: the snapshot of a roll is synced with the next record and survives a power loss', async () => {
   const fs = new MemoryFs();
   const { log, flusher } = await openTestLog(fs, { isNew: true });
   fs.syncDirectoryNow('/');
@@ -422,7 +422,7 @@ test('C1, B5: the snapshot at a roll is on the disk with the first record behind
   );
 });
 
-test('C1: retention that waits for the disk leaves a log alone that was closed meanwhile', async () => {
+test('C1: retention that is waiting for a sync deletes nothing if the log is closed meanwhile', async () => {
   const fs = new MemoryFs();
   const { log, flusher } = await openTestLog(fs, { settings: { retentionMs: 1_000 } });
   produce(log, { sequence: 0 });
@@ -436,7 +436,7 @@ test('C1: retention that waits for the disk leaves a log alone that was closed m
   assert.equal((await retained).deletedSegments, 0);
 });
 
-test('C1: records that DeleteRecords took out of the midst of a segment are known to their producers after a kill', async () => {
+test('C1: duplicates of records removed mid-segment by DeleteRecords are detected after a kill', async () => {
   const fs = new MemoryFs();
   const { log, flusher } = await openTestLog(fs);
   for (let sequence = 0; sequence < 4; sequence++) produce(log, { sequence });
@@ -470,7 +470,7 @@ async function openThreeSegments(fs: MemoryFs) {
 
 const longAfter = startMs + 10_000;
 
-test('C1: producers outlive retention and a second crash when recovery has walked several segments (seed 2503)', async () => {
+test('C1: producer state survives retention and a second crash after a multi-segment recovery (seed 2503)', async () => {
   const fs = new MemoryFs();
   const settings = { retentionMs: 1_000 };
   await (await openThreeSegments(fs)).abandon();
@@ -484,7 +484,7 @@ test('C1: producers outlive retention and a second crash when recovery has walke
   assert.equal(outcome(again, { sequence: 6 }), 'appended 6');
 });
 
-test('C1: retention takes nothing up to a segment without a snapshot at its start', async () => {
+test('C1: retention does not advance the log start to a segment without a producer snapshot', async () => {
   const fs = new MemoryFs();
   await (await openThreeSegments(fs)).close();
   fs.unlink(`${directory}/00000000000000000003.snapshot`);
@@ -494,7 +494,7 @@ test('C1: retention takes nothing up to a segment without a snapshot at its star
   assert.equal(log.logStartOffset, 5);
 });
 
-test('C1: recovery on a full disk makes no snapshots, and retention waits for the next ones', async () => {
+test('C1: recovery on a full disk writes no snapshots, and retention waits for later ones', async () => {
   const fs = new MemoryFs();
   await (await openThreeSegments(fs)).abandon();
   fs.capacityBytes = 0;
@@ -505,7 +505,7 @@ test('C1: recovery on a full disk makes no snapshots, and retention waits for th
   assert.equal(outcome(log, { sequence: 4 }), 'duplicate 4');
 });
 
-test('C1, B6: a damaged transaction index makes nobody forget producers whose records retention has taken', async () => {
+test('C1, B6: a corrupt transaction index does not lose producers whose records were deleted', async () => {
   for (const hadCleanShutdown of [true, false]) {
     const fs = new MemoryFs();
     const settings = { retentionMs: 1_000 };
@@ -518,7 +518,7 @@ test('C1, B6: a damaged transaction index makes nobody forget producers whose re
   }
 });
 
-test('B3: a bit that flips into the mark of a transaction hides no records from read_committed (seed 2919)', async () => {
+test('B3: a flipped transactional bit does not hide records from read_committed (seed 2919)', async () => {
   const attributesByte = 22;
   const transactionalBit = 4;
   for (const way of ['truncation', 'start'] as const) {
@@ -538,7 +538,7 @@ test('B3: a bit that flips into the mark of a transaction hides no records from 
   }
 });
 
-test('C1: a replica that starts over is told the producers of what has been deleted, and keeps them in a power cut', async () => {
+test('C1: a replica that restarts its log gets the producer state of deleted records and keeps it in a crash', async () => {
   for (const way of ['retention', 'DeleteRecords', 'both'] as const) {
     const leader = await openThreeSegments(new MemoryFs());
     if (way !== 'DeleteRecords') await leader.upkeep.retain(longAfter, 3);
@@ -559,7 +559,7 @@ test('C1: a replica that starts over is told the producers of what has been dele
   }
 });
 
-test('C1, B14: what is known of producers is looked for again when retention takes segments meanwhile (seed 394)', async () => {
+test('C1, B14: producersAtStart retries if retention deletes segments concurrently (seed 394)', async () => {
   const leader = await openThreeSegments(new MemoryFs());
   assert.equal(leader.advanceLogStartOffset(6, 6), ErrorCode.NONE);
   const told = leader.producersAtStart();
@@ -571,7 +571,7 @@ test('C1, B14: what is known of producers is looked for again when retention tak
   assert.equal(outcome(follower, { sequence: 5 }), 'duplicate 5');
 });
 
-test('a log that knows no producers has none to tell, and a damaged snapshot tells of none', async () => {
+test('a log without producers returns no snapshot, and a corrupt snapshot loads no producers', async () => {
   const { log } = await openTestLog(new MemoryFs());
   append(log, batchOf(['plain']));
   assert.deepEqual(await log.producersAtStart(), { offset: 0, snapshot: null });

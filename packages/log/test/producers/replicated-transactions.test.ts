@@ -49,7 +49,7 @@ async function compare(steps: readonly Step[]): Promise<void> {
   }
 }
 
-test('C8: of two open transactions in one push, the one that began first holds readers back', () =>
+test('C8: the earlier of two open transactions in one replicated append sets the last stable offset', () =>
   compare([
     { producerId: 1, action: 'write' },
     { producerId: 2, action: 'write' },
@@ -57,5 +57,5 @@ test('C8: of two open transactions in one push, the one that began first holds r
     { producerId: 1, action: 'write' },
   ]));
 
-test('C9: transactions that end in one push are known in the order of their markers', () =>
+test('C9: transactions that end in one replicated append are indexed in marker order', () =>
   fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 25 }), compare)));

@@ -5,7 +5,7 @@ import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import { SnapshotSchedule } from '../../src/producers/snapshot-schedule.ts';
 import { append, batchOf, openTestLog } from '../support.ts';
 
-test('C1: a long segment has two snapshots of its producers behind its start, and none for each little append', async () => {
+test('C1: a large segment keeps its two latest periodic snapshots, and small appends trigger none', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs);
   const { segments, producers } = log.current;

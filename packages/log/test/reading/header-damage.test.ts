@@ -133,7 +133,7 @@ function expectNotice(log: PartitionLog, label: string): void {
   assert.ok(log.logEndOffset === endOffset || lostDurableRecords || wasCutInTheMiddle, label);
 }
 
-test('B3: a damaged header is never served and never makes a read pass over records', async () => {
+test('B3: a corrupt header is never served and never makes a read skip records', async () => {
   const image = await makeImage();
   let damaged = 0;
   await eachFlip(image, async (fs, label) => {
@@ -144,7 +144,7 @@ test('B3: a damaged header is never served and never makes a read pass over reco
   assert.ok(damaged > 1000, `${damaged} reads met the damage`);
 });
 
-test('B3: a header that is damaged under an open log is neither served nor skipped, wherever it lies', async () => {
+test('B3: a header that is corrupted while the log is open is neither served nor skipped', async () => {
   const image = await makeImage();
   const { fs } = image;
   const { log } = await openTestLog(fs, options());
@@ -157,7 +157,7 @@ test('B3: a header that is damaged under an open log is neither served nor skipp
   }
 });
 
-test('B3: recovery that has to read everything keeps no damaged header, and says that it was no torn end', async () => {
+test('B3: a full recovery keeps no corrupt header, and does not mistake it for a torn write', async () => {
   const image = await makeImage();
   let flips = 0;
   await eachFlip(image, async (fs, label, batch) => {
@@ -168,7 +168,7 @@ test('B3: recovery that has to read everything keeps no damaged header, and says
   });
 });
 
-test('B3: a log that is cut where a read says that it is damaged ends with a sound whole batch (seed 13476)', async () => {
+test('B3: truncating at a reported corrupt offset leaves a log that ends with a valid batch (seed 13476)', async () => {
   // The index has no entries, so every read scans from the start of its segment.
   const interval = 10_000;
   const image = await makeImage(interval);
@@ -192,7 +192,7 @@ test('B3: a log that is cut where a read says that it is damaged ends with a sou
   assert.ok(cuts > 500, `${cuts} logs were cut`);
 });
 
-test('B3: a log that is cut where a header is damaged ends before the damage or still holds it; nothing is missing', async () => {
+test('B3: truncating a log with a corrupt header never leaves an undetected gap', async () => {
   const image = await makeImage();
   for (const cut of [5]) {
     await eachFlip(image, async (fs, label, batch) => {
@@ -208,7 +208,7 @@ test('B3: a log that is cut where a header is damaged ends before the damage or 
   }
 });
 
-test('B3: a sound batch from lower offsets at the end of a closed log takes no later record with it', async () => {
+test('B3: a stray valid batch with a lower offset at the log end does not cause later records to be lost', async () => {
   const { fs, whole } = await makeImage();
   const sizeBytes = whole.length / batches;
   const last = fs.files().findLast(({ path }) => path.endsWith('.log'))?.path ?? '';

@@ -6,7 +6,7 @@ import { ReadBuffers } from '../../src/reading/read-buffers.ts';
 
 const mib = 1 << 20;
 
-test('whoever takes and gives back what, no two readers have the same memory', () => {
+test('no two readers share a buffer, in any order of takes and returns', () => {
   const step = fc.record({ sizeBytes: fc.integer({ min: 0, max: 2 * mib }), back: fc.nat({ max: 30 }) });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
@@ -25,7 +25,7 @@ test('whoever takes and gives back what, no two readers have the same memory', (
   );
 });
 
-test('a buffer that came back is used again, one from elsewhere is not', () => {
+test('a returned buffer is reused, and a buffer from outside the pool is not', () => {
   const buffers = new ReadBuffers();
   const first = buffers.take(mib);
   buffers.giveBack(Buffer.alloc(mib));

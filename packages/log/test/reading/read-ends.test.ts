@@ -17,7 +17,7 @@ async function logOf(sizes: readonly number[]): Promise<{ fs: MemoryFs; log: Par
 const read = (log: PartitionLog, fetchOffset: number, minOneBatch = true) =>
   log.read({ fetchOffset, maxOffset: log.logEndOffset, maxBytes: 25_000, minOneBatch });
 
-test('each read but the first is one read from the file', async (context) => {
+test('every sequential read after the first needs only one disk read', async (context) => {
   const { fs, log } = await logOf(Array.from({ length: 21 }, () => 10_000));
   const reads = context.mock.method(fs, 'read');
   const chunks: Uint8Array[] = [];
@@ -27,7 +27,7 @@ test('each read but the first is one read from the file', async (context) => {
   assert.deepEqual(all, (await readAll(log)).subarray(0, all.length));
 });
 
-test('A27: a batch that is larger than the read comes whole, or not at all', async () => {
+test('A27: a batch larger than maxBytes is returned whole or not at all', async () => {
   const { log } = await logOf([20_000, 60_000, 100]);
   for (const minOneBatch of [true, false]) {
     assert.equal(expectData(await read(log, 0)).nextOffset, 1);
@@ -35,14 +35,14 @@ test('A27: a batch that is larger than the read comes whole, or not at all', asy
   }
 });
 
-test('B3: a damaged batch behind a read is not served', async () => {
+test('B3: a corrupt batch at a cached position is not served', async () => {
   const { fs, log } = await logOf([20_000, 20_000, 100]);
   const { sizeBytes } = expectData(await read(log, 0));
   flipByte(fs, '/data/topic-0/00000000000000000000.log', sizeBytes + 1_000);
   assert.deepEqual(await read(log, 1), { kind: 'corrupt', baseOffset: 1 });
 });
 
-test('an end counts once, and not after a truncation or a compaction', () => {
+test('a cached position is used once, and is invalidated by truncation or compaction', () => {
   const place = { segment: { baseOffset: 0 } as Segment, offset: 7, truncations: 0 };
   const ends = new ReadEnds();
   for (const other of [{ truncations: 1 }, { segment: { baseOffset: 0 } as Segment }]) {

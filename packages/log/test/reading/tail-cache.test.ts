@@ -11,7 +11,7 @@ function entry(baseOffset: number, bytes: Uint8Array): { baseOffset: number; nex
   return { baseOffset, nextOffset: baseOffset + 1, bytes };
 }
 
-test('batches of one request are kept where they are, and their buffer counts once until the last of them is gone', () => {
+test('batches from one request are not copied, and their buffer counts once until the last is evicted', () => {
   const budget = new TailCacheBudget({ maxTotalBytes: 64 * kib, maxBytesPerLog: kib });
   const [one, other] = [new TailCache(budget), new TailCache(budget)];
   const request = new Uint8Array(4 * kib);
@@ -28,7 +28,7 @@ test('batches of one request are kept where they are, and their buffer counts on
   assert.equal(budget.totalBytes, 0);
 });
 
-test('a small batch is copied out of a buffer that is large for the cache', () => {
+test('a small batch is copied out of a buffer that is large relative to the cache', () => {
   const budget = new TailCacheBudget({ maxTotalBytes: 64 * kib, maxBytesPerLog: 64 * kib });
   const cache = new TailCache(budget);
   const request = new Uint8Array(5 * kib).fill(7);
@@ -39,7 +39,7 @@ test('a small batch is copied out of a buffer that is large for the cache', () =
   assert.equal(budget.totalBytes, 100 + 5 * kib);
 });
 
-test('over the limit of all logs, what came first goes first, whosever it is', () => {
+test('above the shared limit, the oldest entry of any log is evicted first', () => {
   const budget = new TailCacheBudget({ maxTotalBytes: 4 * kib, maxBytesPerLog: 4 * kib });
   const [one, other] = [new TailCache(budget), new TailCache(budget)];
   one.append(entry(0, new Uint8Array(2 * kib)));
@@ -48,7 +48,7 @@ test('over the limit of all logs, what came first goes first, whosever it is', (
   assert.deepEqual([one.indexOf(0), other.indexOf(0), budget.totalBytes], [-1, 0, 3 * kib]);
 });
 
-test('a truncation forgets what reaches above it', () => {
+test('a truncation evicts the entries above it', () => {
   const budget = new TailCacheBudget({ maxTotalBytes: 4 * kib, maxBytesPerLog: 4 * kib });
   const cache = new TailCache(budget);
   cache.append(entry(0, new Uint8Array(kib)));
@@ -57,7 +57,7 @@ test('a truncation forgets what reaches above it', () => {
   assert.deepEqual([cache.indexOf(0), cache.indexOf(1), budget.totalBytes, cache.sizeBytes], [0, -1, kib, kib]);
 });
 
-test('F11: what was let go is held by nothing, though a quiet log has not moved on since', async () => {
+test('F11: evicted buffers can be garbage collected even if an idle log keeps its old node', async () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   const budget = new TailCacheBudget({ maxTotalBytes: 1024 * kib, maxBytesPerLog: 1024 * kib });

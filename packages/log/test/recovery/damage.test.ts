@@ -87,7 +87,7 @@ test('no flipped bit changes an offset in a checkpoint', () => {
   }
 });
 
-test('a checkpoint that Kafka or an older release has rewritten without a checksum is not damage', () => {
+test('a checkpoint without a checksum, from Kafka or an older release, is accepted', () => {
   const disk = new MemoryFs();
   putFile(disk, '/points', encodeCheckpoint(['orders 0 900']));
   assert.deepEqual([...readOffsetCheckpoint(disk, '/points', assert.fail)], [['orders-0', 900]]);
@@ -106,7 +106,7 @@ test('an unreadable partition keeps its records from the journal until an operat
   assert.deepEqual(await offsetsOf(log), upTo(8));
 });
 
-test("a raised epoch in a segment's last batch does not cost the journal's later batches", async () => {
+test('a corrupt higher epoch in the last batch of a segment does not lose later journaled batches', async () => {
   const disk = await afterPowerCut();
   disk.flipBit(firstSegment, ((positionsIn(disk, firstSegment).at(-1) ?? 0) + 15) * 8);
   const { manager } = await open(disk);
@@ -115,7 +115,7 @@ test("a raised epoch in a segment's last batch does not cost the journal's later
   assert.deepEqual(await offsetsOf(logOf(manager, 't0')), upTo(8));
 });
 
-test('salvage joins what follows a damaged batch in the segment with what only the journal has', async () => {
+test('salvage merges the batches after a corrupt one with those that only the journal has', async () => {
   const disk = await afterPowerCut();
   flipByte(disk, firstSegment, 65);
   const log = logOf((await open(disk)).manager, 't0');
@@ -168,7 +168,7 @@ test('a damaged base offset in a swap file does not delete the later segments', 
   assert.deepEqual(await offsetsOf(log), upTo(12));
 });
 
-test('a transaction checksum that an older release has left stale is replaced, and is not damage', async () => {
+test('a stale transaction index checksum from an older release is replaced and not reported', async () => {
   const { disk, manager, config } = await withSegments();
   await manager.shutdown({ brokerEpoch: 1 });
   for (const base of ['00000000000000000000', '00000000000000000777'])
@@ -203,7 +203,7 @@ function twoGenerations({ isOlderReleased = false } = {}) {
   return { disk, read };
 }
 
-test('no flipped bit in the journal costs a record', () => {
+test('no single flipped bit in the journal loses a record', () => {
   const { disk, read } = twoGenerations();
   for (const { path, sizeBytes } of disk.files()) {
     for (let byte = 0; byte < sizeBytes; byte = byte === 39 ? firstFramePosition : byte + 1) {
@@ -214,7 +214,7 @@ test('no flipped bit in the journal costs a record', () => {
   }
 });
 
-test("worse damage to a journal file's first frame costs only the damaged batch, and is reported", () => {
+test('multi-bit corruption in the first journal frame loses only the affected batch, and is reported', () => {
   for (const generation of [0, 1]) {
     const { disk, read } = twoGenerations();
     const path = `/.jackdaw-journal-${generation}`;

@@ -89,7 +89,7 @@ const losses = {
 for (const [how, lose] of Object.entries(losses)) {
   for (const stop of ['clean', 'crash'] as const) {
     for (const isCompact of [false, true]) {
-      test(`a segment is ${how}: an only copy keeps the others (${stop}, compacted: ${isCompact})`, async () => {
+      test(`a segment is ${how}: a sole replica keeps the others (${stop}, compacted: ${isCompact})`, async () => {
         for (const [base, committed] of [
           [0, [6, 10]],
           [6, [2, 10]],
@@ -108,7 +108,7 @@ for (const [how, lose] of Object.entries(losses)) {
   }
 }
 
-test('a segment that is emptied with its indexes is damage, in a compacted topic if it held an abort marker', async () => {
+test('a segment emptied along with its indexes is reported, in a compacted topic only if it had an abort marker', async () => {
   for (const [base, isCompact] of [
     [6, false],
     [3, true],
@@ -121,7 +121,7 @@ test('a segment that is emptied with its indexes is damage, in a compacted topic
   }
 });
 
-test('an only copy keeps the segments after a missing one if the broker restarts before the salvage', async () => {
+test('a sole replica keeps the segments after a missing one if the broker restarts before the salvage', async () => {
   const disk = await stoppedLog();
   disk.unlink(pathOf(0));
   await (await open(disk)).manager.shutdown({ brokerEpoch: 2 });
@@ -210,7 +210,7 @@ test('an empty active segment is not damage after a truncation below the high wa
   }
 });
 
-test('an only copy does not reuse the offsets that its active segment lost after a clean shutdown', async () => {
+test('a sole replica does not reuse the offsets that its active segment lost after a clean shutdown', async () => {
   for (const keptBatches of [0, 1]) {
     const disk = await stoppedLog('clean', [10]);
     const whole = disk.contentOf(pathOf(10)) ?? assert.fail();
@@ -232,7 +232,7 @@ test('a missing first segment is found before any recovery point has been saved'
   assert.deepEqual(await committedOffsets(logOf(manager, 't')), [6, 10]);
 });
 
-test('the files that a compaction has deleted do not explain a missing segment', async () => {
+test('leftover .deleted files from a compaction do not mask a missing segment', async () => {
   const disk = await stoppedLog('crash');
   for (const suffix of ['.log', '.index', '.timeindex']) putFile(disk, pathOf(0, `${suffix}.deleted`), nothing);
   disk.unlink(pathOf(0));
@@ -248,7 +248,7 @@ test('records stay aborted when the segment with their marker is missing', async
   assert.deepEqual(reported(), [segmentFileName(5, '.log')]);
 });
 
-test('a transaction whose commit marker is lost is named', async () => {
+test('a transaction whose commit marker is lost is reported', async () => {
   const disk = await stoppedLog('clean', [3, 4]);
   disk.unlink(pathOf(3));
   const { manager, reports } = await open(disk);

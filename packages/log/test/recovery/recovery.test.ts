@@ -15,7 +15,7 @@ function baseOf(name: string): string {
   return `${directory}/${name}`;
 }
 
-test('B2, B8: after a power loss at any moment the log is an unbroken prefix that holds all that was durable', async () => {
+test('B2, B8: after a power loss at any point, the log is a contiguous prefix with all durable records', async () => {
   let torn = 0;
   for (let seed = 0; seed < 150; seed++) {
     const prng = new Prng(seed);
@@ -47,7 +47,7 @@ test('B2, B8: after a power loss at any moment the log is an unbroken prefix tha
   assert.ok(torn > 20, `only ${torn} of the crashes tore something`);
 });
 
-test('B8: a log that was restarted at an offset ends there also after a power loss at the next moment', async () => {
+test('B8: a fully truncated log keeps its new end offset after an immediate power loss', async () => {
   for (let seed = 0; seed < 20; seed++) {
     const fs = new MemoryFs();
     const { log, flusher } = await openTestLog(fs, { ...cold, isNew: true });
@@ -63,7 +63,7 @@ test('B8: a log that was restarted at an offset ends there also after a power lo
   }
 });
 
-test('B8: retention takes the last records only when the name of the segment that stays is on disk', async () => {
+test('B8: retention deletes the last records only after syncing the directory entry of the new segment', async () => {
   const fs = new MemoryFs();
   const { log, flusher } = await openTestLog(fs, { ...cold, settings: { ...settings, retentionMs: 1_000 }, isNew: true });
   append(log, batchOfSize(1_000));
@@ -85,7 +85,7 @@ test('B8: retention takes the last records only when the name of the segment tha
   await log.close();
 });
 
-test('B2: every cut of the last bytes leaves the longest prefix of whole batches', async () => {
+test('B2: a file truncated at any byte recovers to the longest prefix of whole batches', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, cold);
   for (let i = 0; i < 3; i++) append(log, batchOf([`value ${i}`]));
@@ -101,7 +101,7 @@ test('B2: every cut of the last bytes leaves the longest prefix of whole batches
   }
 });
 
-test('B3: damage below the recovery point ends the log there and is reported', async () => {
+test('B3: corruption below the recovery point truncates the log and is reported', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, { tailBytes: 0 });
   for (let i = 0; i < 10; i++) append(log, batchOfSize(400));
@@ -113,7 +113,7 @@ test('B3: damage below the recovery point ends the log there and is reported', a
   assert.ok(isValidCrc(await readAll(again.log), 0));
 });
 
-test('B3: damage above the recovery point is told from a torn write, even in the last batch', async () => {
+test('B3: corruption above the recovery point is distinguished from a torn write, even in the last batch', async () => {
   for (const [damaged, isTorn, wasCutInTheMiddle] of [
     [4, false, true],
     [9, false, true],
@@ -136,7 +136,7 @@ test('B3: damage above the recovery point is told from a torn write, even in the
   }
 });
 
-test('B3: damage in a segment drops the segments behind it', async () => {
+test('B3: corruption in a segment drops the later segments', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, cold);
   for (let i = 0; i < 20; i++) append(log, batchOfSize(700));
@@ -152,7 +152,7 @@ test('B3: damage in a segment drops the segments behind it', async () => {
   assert.equal(again.log.logEndOffset, Number.parseInt(names[1] ?? '', 10) + 1);
 });
 
-test('a file whose name is not an offset in twenty digits is no segment', async () => {
+test('a file whose name is not a twenty-digit offset is not loaded as a segment', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, cold);
   append(log, batchOf(['a']));
@@ -166,7 +166,7 @@ test('a file whose name is not an offset in twenty digits is no segment', async 
   assert.deepEqual(await readAll(again.log), content);
 });
 
-test('B4: positions that are a little wrong cost no record, neither in sealed segments nor in the active one', async () => {
+test('B4: slightly wrong index positions lose no records, in sealed or active segments', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, cold);
   for (let i = 0; i < 60; i++) append(log, batchOfSize(200, { timestamp: startMs + i * 10 }));
@@ -185,7 +185,7 @@ test('B4: positions that are a little wrong cost no record, neither in sealed se
   await again.log.close();
 });
 
-test('B4: indexes that are missing, cut, garbage or out of order are rebuilt, with the results of a full scan', async () => {
+test('B4: missing, truncated, garbled or unordered indexes are rebuilt correctly', async () => {
   const damages: [string, (bytes: Uint8Array) => Uint8Array | null][] = [
     ['missing', () => null],
     ['empty', () => new Uint8Array(0)],
@@ -224,7 +224,7 @@ test('B4: indexes that are missing, cut, garbage or out of order are rebuilt, wi
   }
 });
 
-test('B6: a lost or damaged epoch checkpoint is read from the batches; it never says more than the log holds', async () => {
+test('B6: a missing or corrupt epoch checkpoint is rebuilt from the batches and never exceeds the log', async () => {
   for (const content of [null, 'garbage', '0\n1\n0 0\n', '0\n3\n0 0\n1 10\n9 50\n']) {
     const fs = new MemoryFs();
     const { log } = await openTestLog(fs, cold);
@@ -242,7 +242,7 @@ test('B6: a lost or damaged epoch checkpoint is read from the batches; it never 
   }
 });
 
-test('B6: epochs that a crash left out of the file come back from the batches behind the recovery point', async () => {
+test('B6: epochs missing from the checkpoint after a crash are rebuilt from the batches', async () => {
   const fs = new MemoryFs();
   const { log, flusher } = await openTestLog(fs, { ...cold, isNew: true });
   fs.syncDirectoryNow('/');
@@ -254,7 +254,7 @@ test('B6: epochs that a crash left out of the file come back from the batches be
   for (let epoch = 0; epoch < 6; epoch++) assert.equal(again.log.endOffsetForEpoch(epoch).endOffset, (epoch + 1) * 5);
 });
 
-test('B6, A4: an epoch that begins where a log was cut outlives a recovery point from before the cut (seed 39713)', async () => {
+test('B6, A4: an epoch that starts at a truncation point survives a stale recovery point (seed 39713)', async () => {
   const fs = new MemoryFs();
   let recoveryPoint = 0;
   const persistRecoveryPoint = (offset: number): void => void (recoveryPoint = offset);
@@ -278,7 +278,7 @@ test('B6, A4: an epoch that begins where a log was cut outlives a recovery point
   assert.deepEqual(again.endOffsetForEpoch(1), { leaderEpoch: 1, endOffset: 4 });
 });
 
-test('B6: the last epoch outlives a power cut although retention has taken all its records (seed 24844)', async () => {
+test('B6: the latest epoch survives a power loss after retention has deleted all its records (seed 24844)', async () => {
   for (let seed = 0; seed < 20; seed++) {
     const fs = new MemoryFs();
     const retention = { settings: { retentionMs: 1_000 } };
@@ -298,7 +298,7 @@ test('B6: the last epoch outlives a power cut although retention has taken all i
   }
 });
 
-test('B13: a log whose files end below its start begins again at its start', async () => {
+test('B13: a log whose segments end below its log start offset restarts at that offset', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, cold);
   for (let i = 0; i < 5; i++) append(log, batchOf(['a']));
@@ -308,7 +308,7 @@ test('B13: a log whose files end below its start begins again at its start', asy
   assert.equal(append(again.log, batchOf(['b'])), 40);
 });
 
-test('B13: an empty active segment is kept over a restart', async () => {
+test('B13: an empty active segment survives a restart', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, cold);
   append(log, batchOf(['a', 'b']));
@@ -321,7 +321,7 @@ test('B13: an empty active segment is kept over a restart', async () => {
   }
 });
 
-test('a segment whose predecessor lost its end in the crash goes, unless the topic is compacted', async () => {
+test('a segment is dropped if its predecessor lost its tail in a crash, unless the topic is compacted', async () => {
   for (const isCompact of [false, true]) {
     const fs = new MemoryFs();
     const { log } = await openTestLog(fs, cold);
@@ -337,7 +337,7 @@ test('a segment whose predecessor lost its end in the crash goes, unless the top
   }
 });
 
-test('B15: what an interrupted swap left is finished, and unfinished cleanings go', async () => {
+test('B15: recovery completes an interrupted swap and removes unfinished compaction files', async () => {
   const fs = new MemoryFs();
   const { log } = await openTestLog(fs, cold);
   for (let i = 0; i < 12; i++) append(log, batchOfSize(700));
@@ -367,7 +367,7 @@ test('recovery reads only past the recovery point', async () => {
   assert.equal(clean.log.recovery.scannedBytes, 0);
 });
 
-test('B10, B2: what a full disk made the log refuse does not come back in a crash, behind what was appended later', async () => {
+test('B10, B2: batches rejected on a full disk do not reappear after later appends and a crash', async () => {
   let kept = 0;
   for (let seed = 0; seed < 60; seed++) {
     const fs = new MemoryFs();
@@ -391,7 +391,7 @@ test('B10, B2: what a full disk made the log refuse does not come back in a cras
   assert.ok(kept > 5 && kept < 60, `${kept} of 60`);
 });
 
-test('A1, B2: what a truncation has cut off does not come back in front of what was appended after it', async () => {
+test('A1, B2: truncated batches do not reappear before later appends after a crash', async () => {
   let kept = 0;
   for (let seed = 0; seed < 60; seed++) {
     const fs = new MemoryFs();
