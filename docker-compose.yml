@@ -1,14 +1,14 @@
-# Three brokers that are also the quorum of controllers. From the host: localhost:9092, localhost:9093, localhost:9094.
+# Three brokers that also form the controller quorum. From the host: localhost:9092, localhost:9093, localhost:9094.
 # From containers of this project: broker-1:29092, broker-2:29092, broker-3:29092.
 # `docker-compose up -d broker-4` adds a fourth one (docs/scaling.md).
-# A Kafka client dials the address that the broker tells it, so the port of EXTERNAL is the same inside and outside.
+# Clients connect to the advertised address, so each EXTERNAL port is the same inside and outside its container.
 # The brokers have no authentication, so their ports are published on loopback only. To open the Kafka ports to a trusted network:
 #   JACKDAW_BIND_ADDRESS=0.0.0.0 JACKDAW_ADVERTISED_HOST=<name of this machine> docker-compose up -d
-# Valid for Compose 1.29 and 2. No restart policy: a broker that is killed stays down until `docker-compose up -d`.
+# Works with Compose 1.29 and 2. There is no restart policy, so a killed broker stays down until `docker-compose up -d`.
 
 x-broker: &broker
   image: jackdaw:local
-  # A broker writes to its volume only.
+  # A broker writes only to its volume.
   read_only: true
   stop_grace_period: 30s
 
@@ -20,14 +20,14 @@ x-environment: &environment
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
   KAFKA_DEFAULT_REPLICATION_FACTOR: 3
   KAFKA_MIN_INSYNC_REPLICAS: 2
-  # The schema registry and records over HTTP. From containers: http://broker-1:8081. From the host: localhost:8081 to 8084.
+  # The schema registry and HTTP gateway. From containers: http://broker-1:8081. From the host: localhost:8081 to 8084.
   JACKDAW_SCHEMA_REGISTRY_PORT: 8081
-  # The admin ports are published for this machine only, so that its console may change things.
+  # The admin ports are published on loopback only, so the console can safely allow changes.
   JACKDAW_CONSOLE: 'on'
-  # For `docker-compose exec broker-1 jackdaw …`: the addresses that hold inside the network.
+  # Internal addresses for `docker-compose exec broker-1 jackdaw …`.
   JACKDAW_BOOTSTRAP_SERVER: broker-1:29092,broker-2:29092,broker-3:29092
 
-# The brokers that form the cluster. Others find it by the addresses of these.
+# The initial brokers. Additional brokers bootstrap from their addresses.
 x-first-environment: &first-environment
   <<: *environment
   KAFKA_CONTROLLER_QUORUM_VOTERS: 1@broker-1:29093,2@broker-2:29093,3@broker-3:29093
@@ -35,7 +35,7 @@ x-first-environment: &first-environment
 services:
   broker-1:
     <<: *broker
-    # One service builds the image of all three.
+    # This service builds the image that all brokers use.
     build:
       context: .
       dockerfile: deploy/Dockerfile
@@ -90,7 +90,7 @@ services:
 
   broker-4:
     <<: *broker
-    # Starts only when it is named.
+    # Starts only if it is named on the command line.
     profiles: [more]
     hostname: broker-4
     environment:

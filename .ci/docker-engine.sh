@@ -1,20 +1,19 @@
 #!/usr/bin/env bash
-# A Docker engine with Compose for a Debian machine that has none, and that may reach Debian's packages and npm's registry but no
-# registry of images. As root:
+# Sets up a Docker engine with Compose on a Debian machine that can reach Debian's and npm's packages, but no image registry. Run
+# it as root:
 #
-#   docker-engine.sh up      installs what is missing, starts the engine, and makes the base image of deploy/Dockerfile
+#   docker-engine.sh up      installs what is missing, starts the engine, and builds the base images of deploy/Dockerfile
 #   docker-engine.sh down    stops the engine, if `up` started it; packages and images stay, so the next `up` takes seconds
 #
-# The base images are stand-ins for Docker's official ones of Debian and of Node.js. The latter has Node and npm below /usr/local,
-# and the user `node`. It also trusts the certificates that this machine trusts, so that `npm ci` in a build reaches the registry
-# as `npm ci` here does.
+# The base images are substitutes for Docker's official Debian and Node.js images. The Node.js one has Node and npm in /usr/local
+# and the user `node`. It also trusts this machine's CA certificates, so that `npm ci` works inside a build.
 set -euo pipefail
 top=$(cd "$(dirname "$0")/.." && pwd)
 major=$(sed -n 's/^ARG NODE_MAJOR=//p' "$top/deploy/Dockerfile")
 release=bookworm
 image=node:$major-$release-slim
 plain=debian:$release-slim
-# Not Docker's own pid file: an engine that somebody else started is never stopped from here.
+# A separate pid file ensures that this script never stops an engine that it did not start.
 pid_file=/run/jackdaw-docker-engine.pid
 log=/var/log/jackdaw-docker-engine.log
 certificates=/etc/ssl/certs/ca-certificates.crt
@@ -42,7 +41,7 @@ start_engine() {
   return 1
 }
 
-# Debian's smallest system, and in it Node and npm as npm's registry has them.
+# Builds a minimal Debian image, and adds Node and npm from the npm registry.
 make_base_image() {
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT

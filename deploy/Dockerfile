@@ -1,12 +1,12 @@
-# Jackdaw's image: one broker. Build it from the top of the tree: docker build -f deploy/Dockerfile -t jackdaw .
-# Four stages, so that a change of the sources installs nothing again and the image holds neither compiler nor sources. The last
-# one is Debian with Node's program alone: a broker has no use for npm.
-# It runs with a read-only root file system (docker run --read-only): a broker writes to its volume only.
+# The broker image. Build it from the repository root: docker build -f deploy/Dockerfile -t jackdaw .
+# The four stages keep source changes from invalidating the dependency layers, and keep the compiler and sources out of the image.
+# The final stage is Debian plus the node binary, without npm.
+# The image supports a read-only root file system (docker run --read-only), because a broker writes only to its volume.
 
-# The major version of Node, of all stages; .ci/docker-engine.sh reads it here.
+# The Node.js major version for all stages. .ci/docker-engine.sh reads it from this line.
 ARG NODE_MAJOR=24
 
-# The package manifests alone: the layers below change only when a dependency does.
+# Copy only the package manifests, so that the following layers are rebuilt only when a dependency changes.
 FROM node:${NODE_MAJOR}-bookworm-slim AS manifests
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
@@ -22,8 +22,8 @@ COPY packages packages
 COPY protos protos
 COPY deploy/healthcheck.mjs deploy/
 COPY scripts/bundle.mjs scripts/code-cache.mjs scripts/licenses.mjs scripts/link-packages.mjs scripts/pages.mjs scripts/
-# What the package of jackdaw holds is what runs: one file, its bytecode (docs/decisions/0010-one-file-to-start.md), LevelDB. The
-# bytecode is made by running a broker for a moment, by the same Node that is in the image.
+# The image runs the same files as the npm package: the bundle, its bytecode cache (docs/decisions/0010-one-file-to-start.md) and
+# LevelDB. The cache is created by briefly running a broker with the image's Node.js version.
 RUN npx tsc -b packages/cli packages/testing \
   && node scripts/pages.mjs \
   && node scripts/bundle.mjs \
@@ -32,12 +32,12 @@ RUN npx tsc -b packages/cli packages/testing \
   && cd /package/packages/cli/dist/prebuilds \
   && find . -mindepth 1 -maxdepth 1 ! -name "linux-$(node -p process.arch)" -exec rm -r {} + \
   && cp "$(command -v node)" /node
-# The health check runs every few seconds: it has its own small file, with no more than it needs to read a configuration.
+# The health check runs every few seconds, so it gets a small bundle that contains only the config loader.
 RUN npx esbuild deploy/healthcheck.mjs --bundle --minify --legal-comments=none --platform=node --format=esm \
   --banner:js="import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" \
   --outfile=/package/healthcheck.mjs
 
-# The two dependencies that are not in the one file.
+# The two dependencies that are not bundled.
 FROM node:${NODE_MAJOR}-bookworm-slim AS dependencies
 WORKDIR /app
 COPY --from=manifests /app ./
@@ -54,7 +54,7 @@ LABEL org.opencontainers.image.title="Jackdaw" \
   org.opencontainers.image.licenses="Apache-2.0" \
   org.opencontainers.image.version="$VERSION" \
   org.opencontainers.image.revision="$REVISION"
-# One arena of glibc's for all threads: 6 MB less for each broker at the same speed.
+# A single glibc malloc arena saves 6 MB per broker and is no slower.
 ENV NODE_ENV=production \
   MALLOC_ARENA_MAX=1 \
   JACKDAW_LOG_DIRS=/var/lib/jackdaw \
@@ -71,7 +71,7 @@ RUN groupadd --gid 1000 node \
   && install -d -o node -g node /var/lib/jackdaw
 USER node
 VOLUME /var/lib/jackdaw
-# Kafka clients; admin (metrics, health).
+# The Kafka port and the admin port (metrics and health checks).
 EXPOSE 9092 9644
 HEALTHCHECK --interval=5s --timeout=5s --start-period=30s --retries=3 CMD ["node", "/app/healthcheck.mjs"]
 ENTRYPOINT ["jackdaw", "server", "start"]

@@ -1,4 +1,4 @@
-# Functions for scripts that drive docker-compose.yml: sourced by demo.sh and smoke-test.sh, which set `top`.
+# Shared functions for docker-compose.yml. Sourced by demo.sh and smoke-test.sh, which set `top`.
 # Works with Compose 1.29 (docker-compose) and 2 (docker compose).
 
 if docker compose version >/dev/null 2>&1; then
@@ -11,11 +11,11 @@ fi
 
 compose() { "${compose_command[@]}" --project-directory "$top" -f "$top/docker-compose.yml" "$@"; }
 
-# The id of a broker's container: container 2
+# container BROKER: prints the ID of that broker's container.
 container() { compose ps -q "broker-$1" 2>/dev/null; }
 
-# The jackdaw command in a container of its own on the brokers' network, so that it outlives any broker. Options for
-# `docker run` come from the array `client_options`; by default what comes in goes to the command.
+# Runs the CLI in its own container on the brokers' network, so that it survives the loss of any broker. The array
+# `client_options` has the options for `docker run`; by default, stdin is passed through.
 client_options=(-i)
 client() {
   local some network
@@ -25,7 +25,7 @@ client() {
     -e JACKDAW_BOOTSTRAP_SERVER=broker-1:29092,broker-2:29092,broker-3:29092 jackdaw:local "$@"
 }
 
-# wait_until SECONDS WHAT COMMAND…: tries the command until it succeeds; says what it waited for when it never does.
+# wait_until SECONDS WHAT COMMAND…: retries the command until it succeeds. On timeout, reports what it was waiting for.
 wait_until() {
   local end=$((SECONDS + $1)) what=$2
   shift 2
@@ -41,7 +41,7 @@ wait_until() {
 healthy() { [[ $(docker inspect -f '{{.State.Health.Status}}' "$(container "$1")") == healthy ]]; }
 all_healthy() { healthy 1 && healthy 2 && healthy 3; }
 
-# leader TOPIC: the broker that leads partition 0, asked of any broker; nothing while there is none.
+# leader TOPIC: prints the leader of partition 0, or nothing if it has none.
 leader() { client topic describe "$1" --partitions -o kafka | sed -n 's/.*Partition: 0\tLeader: \([0-9]*\).*/\1/p'; }
 leader_is_not() {
   local now
@@ -49,5 +49,5 @@ leader_is_not() {
   [[ -n $now && $now != "$2" ]]
 }
 
-# All three replicas of partition 0 are in sync.
+# Succeeds if all three replicas of partition 0 are in sync.
 isr_is_full() { client topic describe "$1" --partitions -o kafka | grep -Eq $'Partition: 0\t.*Isr: [0-9]+,[0-9]+,[0-9]+'; }

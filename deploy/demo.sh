@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Shows a fail-over: a replicated topic, a producer, `docker kill` of the leader, and the table of leaders and replicas
-# live while it happens. Needs a container engine with Compose, nothing else. Leaves the cluster running.
+# Demonstrates a failover: produces to a replicated topic, kills the leader with `docker kill`, and shows the leaders and replicas
+# live. Requires only a container engine with Compose. Leaves the cluster running.
 set -euo pipefail
 
 top=$(cd "$(dirname "$0")/.." && pwd)
@@ -27,7 +27,7 @@ trap clean_up EXIT
 
 say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
 
-# view SECONDS: leaders and replicas, drawn again twice a second.
+# view SECONDS: shows the leaders and replicas, refreshed twice a second.
 view() {
   local pid
   client_options=(--name "$viewer")

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Starts docker-compose.yml for real, kills a leader's container, adds a broker and removes it, and checks that clients go on and
-# nothing is lost.
-# Needs a container engine with Compose and a built tree. Exit code 77: there is no engine, so nothing was tested.
+# Starts docker-compose.yml, kills a leader's container, and adds and removes a broker, checking that clients keep working and no
+# records are lost. Requires a built tree and a container engine with Compose; exits with 77 (skipped) without one.
 set -euo pipefail
 
 top=$(cd "$(dirname "$0")/.." && pwd)
@@ -33,10 +32,10 @@ trap clean_up EXIT
 
 step() { printf '\n--- %s\n' "$*"; }
 
-# records FROM TO: that many distinct lines.
+# records FROM TO: prints one distinct line per number in the range.
 records() { seq -f 'record-%06.0f' "$1" "$2"; }
 
-# check WHERE COMMAND…: what the command reads is exactly the records written so far.
+# check WHERE COMMAND…: the command must print exactly the records written so far.
 check() {
   local where=$1 got
   shift

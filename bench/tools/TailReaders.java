@@ -1,6 +1,6 @@
-// A producer at a steady rate, and consumers that follow it at the end of the topic, each in a group of its own.
-// Arguments: bootstrap servers, topic, consumers, records a second, seconds. Prints the bytes that all consumers got, the seconds
-// until the last one had all, and the 99th percentile of the time from a record's sending to a consumer, in milliseconds.
+// Runs a producer at a fixed rate and several consumers that tail the topic, each in its own group. Arguments: bootstrap servers,
+// topic, consumers, records per second, seconds. Prints the total bytes consumed, the seconds until the last consumer finished,
+// and the p99 end-to-end latency in milliseconds.
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -53,7 +53,7 @@ public class TailReaders {
     }
   }
 
-  /** The 99th percentile of the second half of the records: during the first, this program is still being compiled. */
+  /** Returns the p99 latency of the second half of the records. The first half is JIT warm-up. */
   static int follow(String bootstrap, String topic, String group, int records, CountDownLatch ready) {
     Map<String, Object> config = Map.of("bootstrap.servers", bootstrap, "group.id", group);
     try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {

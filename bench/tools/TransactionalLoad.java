@@ -2,7 +2,7 @@
 //
 //   TransactionalLoad BOOTSTRAP TOPIC COMMIT-EVERY-MS RECORD-BYTES RECORDS-PER-SECOND SECONDS WARMUP-SECONDS
 //
-// 0 records a second: as many as the producer takes. Prints one line; what the warm-up did is not in it.
+// A rate of 0 means unthrottled. Prints one line of results, which exclude the warm-up.
 import java.util.*;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.*;

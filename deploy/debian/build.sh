@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Makes the Debian package, with the Node.js that runs here: deploy/debian/build.sh [DIRECTORY]
-# Debian 12 has a Node that is too old, so the package carries its own. Needs a built tree, npm's registry and dpkg-deb.
+# Builds the Debian package: deploy/debian/build.sh [DIRECTORY]
+# Debian 12's Node.js is too old, so the package bundles the one on the PATH. Requires a built tree, the npm registry and
+# dpkg-deb.
 set -euo pipefail
 target=$(cd "${1:-.}" && pwd)
 cd "$(dirname "$0")/../.."

@@ -1,5 +1,5 @@
 # Three brokers without Helm: kubectl apply -n kafka -f jackdaw.yaml
-# Made from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. docs/kubernetes.md says how to go on.
+# Generated from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. See docs/kubernetes.md.
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -53,7 +53,7 @@ data:
     offsets.topic.replication.factor=3
     process.roles=broker,controller
     transaction.state.log.replication.factor=3
-  # The broker's id is the number of its pod. The first brokers are the quorum; the others find it through them.
+  # A broker's ID is its pod's ordinal. The first brokers form the quorum, and the others bootstrap from them.
   start.sh: |
     set -eu
     id=${POD_NAME##*-}
@@ -73,13 +73,13 @@ data:
     fi
     advertised=CLIENT://$POD_NAME.$domain:9092,CONTROLLER://$POD_NAME.$domain:9093
     exec jackdaw server start --config /etc/jackdaw/server.properties --node-id "$id" --set "$quorum" --advertised-listeners "$advertised"
-  # For the jackdaw command in the pods.
+  # Client config for the CLI inside the pods.
   cluster.properties: |
     bootstrap.servers=jackdaw.kafka.svc.cluster.local:9092
     security.protocol=PLAINTEXT
 
 ---
-# Where clients begin.
+# The bootstrap service for clients.
 apiVersion: v1
 kind: Service
 metadata:
@@ -97,7 +97,7 @@ spec:
     - { name: kafka, port: 9092, targetPort: client }
     - { name: admin, port: 9644, targetPort: admin }
 ---
-# Each broker's own address. Brokers find each other before they are ready.
+# The headless service gives each broker a DNS name, which must resolve before the broker is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -132,7 +132,7 @@ metadata:
 spec:
   serviceName: jackdaw-brokers
   replicas: 3
-  # The first start needs a majority of the voters at the same time. Updates still go one by one.
+  # A majority of the voters must start together. Updates still roll one pod at a time.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
@@ -156,7 +156,7 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         fsGroup: 1000
-        # Else each start walks over all files of the volume.
+        # Otherwise, every start changes the ownership of all files in the volume.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
@@ -182,14 +182,14 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # The jackdaw command in this pod finds the cluster by /etc/jackdaw/cluster.properties.
+            # The CLI in this pod finds the cluster through /etc/jackdaw/cluster.properties.
             - { name: XDG_CONFIG_HOME, value: /etc }
             - { name: JACKDAW_PROFILE, value: cluster }
           ports:
             - { name: client, containerPort: 9092 }
             - { name: controller, containerPort: 9093 }
             - { name: admin, containerPort: 9644 }
-          # After a crash a broker checks its logs before it answers.
+          # After a crash, a broker recovers its logs before it responds.
           startupProbe:
             httpGet: { path: /health/live, port: admin, scheme: HTTP }
             periodSeconds: 2

@@ -45,7 +45,7 @@ browserTest('a topic is created, configured, and deleted by typing its name', as
   });
 });
 
-browserTest('a filter looks through the whole topic, and numbers keep all their digits', async () => {
+browserTest('a filter searches the whole topic, and large numbers keep their precision', async () => {
   await withPage({ topics: 3, place: 'topics/orders?from=start&partition=0' }, async (page) => {
     await page.getByRole('searchbox', { name: 'Contains', exact: true }).fill('"id":9001,');
     await page.getByText('1 found in 10,000 records, which is all').waitFor();
@@ -56,7 +56,7 @@ browserTest('a filter looks through the whole topic, and numbers keep all their 
   });
 });
 
-browserTest('a long search is stopped, and goes on from there', async () => {
+browserTest('a long search can be stopped and resumed', async () => {
   await withPage({ topics: 3, place: 'topics/orders?from=start&partition=0' }, async (page) => {
     // Leave the request for the second part of the search hanging.
     await page.route(/cursor=/, () => undefined);
@@ -69,7 +69,7 @@ browserTest('a long search is stopped, and goes on from there', async () => {
   });
 });
 
-browserTest('older events of the timeline are there when asked for', async () => {
+browserTest('older timeline events are loaded on request', async () => {
   await withPage({ topics: 3 }, async (page, server) => {
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
     for (let index = 0; index < 20; index++) server.cluster.tell('topic-created', { text: `topic t-${index} created` });
@@ -80,7 +80,7 @@ browserTest('older events of the timeline are there when asked for', async () =>
   });
 });
 
-browserTest('a held tail keeps what arrives', async () => {
+browserTest('a paused live tail buffers new records', async () => {
   await withPage({ topics: 3, place: 'topics/orders?live=1' }, async (page) => {
     await page.locator('.message-line').nth(3).waitFor();
     await page.getByRole('button', { name: 'Hold', exact: true }).click();
@@ -100,7 +100,7 @@ browserTest('a held tail keeps what arrives', async () => {
   });
 });
 
-browserTest('offsets move after a preview, and not without', async () => {
+browserTest('offsets can only be reset after a preview', async () => {
   await withPage({ topics: 3, place: 'groups/warehouse-reader-20' }, async (page, server) => {
     await page.getByRole('button', { name: 'Move offsets', exact: true }).click();
     const move = page.getByRole('button', { name: /^Move/ }).last();
@@ -114,7 +114,7 @@ browserTest('offsets move after a preview, and not without', async () => {
   });
 });
 
-browserTest('the login comes first where there are users, and comes back when it has ended', async () => {
+browserTest('a secured cluster shows the login page first, and again when the session expires', async () => {
   const login = { user: 'anna', password: 'secret' };
   await withPage({ topics: 3, login }, async (page) => {
     await page.getByLabel('User').fill('anna');
@@ -129,7 +129,7 @@ browserTest('the login comes first where there are users, and comes back when it
   });
 });
 
-browserTest('a console that changes nothing offers nothing', async () => {
+browserTest('a read-only console shows no actions', async () => {
   await withPage({ topics: 3, session: { isReadOnly: true }, place: 'topics/orders' }, async (page) => {
     await page.locator('.message-line').first().waitFor();
     await page.getByText('Read-only').waitFor();
@@ -138,7 +138,7 @@ browserTest('a console that changes nothing offers nothing', async () => {
   });
 });
 
-browserTest('what a user may not do is not offered', async () => {
+browserTest('unauthorized actions are hidden', async () => {
   const rights = {
     describeCluster: true,
     alterCluster: false,
@@ -155,14 +155,14 @@ browserTest('what a user may not do is not offered', async () => {
   });
 });
 
-browserTest('a key is found by its name before others that contain it', async () => {
+browserTest('an exact config name ranks above partial matches', async () => {
   await withPage({ topics: 3, place: 'topics/orders/configuration' }, async (page) => {
     await page.getByRole('searchbox', { name: 'Search keys', exact: true }).fill('retention.ms');
     await page.waitForFunction(() => document.querySelector('.config-key code')?.textContent === 'retention.ms');
   });
 });
 
-browserTest('a move that leaves fewer replicas says so before', async () => {
+browserTest('a reassignment that reduces the replica count shows a warning first', async () => {
   await withPage({ topics: 3, place: 'moves' }, async (page) => {
     await page.getByRole('button', { name: 'Move partitions', exact: true }).click();
     await page.getByRole('textbox', { name: 'Topic', exact: true }).fill('orders');
@@ -173,7 +173,7 @@ browserTest('a move that leaves fewer replicas says so before', async () => {
   });
 });
 
-browserTest('a replica on a broker that is gone is offline, not late', async () => {
+browserTest('a replica on a stopped broker is shown as offline, not lagging', async () => {
   await withPage({ topics: 3, place: 'topics/orders/partitions' }, async (page, server) => {
     await page.getByTitle('broker 2: in sync').first().waitFor();
     server.kill(2);
@@ -182,7 +182,7 @@ browserTest('a replica on a broker that is gone is offline, not late', async () 
   });
 });
 
-browserTest('a topic is promoted after a question that says what it means', async () => {
+browserTest('promoting a mirrored topic requires confirmation', async () => {
   await withPage({ topics: 3, place: 'mirrors' }, async (page) => {
     await page.getByText('1,200', { exact: true }).waitFor();
     await page
@@ -195,7 +195,7 @@ browserTest('a topic is promoted after a question that says what it means', asyn
   });
 });
 
-browserTest('a record that waits is delivered now or dropped, after a question', async () => {
+browserTest('a scheduled record can be delivered or cancelled after confirmation', async () => {
   await withPage({ topics: 3, place: 'topics/orders/waiting' }, async (page) => {
     for (const [button, action] of [
       ['Deliver now', 'Deliver'],

@@ -25,7 +25,7 @@ const places = [
   ...['mirrors', 'access', 'access/users', 'access/quotas', 'schemas', 'schemas/orders-value', 'groups/search-reader-9'],
 ];
 
-browserTest('a killed broker is seen at once: verdict, map, and the story with its milliseconds', async () => {
+browserTest('a killed broker appears immediately in the health summary, partition map and timeline', async () => {
   await withPage({ topics: 9, groups: 5 }, async (page, server) => {
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
     await page.getByRole('img', { name: /^Broker 2, online: \d+ leaders/ }).waitFor();
@@ -41,7 +41,7 @@ browserTest('a killed broker is seen at once: verdict, map, and the story with i
   });
 });
 
-browserTest('the map holds 10,000 partitions, and names each of them', async () => {
+browserTest('the partition map shows and labels 10,000 partitions', async () => {
   await withPage({}, async (page) => {
     const line = page.getByRole('button', { name: /^9,999 partitions/ });
     await line.focus();
@@ -53,7 +53,7 @@ browserTest('the map holds 10,000 partitions, and names each of them', async () 
 });
 
 for (const place of places) {
-  browserTest(`#/${place} is accessible, runs no text of others, and fits on a phone`, async () => {
+  browserTest(`#/${place} is accessible, escapes untrusted text, and fits a phone screen`, async () => {
     await withPage({ place, context: { viewport: { width: 380, height: 800 } } }, async (page, server) => {
       await page.getByRole('heading').first().waitFor();
       await page.waitForFunction(() => document.querySelector('.skeleton') === null);
@@ -65,7 +65,7 @@ for (const place of places) {
   });
 }
 
-browserTest('a hidden tab asks for nothing, and goes on when somebody looks again', async () => {
+browserTest('a hidden tab stops polling and resumes when it becomes visible', async () => {
   await withPage({ topics: 9, place: 'topics/orders?live=1' }, async (page, server) => {
     const look = (isHidden: boolean): Promise<void> =>
       page.evaluate((hidden) => {
@@ -86,7 +86,7 @@ browserTest('a hidden tab asks for nothing, and goes on when somebody looks agai
   });
 });
 
-browserTest('dark pages have contrast too', async () => {
+browserTest('the dark theme has sufficient contrast', async () => {
   await withPage({ topics: 9, context: { colorScheme: 'dark' } }, async (page, server) => {
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
     server.kill(3);
@@ -95,7 +95,7 @@ browserTest('dark pages have contrast too', async () => {
   });
 });
 
-browserTest('it works below the path of a proxy', async () => {
+browserTest('the console works under a proxy path prefix', async () => {
   await withPage({ prefix: '/kafka/', place: 'topics' }, async (page) => {
     await page.getByRole('link', { name: 'audit.invoices.0023', exact: true }).click();
     await page.getByRole('heading', { name: 'Topics / audit.invoices.0023', exact: true }).waitFor();
@@ -103,7 +103,7 @@ browserTest('it works below the path of a proxy', async () => {
   });
 });
 
-browserTest('a lost broker is said calmly, others are named, and the page goes on when it is back', async () => {
+browserTest('a lost connection shows a notice with other brokers, and the page recovers afterwards', async () => {
   await withPage({ topics: 9 }, async (page, server) => {
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
     await server.stop();
@@ -121,7 +121,7 @@ browserTest('a lost broker is said calmly, others are named, and the page goes o
 });
 
 for (const place of ['groups', 'topics']) {
-  browserTest(`#/${place} shows its lag on a phone without a touch`, async () => {
+  browserTest(`#/${place} shows the lag on a phone without scrolling`, async () => {
     await withPage({ place, context: { viewport: { width: 400, height: 800 } } }, async (page) => {
       await page.locator('tbody tr').first().waitFor();
       const lag = page.getByRole('columnheader', { name: /^Lag/ });
@@ -132,7 +132,7 @@ for (const place of ['groups', 'topics']) {
   });
 }
 
-browserTest('a group tells which partitions each member has, on a phone too', async () => {
+browserTest('a group page shows the assignment of each member, also on a phone', async () => {
   await withPage({ place: 'groups/billing-reader-7', context: { viewport: { width: 400, height: 800 } } }, async (page) => {
     const members = page.getByRole('table', { name: 'Members', exact: true });
     await members
@@ -142,7 +142,7 @@ browserTest('a group tells which partitions each member has, on a phone too', as
   });
 });
 
-browserTest('a share group says what is not done, and names no reader of a partition', async () => {
+browserTest('a share group page shows unfinished records and no partition owners', async () => {
   await withPage({ place: 'groups/search-reader-9' }, async (page) => {
     await page.getByText('share group', { exact: true }).waitFor();
     await page.getByRole('columnheader', { name: 'Start', exact: true }).waitFor();
@@ -150,7 +150,7 @@ browserTest('a share group says what is not done, and names no reader of a parti
   });
 });
 
-browserTest('a share group shows who has which records, until when, and its dead letters', async () => {
+browserTest('a share group page shows record locks, their expiry and dead letters', async () => {
   await withPage({ place: 'groups/search-reader-9' }, async (page) => {
     const locks = page.getByRole('table', { name: 'Records with workers', exact: true });
     await locks.getByText('1,999,980–1,999,982').waitFor();
@@ -162,7 +162,7 @@ browserTest('a share group shows who has which records, until when, and its dead
   });
 });
 
-browserTest('a subject shows what has changed, and checks a new version before it is registered', async () => {
+browserTest('a subject page shows a diff and checks compatibility before registering', async () => {
   await withPage({ place: 'schemas' }, async (page, server) => {
     await page.getByRole('link', { name: 'orders-value', exact: true }).click();
     const schema = page.getByLabel('Schema', { exact: true });
@@ -183,7 +183,7 @@ browserTest('a subject shows what has changed, and checks a new version before i
   });
 });
 
-browserTest('when its broker is gone, a page goes on at the same place of another one`s console', async () => {
+browserTest('if its broker goes down, a page fails over to the same route on another broker', async () => {
   const second = await new MockServer({ session: { nodeId: 2 } }).start();
   const first = await new MockServer({ secondConsole: second.url }).start();
   const { page } = await openPage(await sharedBrowser(), `${first.url}#/topics?search=audit&sort=bytes`);
@@ -198,7 +198,7 @@ browserTest('when its broker is gone, a page goes on at the same place of anothe
   }
 });
 
-browserTest('where a login is needed, the link leads to the same place behind it', async () => {
+browserTest('a deep link is preserved across the login page', async () => {
   const login = { user: 'anna', password: 'secret' };
   const logIn = async (page: Page): Promise<void> => {
     await page.getByLabel('User').fill(login.user);

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the Debian package in a Debian of its own, uses it, upgrades it with data, and removes it.
-# Needs root, a Debian or Ubuntu with dpkg-deb, its mirror, and npm's registry.
+# Installs the Debian package in a chroot, uses it, upgrades it with existing data, and removes it. Requires root, Debian or
+# Ubuntu with dpkg-deb, a package mirror and the npm registry.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -20,7 +20,7 @@ finish() {
 trap finish EXIT
 
 VERSION=1.0.0 deploy/debian/build.sh "$work"
-# The next release, as far as dpkg can tell.
+# Repackage with a higher version, so that dpkg performs an upgrade.
 dpkg-deb -R "$work"/jackdaw_1.0.0_*.deb "$work/next"
 sed -i 's/^Version: .*/Version: 1.1.0/' "$work/next/DEBIAN/control"
 dpkg-deb --build --root-owner-group -Zgzip "$work/next" "$work/jackdaw_1.1.0_$(dpkg --print-architecture).deb" >/dev/null
@@ -32,7 +32,7 @@ cp "$work"/*.deb "$work/debian/packages"
 
 inside() { env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root chroot "$work/debian" "$@"; }
 
-# What the unit runs, as its user; there is no systemd in a chroot.
+# A chroot has no systemd, so run the unit's command directly as its user.
 start() {
   local words
   words=$(sed -n 's/^ExecStart=//p' "$work/debian/usr/lib/systemd/system/jackdaw@.service")
@@ -53,7 +53,7 @@ stop() {
   wait "$broker" || true
   broker=
 }
-# A port that is free, in the file that an upgrade has to keep.
+# Set a free port in the config file, which the upgrade must preserve.
 configure() {
   local port=$((10000 + RANDOM % 10000))
   address=127.0.0.1:$port

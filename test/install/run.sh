@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs Jackdaw as a user does, from its package file and from a git URL, into empty directories, and uses it there: three
-# brokers, a topic, a record. Once with each version of Node that is supported.
+# Installs Jackdaw from its tarball and from a git URL, then starts three brokers and round-trips a record. Repeats this for each
+# supported Node.js version.
 #
 #   run.sh [NODE_MAJOR…]      default: 20 22 24
 #
@@ -17,7 +17,7 @@ finish() {
 }
 trap finish EXIT
 
-# use WHAT: the installed $jackdaw runs three brokers and moves a record through them.
+# use WHAT: starts three brokers with the installed $jackdaw, and produces and consumes a record.
 use() {
   local port got try
   cd "$work"
@@ -37,7 +37,7 @@ use() {
   echo "ok    $1, Node $(node -p process.versions.node): three brokers, records, and all lazily loaded parts"
 }
 
-# use_lazy_parts PORT: exercises what a broker loads only on first use, and so would not miss at startup.
+# use_lazy_parts PORT: exercises the lazily loaded modules, whose absence would go unnoticed at startup.
 use_lazy_parts() {
   local port=$1 codec
   local -x JACKDAW_BOOTSTRAP_SERVER=127.0.0.1:$1
@@ -82,7 +82,7 @@ for major in "${@:-20 22 24}"; do
   done
 done
 
-# What is committed, as a user gets it. A shallow clone cannot be cloned by npm.
+# Install the committed tree. npm cannot clone from a shallow repository.
 git clone --quiet "file://$root" "$work/repository" 2> "$work/clone.log" ||
   skip "this is no repository: $(tail -n 1 "$work/clone.log")"
 began=$SECONDS

@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# Installs @jackdaw/testing from its package file into empty directories, runs the examples of docs/testing.md there, and
-# compiles a program against its types.
+# Installs @jackdaw/testing from its tarball, runs the examples from docs/testing.md, and compiles a program against its types.
 #
 #   testing.sh [NODE_MAJOR…]      default: 20 22 24
 #
@@ -11,7 +10,7 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 source "$root/test/install/node-versions.sh"
 trap 'rm -rf "$work"' EXIT
 
-# project NAME PACKAGE…: a directory with these packages, and goes there. No script of a package runs, so nothing can be compiled.
+# project NAME PACKAGE…: creates and enters a project with these packages. Install scripts are disabled, so nothing is compiled.
 project() {
   mkdir -p "$work/$1"
   cd "$work/$1"
@@ -19,7 +18,7 @@ project() {
   npm install --silent --no-audit --no-fund --ignore-scripts "${@:2}"
 }
 
-# quietly COMMAND…: its output is shown when it fails.
+# quietly COMMAND…: prints the command's output only if it fails.
 quietly() {
   "$@" > "$work/output" 2>&1 || { cat "$work/output" && return 1; }
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks the Helm chart with values as people have them: lint, templates, Kubernetes' own schemas of several versions, and that
-# deploy/kubernetes/jackdaw.yaml is what the chart makes. Needs helm and, for the schemas, Python.
+# Checks the Helm chart with realistic values: lints it, validates the output against several Kubernetes versions' schemas, and
+# verifies that deploy/kubernetes/jackdaw.yaml is up to date. Requires helm, and Python for the schemas.
 #
 #   test/kubernetes/chart.sh            checks
 #   test/kubernetes/chart.sh --write    writes deploy/kubernetes/jackdaw.yaml
@@ -14,11 +14,11 @@ trap 'rm -rf "$work"' EXIT
 
 command -v helm >/dev/null || { echo 'SKIPPED: the command helm is not here'; exit 77; }
 
-# Without Helm there is nobody to run its hooks.
+# Hooks are omitted, because only Helm can run them.
 plain() {
   cat <<'TEXT'
 # Three brokers without Helm: kubectl apply -n kafka -f jackdaw.yaml
-# Made from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. docs/kubernetes.md says how to go on.
+# Generated from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. See docs/kubernetes.md.
 TEXT
   helm template jackdaw "$chart" --namespace kafka --no-hooks |
     sed '/^# Source: /d; /helm.sh\/chart/d; s/managed-by: Helm/managed-by: kubectl/'
@@ -42,7 +42,7 @@ for values in test/kubernetes/values/*.yaml; do
 done
 echo "templates made from $(ls "$work" | wc -l) files of values"
 
-# What cannot work is refused, with the remedy.
+# Invalid values must be rejected with a remedy.
 refuses() {
   local expected=$1 output
   shift

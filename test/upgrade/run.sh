@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# A rolling upgrade: three brokers of the last release are replaced by those of this tree, one after the other, on their data,
-# while records are written. Every record must be there afterwards, once and in order; groups go on where they were.
+# Tests a rolling upgrade of three brokers from a release to this tree, under continuous writes. Afterwards, every record must be
+# present exactly once and in order, and groups must resume from their committed offsets.
 #
-#   run.sh [COMMIT]      the release to begin with; default: 0.3.0
+#   run.sh [COMMIT]      the release to upgrade from; default: 0.3.0
 #
 # Exit codes: 0 passed, 1 failed, 77 skipped, with a line that says "SKIPPED:" and why (a shallow clone has no old release).
 set -euo pipefail
@@ -50,7 +50,7 @@ latest_level=$(cd "$root" && node --input-type=module -e "import { supportedFeat
 # shellcheck source=test/upgrade/features.sh
 source "$root/test/upgrade/features.sh"
 
-# start PROGRAM ID: that broker, on the data that it has.
+# start PROGRAM ID: starts the broker on its existing data.
 start() {
   local registry=()
   if $has_features; then registry=(--set schema.registry.port=$((port + 6 + $2))); fi
@@ -71,10 +71,10 @@ in_sync() {
   fail "$1: the cluster is not healthy within a minute"
 }
 
-# level FEATURE: that the cluster works with; 0 where it has none.
+# level FEATURE: prints the finalized level of the feature, or 0 if it has none.
 level() { node "$new" cluster features -o json | grep -A 1 "\"$1\"" | grep -o '"level": [0-9]*' | grep -o '[0-9]*' || echo 0; }
 
-# new_member GROUP TOPIC: a consumer of the new protocol, which prints the partitions that it is given.
+# new_member GROUP TOPIC: starts a KIP-848 consumer that prints its assigned partitions.
 new_member() { node "$root/dist/test/upgrade/new-member.js" "$@"; }
 
 for id in 1 2 3; do start "$old" $id; done
@@ -91,7 +91,7 @@ if $has_features; then
   echo "ok    $release has schemas, schedules, a share group and a mirror"
 fi
 
-# Steady writes, from the first stop to the last start.
+# Write continuously throughout the rolling restart.
 (for i in $(seq 1 100000); do [ ! -e "$work/stop" ] || break; echo "$i"; sleep 0.01; done) |
   node "$new" produce orders --timeout 60s > "$work/produce.log" 2>&1 &
 producer=$!
@@ -122,7 +122,7 @@ diff <(sort -n "$work/read-before" "$work/read-after") <(seq 1 500) > /dev/null 
 echo 'ok    the group went on where it was'
 node "$new" topic config get many retention.ms -o json | grep -q 600000 || fail 'a topic has lost its configuration'
 
-# As long as the feature levels are the old ones, an operator may go back.
+# A rollback must work until the feature levels are raised.
 for program in "$old" "$new"; do
   kill "${pids[3]}"
   wait "${pids[3]}" || true
@@ -170,7 +170,7 @@ echo 'ok    consumers of both protocols go on with a group from before'
 node "$new" topic create later --partitions 3 --replication-factor 3 > /dev/null
 echo 'ok    configurations are kept, topics can be created'
 
-# Back to the old release: no more, since it cannot read what is written now. 0.1.0 says so in other words.
+# A rollback must now be refused, because the old release cannot read the new data. 0.1.0 has a different message.
 if [ "$level_before" -gt 0 ] && [ "$level_before" -lt "$latest_level" ]; then
   kill "${pids[3]}"
   wait "${pids[3]}" || true

@@ -1,8 +1,8 @@
-# Values of the chart. docs/kubernetes.md explains how to use them.
+# Default values. See docs/kubernetes.md.
 
 nameOverride: ''
 fullnameOverride: ''
-# Labels and annotations of every object.
+# Labels and annotations for every object.
 commonLabels: {}
 commonAnnotations: {}
 clusterDomain: cluster.local
@@ -10,51 +10,51 @@ clusterDomain: cluster.local
 image:
   registry: ''
   repository: jackdaw
-  # By default the version of the chart's application.
+  # Defaults to the chart's appVersion.
   tag: ''
   pullPolicy: IfNotPresent
-  # Names of secrets.
+  # Names of image pull secrets.
   pullSecrets: []
 
-# Brokers. Before this number goes down, the brokers that are to leave must be drained: see scaleDown.
+# Number of brokers. Brokers must be drained before it is reduced; see scaleDown.
 replicaCount: 3
-# The first brokers, which also keep the cluster's metadata: 1, 3 or 5. It cannot change later.
+# Number of brokers that are also controllers: 1, 3 or 5. It cannot be changed later.
 voters: 3
 
-# Kafka's keys for server.properties. A change restarts the brokers, one after the other.
+# Broker configs for server.properties. A change triggers a rolling restart.
 config: {}
 #  log.retention.hours: 72
 #  message.max.bytes: 2097152
 
-# A secret whose entries the configuration may refer to, as ${directory:/run/secrets/jackdaw/own:KEY}.
+# A secret whose entries the config can reference as ${directory:/run/secrets/jackdaw/own:KEY}.
 existingSecret: ''
 
 listeners:
   client:
-    # PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. Logins need `auth`, encryption needs `tls`.
+    # PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. SASL requires `auth`, and SSL requires `tls`.
     protocol: PLAINTEXT
 
 auth:
-  # A secret with the entries admin-password and broker-password. By default the chart makes one with random passwords.
+  # A secret with the keys admin-password and broker-password. By default, the chart generates random passwords.
   existingSecret: ''
 
 tls:
-  # A secret with tls.crt, tls.key and ca.crt, as cert-manager writes them. docs/kubernetes.md lists the names that it needs.
+  # A secret with tls.crt, tls.key and ca.crt, in cert-manager's format. docs/kubernetes.md lists the required DNS names.
   secretName: ''
-  # Lets cert-manager issue the certificate into that secret.
+  # Has cert-manager issue the certificate into that secret.
   issuerRef: {}
   #  name: my-issuer
   #  kind: ClusterIssuer
 
-# Access from outside the Kubernetes cluster: a service for each broker.
+# External access, through one service per broker.
 external:
   enabled: false
   # NodePort, LoadBalancer or ClusterIP.
   type: NodePort
-  # Clients reach broker N at `hosts[N]`, or at `<name>-N.<domain>`.
+  # Broker N is advertised as `hosts[N]`, or as `<name>-N.<domain>`.
   domain: ''
   hosts: []
-  # One for each broker. With NodePort they are the ports of the nodes; else all brokers have `port`.
+  # One node port per broker, for NodePort. With other service types, all brokers use `port`.
   nodePorts: []
   port: 9095
   annotations: {}
@@ -65,7 +65,7 @@ persistence:
   storageClass: ''
   accessModes: [ReadWriteOnce]
   annotations: {}
-  # What becomes of the volumes of brokers that are gone.
+  # What happens to the volumes of removed brokers.
   whenDeleted: Retain
   whenScaled: Retain
 
@@ -76,12 +76,12 @@ resources:
   limits:
     memory: 1Gi
 
-# What a fewer brokers need before they go: without `drain`, an upgrade with a smaller replicaCount stops while brokers have replicas.
+# Without `drain`, reducing replicaCount fails while the brokers to be removed still have replicas.
 scaleDown:
   drain: false
   timeoutSeconds: 3600
 
-# Topics and users that exist after each installation and upgrade. Nothing is removed or changed.
+# Topics and users to create on each install and upgrade. Existing ones are never changed or deleted.
 topics: []
 #  - name: orders
 #    partitions: 6
@@ -93,13 +93,13 @@ users: []
 #    produce: [orders]
 #    consume: [{ topic: orders, group: billing }]
 
-# How many brokers may be stopped at a time by drained nodes.
+# Maximum number of brokers that node drains may stop at once.
 podDisruptionBudget:
   enabled: true
   maxUnavailable: 1
 
 rack:
-  # Takes the zone of the pod's label topology.kubernetes.io/zone, which pods have from Kubernetes 1.35 on.
+  # Uses the pod label topology.kubernetes.io/zone as the rack. Pods have this label since Kubernetes 1.35.
   enabled: false
 
 metrics:
@@ -107,14 +107,14 @@ metrics:
     enabled: false
     interval: 30s
     labels: {}
-  # A board for Grafana, in a map that its sidecar finds by the labels.
+  # A Grafana dashboard in a ConfigMap, which Grafana's sidecar finds by these labels.
   dashboards:
     enabled: false
     labels: { grafana_dashboard: '1' }
 
 networkPolicy:
   enabled: false
-  # Who may reach the client listener; by default all pods.
+  # Peers that may reach the client listener. Defaults to all pods.
   clients: []
 
 console:
@@ -132,7 +132,7 @@ priorityClassName: ''
 nodeSelector: {}
 tolerations: []
 affinity: {}
-# By default brokers are spread over nodes and zones where that is possible.
+# By default, brokers are spread across nodes and zones where possible.
 topologySpreadConstraints: []
 terminationGracePeriodSeconds: 60
 extraEnv: []

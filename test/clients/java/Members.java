@@ -1,11 +1,11 @@
-// Consumer groups of KIP-848 with Kafka's own consumer, for members.sh: Members CASE BOOTSTRAP REPLICAS
+// Tests KIP-848 consumer groups with Kafka's consumer, for members.sh: Members CASE BOOTSTRAP REPLICAS
 //
-//   static       a member with an instance id is restarted, and the other one does not notice
-//   pattern      members subscribe by a regular expression, and get a topic that is created later
-//   migration    a group changes to group.protocol=consumer and back, member by member, while records come
-//   kept         a member that keeps partitions while others come and go: its callbacks, and how long its records pause
+//   static       restarts a static member, which must not affect the other member
+//   pattern      members subscribe with a regular expression and are assigned a topic that is created later
+//   migration    a group migrates to group.protocol=consumer and back, one member at a time, under load
+//   kept         checks the callbacks and pauses of a member that keeps its partitions while others join and leave
 //
-// Each member polls in a thread of its own and notes what it is told. The last line says what was seen; an error ends all.
+// Each member polls in its own thread and records its callbacks. The last line is the result. Any error ends the program.
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
@@ -121,7 +121,7 @@ public class Members {
     return admin.describeConsumerGroups(List.of("migration")).all().get().get("migration").type().toString();
   }
 
-  /** An eager group stands still for as long as the change takes. Gaps without a change are shown beside it. */
+  /** With eager rebalancing, the group pauses for the whole rebalance. Gaps without a rebalance are printed for comparison. */
   static void keep() throws Exception {
     create("kept", PARTITIONS);
     Source source = new Source("kept");
@@ -151,7 +151,7 @@ public class Members {
     System.out.println("no callback for kept partitions, no pause");
   }
 
-  /** Another member comes, gets its half, and leaves. Returns what the first one kept. */
+  /** A second member joins, takes half of the partitions, and leaves. Returns the partitions that the first one kept. */
   static Set<TopicPartition> comeAndGo(Member one) throws Exception {
     one.callbacks.clear();
     Set<TopicPartition> before = Set.copyOf(one.assigned);
@@ -171,7 +171,7 @@ public class Members {
 
   static class Member implements ConsumerRebalanceListener {
     final Set<TopicPartition> assigned = ConcurrentHashMap.newKeySet();
-    /** What each callback told; those about nothing are left out. */
+    /** Lists the rebalance callbacks, omitting those without partitions. */
     final List<Set<TopicPartition>> callbacks = new CopyOnWriteArrayList<>();
     final Queue<String> values = new ConcurrentLinkedQueue<>();
     final Queue<Arrival> arrivals = new ConcurrentLinkedQueue<>();
@@ -247,7 +247,7 @@ public class Members {
     }
   }
 
-  /** A record for each partition, every ten milliseconds. */
+  /** Produces one record to each partition every ten milliseconds. */
   static class Source extends Thread {
     final String topic;
     final Set<String> sent = new HashSet<>();

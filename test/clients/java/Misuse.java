@@ -1,5 +1,5 @@
-// What Kafka's client is told when transactions are used wrongly, for transactions.sh: Misuse BOOTSTRAP REPLICAS
-// One line for each case: what was done, and the name of the error or what came of it.
+// Shows the errors that Kafka's client gets for misused transactions, for transactions.sh: Misuse BOOTSTRAP REPLICAS
+// Prints one line per case, with the action and the resulting error or outcome.
 import java.util.*;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.*;
@@ -53,7 +53,7 @@ public class Misuse {
     } catch (ExecutionException error) {
       outcome = error.getCause().getClass().getSimpleName();
     } catch (Exception error) {
-      // Some have no class of their own.
+      // Some errors have no dedicated exception class.
       outcome = error.getClass() == KafkaException.class ? error.getMessage() : error.getClass().getSimpleName();
     }
     System.out.println(what + ": " + outcome);

@@ -1,8 +1,8 @@
 // Leaves two transactions open, for transactions.sh: OpenTransactions BOOTSTRAP TOPIC
 //
-// One that its coordinator knows, of the transactional id "open", in partition 0; and one that hangs in partition 1, because the
-// coordinator never heard of that partition. Old producers could do this by a request that came late. A new one has to be
-// told that it speaks the old protocol and that the partition is enlisted already; brokers must not verify partitions.
+// Partition 0 gets a normal open transaction with the transactional ID "open". Partition 1 gets a hanging transaction that the
+// coordinator does not know about, as a delayed request from an old producer could cause. To reproduce that, the producer is
+// forced to use the old protocol and to assume that the partition was added. Partition verification must be off.
 import java.lang.reflect.Field;
 import java.util.*;
 import org.apache.kafka.clients.producer.*;
@@ -23,7 +23,7 @@ public class OpenTransactions {
     Set<TopicPartition> enlisted = (Set<TopicPartition>) fieldOf(manager, "partitionsInTransaction").get(manager);
     enlisted.add(new TopicPartition(args[1], 1));
     hanging.send(new ProducerRecord<>(args[1], 1, null, "hanging")).get();
-    // Not closed: that would abort them.
+    // Closing the producers would abort the transactions.
     Runtime.getRuntime().halt(0);
   }
 

@@ -1,10 +1,10 @@
-// Commits as Flink's KafkaSink does, for transactions.sh: a process writes, stores who it was and dies; another one, which has
-// only that, commits. It may do so twice, when it dies in between.
+// Commits a transaction like Flink's KafkaSink, for transactions.sh. One process writes, saves its producer ID and epoch, and
+// exits. Another process commits using only those, and may repeat the commit after a crash.
 //
 //   StoredTransaction write BOOTSTRAP TOPIC ID                  writes, and prints its producer id and epoch
 //   StoredTransaction commit BOOTSTRAP ID PRODUCER EPOCH VERSION  sends EndTxn for them, in that protocol (1 or 2), and once more
 //
-// No call of the client's does that. Flink reaches into it by reflection, as is done here (FlinkKafkaInternalProducer).
+// The client has no API for this, so the program uses reflection, as Flink's FlinkKafkaInternalProducer does.
 import java.lang.reflect.*;
 import java.util.Map;
 import org.apache.kafka.clients.producer.*;

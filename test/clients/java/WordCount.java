@@ -1,10 +1,10 @@
-// Kafka Streams with exactly_once_v2, for transactions.sh to kill and to start again.
+// A Kafka Streams application with exactly_once_v2, which transactions.sh kills and restarts.
 //
 //   WordCount run BOOTSTRAP NAME STATE-DIRECTORY   counts the words of NAME-lines into NAME-counts, until it is killed
-//   WordCount check BOOTSTRAP NAME LINES           waits until all lines are counted, and looks at every count that came out
+//   WordCount check BOOTSTRAP NAME LINES           waits until all lines are counted, and verifies every emitted count
 //
-// Nothing is cached, so each word gives a count of its own: 1, 2, 3 and so on. One that is missing, repeated or out of order
-// would show a record that was lost or counted twice.
+// Caching is off, so every word emits a count: 1, 2, 3 and so on. A missing, repeated or reordered count reveals a record that
+// was lost or processed twice.
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,7 +17,7 @@ import org.apache.kafka.streams.kstream.*;
 public class WordCount {
   static final int PARTITIONS = 3;
   static final int LINES_BETWEEN_REPORTS = 500;
-  /** Without a single new count. */
+  /** How long to wait for the next count. */
   static final long PATIENCE_MS = 45_000;
 
   public static void main(String[] args) throws Exception {
@@ -46,7 +46,7 @@ public class WordCount {
     config.put("statestore.cache.max.bytes", "0");
     config.put("state.dir", stateDirectory);
     config.put("consumer.auto.offset.reset", "earliest");
-    // Small steps, so that a kill always meets an open transaction, and a new member for one that was killed at once.
+    // Short intervals, so that a kill always interrupts a transaction and the killed member is replaced quickly.
     config.put("consumer.max.poll.records", "50");
     config.put("producer.transaction.timeout.ms", "3000");
     config.put("main.consumer.group.instance.id", name);
@@ -68,7 +68,7 @@ public class WordCount {
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
       long progressMs = System.currentTimeMillis();
-      // Each line has two words. The counts of one partition may come long after those of the others.
+      // Each line has two words. One partition's counts may arrive much later than the others'.
       while (sum(counts) < 2 * lines && System.currentTimeMillis() - progressMs < PATIENCE_MS) {
         if (read(consumer, counts) > 0) progressMs = System.currentTimeMillis();
       }

@@ -1,4 +1,4 @@
-# What tools say about the cluster itself: sourced by run.sh.
+# Tests the tools that describe the cluster. Sourced by run.sh.
 expect "cluster cluster-id" 'Cluster ID: \S+' -- tool ClusterTool cluster-id "${server[@]}"
 expect "cluster list-endpoints" '^1 .*unfenced +broker' '^3 .*unfenced +broker' -- tool ClusterTool list-endpoints "${server[@]}"
 expect "metadata-quorum --status" 'LeaderId: +[123]' 'MaxFollowerLag: +0' 'CurrentObservers: +\[\]' -- \

@@ -11,7 +11,7 @@ expected_code=1 expect "configs topics with a wrong value" 'InvalidConfiguration
   configs --alter --entity-type topics --entity-name plain --add-config retention.ms=soon
 expect "configs brokers --describe --all" 'log.retention.hours=168' 'STATIC_BROKER_CONFIG:node.id=1' -- \
   configs --describe --all --entity-type brokers --entity-name 1
-# A short time: storage.sh waits for the cleaner of this very broker.
+# Use a short interval, because storage.sh waits for this broker's log cleaner.
 expect "configs brokers --alter" 'Completed updating config for broker 1' -- \
   configs --alter --entity-type brokers --entity-name 1 --add-config log.cleaner.backoff.ms=200
 expect "configs brokers --describe" 'log.cleaner.backoff.ms=200' 'DYNAMIC_BROKER_CONFIG' -- \

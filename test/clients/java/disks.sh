@@ -18,7 +18,7 @@ expect "reassign-partitions --execute with log_dirs" 'Successfully started movin
   reassign --execute --replica-alter-log-dirs-throttle 1000
 expect "log-dirs of a replica that moves" '"partition":"moving-0","size":[0-9]+,"offsetLag":[0-9]+,"isFuture":true' -- \
   tool LogDirsCommand "${on_disks[@]}" --describe --topic-list moving
-# The limit has held the move open for the tool; it is lifted in the tool's own way.
+# The throttle kept the move in progress for the check above. Remove it with the same tool.
 reassign --execute --additional --replica-alter-log-dirs-throttle 100000000 > /dev/null
 for _ in {1..300}; do [ ! -d "$target/moving-0" ] || break; sleep 0.1; done
 expect "reassign-partitions --verify with log_dirs" 'Reassignment of replica moving-0-1 completed successfully' \

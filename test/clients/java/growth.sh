@@ -1,7 +1,7 @@
-# Three brokers become five, and then three others, voters included, while a Java producer and a group go on: sourced by run.sh.
+# Grows the cluster from three brokers to five and shrinks it again, under a Java producer and group. Sourced by run.sh.
 readonly steady_records=40000
 topics --create --topic steady --partitions 6 --replication-factor 3 --config min.insync.replicas=2 > /dev/null
-# Two seconds go by until the producer has connected and its code is warm: their records are sent, and counted apart.
+# The first two seconds are connection setup and JIT warm-up, so their records are counted separately.
 tool ProducerPerformance --topic steady --num-records $steady_records --warmup-records 1000 --payload-monotonic --throughput 500 \
   --bootstrap-server "$BOOTSTRAP" --command-property acks=all > "$work/steady.sent" 2>&1 &
 sending=$!
@@ -17,7 +17,7 @@ expect "dev add, again" '6 .*running' -- dev add
 expect "dev remove, the last of the first ones" 'broker 3 is removed' 'there are 4, 5, 6' -- dev remove 3
 expect "the producer went on meanwhile" -- kill -0 $sending
 
-# steady: what the producer says of all that time, and what the group has read.
+# steady: prints the producer's results for the whole run and what the group consumed.
 steady() {
   wait $sending || return
   wait $reading || true
@@ -26,5 +26,5 @@ steady() {
 }
 expect "a producer and a group do not notice" "^$steady_records records sent" "read $steady_records, different $steady_records" \
   '!Exception' -- steady
-# The longest that a record waited once the producer was warm, for whoever reads this.
+# Print the highest latency after the warm-up, for information only.
 tail -n 1 "$work/steady.sent"

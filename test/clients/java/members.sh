@@ -1,4 +1,4 @@
-# Groups with group.protocol=consumer, by Kafka's own consumer: sourced by run.sh.
+# Tests groups with group.protocol=consumer, using Kafka's consumer. Sourced by run.sh.
 compile
 members() { timeout 300 "${java[@]}" Members "$1" "$BOOTSTRAP" 3; }
 expect "a static member is restarted, and the other one does not notice" '^restarted with the same partitions' \

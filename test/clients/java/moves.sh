@@ -1,4 +1,4 @@
-# kafka-reassign-partitions, as its manual has it: sourced by run.sh. A limit of one byte a second holds moves open.
+# Tests kafka-reassign-partitions. A throttle of one byte per second keeps reassignments in progress. Sourced by run.sh.
 reassign() { tool reassign.ReassignPartitionsCommand "${server[@]}" "$@"; }
 
 topics --create --topic moving --replica-assignment 1:2,2:3,3:1 > /dev/null

@@ -1,4 +1,4 @@
-# producer-perf, consumer-perf and e2e-latency: sourced by run.sh. What is looked at is that they work; figures are bench's.
+# Checks that producer-perf, consumer-perf and e2e-latency run; bench/ measures performance. Sourced by run.sh.
 topics --create --topic perf --partitions 3 --replication-factor 3 \
   --config segment.bytes=1048576 > /dev/null
 for codec in none gzip snappy lz4 zstd; do

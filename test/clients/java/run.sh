@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Kafka's own Java tools against Jackdaw: each is run as its manual says, and its output is looked at.
+# Runs Kafka's Java tools against Jackdaw and checks their output.
 #
-#   run.sh [WORD…]     only the checks that have one of the words in their name (what they need is run as well)
+#   run.sh [WORD…]     only the checks whose name contains one of the words, and their prerequisites
 #
-# SUITES              only these files beside this one, such as "transactions"; "stopped" runs only when it is named:
+# SUITES              the scripts in this directory to run, such as "transactions"; "stopped" runs only if listed:
 #                     "topics records stopped"
 # CLIENTS_KAFKA_LIBS  a directory with the jars (default: fetched by Maven into a cache, once)
-# BOOTSTRAP           servers of a running cluster of three to try instead of one started here, such as Apache Kafka's,
-#                     to compare; what looks into data directories is left out then
+# BOOTSTRAP           a running three-broker cluster to test instead, such as Apache Kafka for comparison;
+#                     checks that read data directories are then skipped
 #
 # Exit codes: 0 all passed, 1 something failed, 77 skipped, with a line that says "SKIPPED:" and why.
 set -uo pipefail
@@ -41,25 +41,25 @@ fetch_jars() {
   mvn -q -B -f "$here/pom.xml" -Dkafka=$version dependency:copy-dependencies -DoutputDirectory="$libs" \
     > "$work/mvn.log" 2>&1 ||
     skip "Maven cannot fetch Kafka's tools: $(tail -n 1 "$work/mvn.log")"
-  # One binding of slf4j only.
+  # Keep only one slf4j binding.
   rm -f "$libs"/log4j-slf4j*.jar
 }
 
-# tool CLASS ARGUMENTS…: a short-lived JVM, so no time is spent on the second compiler.
+# tool CLASS ARGUMENTS…: runs a tool. The JVM is short-lived, so the C2 compiler is disabled.
 tool() {
   timeout 120 java -Xmx256M -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$libs/*" "org.apache.kafka.tools.$1" "${@:2}"
 }
 
 java=(java -Xmx512M -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$work/classes:$libs/*")
 
-# compile: the programs beside this one, for "${java[@]}" to run.
+# compile: compiles the Java programs in this directory.
 compile() { [ -d "$work/classes" ] || javac -nowarn -cp "$libs/*" -d "$work/classes" "$here"/*.java; }
 
 topics() { tool TopicCommand "${server[@]}" "$@"; }
 configs() { tool ConfigCommand "${server[@]}" "$@"; }
 
-# expect NAME PATTERN… -- COMMAND…: the command ends with 0 and each pattern is in what it prints, `!PATTERN` is not.
-# The output stays in $output.
+# expect NAME PATTERN… -- COMMAND…: the command must exit with 0, and its output must match every PATTERN and no `!PATTERN`. The
+# output is left in $output.
 expect() {
   local name=$1 patterns=() pattern code=0 wrong=
   shift
@@ -93,7 +93,7 @@ is_chosen() {
   return 1
 }
 
-# Ports below those that systems give out by themselves; where they are taken by chance, others are tried.
+# Use ports below the ephemeral range, and retry with others if they are taken.
 start_cluster() {
   local port try
   mkdir "$data"
@@ -112,13 +112,13 @@ fetch_jars
 server=(--bootstrap-server "$BOOTSTRAP")
 for suite in topics configs records groups members transactions moves perf cluster manual storage disks growth stopped; do
   [[ -z ${SUITES:-} || " $SUITES " == *" $suite "* ]] || continue
-  # It needs broker 1, which "growth" removes, and leaves no cluster for those after it.
+  # "stopped" needs broker 1, which "growth" removes, and it shuts the cluster down.
   [[ $suite != stopped || -n ${SUITES:-} ]] || continue
   [[ $suite != @(storage|disks|growth|stopped) ]] || [ -d "$data" ] || continue
   # shellcheck source=/dev/null
   source "$here/$suite.sh"
 done
-# It starts a cluster of its own.
+# "secure" starts its own cluster.
 if [[ -d $data && " ${SUITES:-secure} " == *" secure "* ]]; then
   # shellcheck source=test/clients/java/secure.sh
   source "$here/secure.sh"

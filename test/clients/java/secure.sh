@@ -1,4 +1,4 @@
-# Kafka's tools with --command-config against a cluster with TLS, logins, access control and quotas: sourced by run.sh.
+# Tests Kafka's tools with --command-config against a cluster with TLS, SASL, ACLs and quotas. Sourced by run.sh.
 secured=$work/secured
 "$node" "$jackdaw" dev up --detach --secure --brokers 1 --data-dir "$secured" --port $((31000 + RANDOM % 900)) \
   --set authorizer.class.name=StandardAuthorizer --set super.users=User:admin --set group.initial.rebalance.delay.ms=0 \
@@ -8,7 +8,7 @@ on_secured=(--bootstrap-server "$(sed -n 's/^bootstrap.servers=//p' "$admin" | t
 # as FILE CLASS ARGUMENTS…
 as() { tool "$2" "${on_secured[@]}" --command-config "$1" "${@:3}"; }
 
-# login_of NAME PASSWORD [OPTIONS]: the admin's file with another login, for the same mechanism.
+# login_of NAME PASSWORD [OPTIONS]: creates a copy of the admin's client config with other credentials.
 login_of() {
   grep -v '^sasl.jaas.config' "$admin"
   echo "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username=\"$1\" password=\"$2\" ${3:-};"

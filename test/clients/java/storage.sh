@@ -1,5 +1,5 @@
 # kafka-dump-log on the files that the brokers have written: sourced by run.sh.
-# Every topic has a replica on broker 1, and what was acknowledged with acks=all is in its files.
+# Every topic has a replica on broker 1, so its files contain every record acknowledged with acks=all.
 segment_of() { ls "$data"/broker-1/"$1"/00000000000000000000.log; }
 expect "dump-log of every codec" 'compresscodec: zstd' 'payload: zstd 100' 'isvalid: true' '!isvalid: false' -- \
   tool DumpLogSegments --deep-iteration --print-data-log --files "$(segment_of console-zstd-0)"
@@ -9,7 +9,7 @@ for codec in none gzip snappy lz4; do
 done
 expect "dump-log of headers and tombstones" 'headerKeys: \[h1,h2\] key: key-a payload: value-a' 'key: key-c' -- \
   tool DumpLogSegments --deep-iteration --print-data-log --files "$(segment_of plain-0)"
-# Of a segment that is sealed: the active one's indexes are in memory.
+# Use a closed segment, because the active segment's indexes are in memory.
 for index in index timeindex; do
   expect "dump-log of the $index" 'Dumping' '!Found|Exception|mismatch' -- \
     tool DumpLogSegments --verify-index-only --files "$(segment_of perf-0 | sed "s/log$/$index/")"
@@ -18,7 +18,7 @@ offsets=$(grep -lz "console-none" "$data"/broker-1/__consumer_offsets-*/*.log | 
 expect "dump-log --offsets-decoder" '"group":"console"' '"topic":"console-none"' '"offset":70' -- \
   tool DumpLogSegments --offsets-decoder --files "${offsets%,}"
 
-# A compacted topic: what is gone leaves batches without records, which Kafka's tools know from its own logs.
+# Compaction leaves empty batches, which Kafka's own logs contain too.
 topics --create --topic compacted --partitions 1 --replication-factor 3 --config cleanup.policy=compact \
   --config min.cleanable.dirty.ratio=0 --config index.interval.bytes=0 --config segment.index.bytes=16 > /dev/null
 for value in first second third fourth fifth sixth; do

@@ -8,7 +8,7 @@ expect "topics --describe" 'PartitionCount: 3' 'ReplicationFactor: 3' 'retention
   topics --describe --topic orders
 expect "topics --describe --under-replicated-partitions" '!Topic: orders' -- \
   topics --describe --under-replicated-partitions --topic orders
-# Kafka lists every topic here, for the cluster's own min.insync.replicas; so do we.
+# Like Kafka, this lists every topic, because of the cluster-wide min.insync.replicas.
 expect "topics --describe --topics-with-overrides" 'Topic: orders.*retention.ms=3600000' -- \
   topics --describe --topics-with-overrides
 expect "topics --alter --partitions" '!Error' -- topics --alter --topic orders --partitions 4

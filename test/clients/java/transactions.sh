@@ -5,7 +5,7 @@ verification() {
   configs --alter --entity-type brokers --entity-default --add-config "transaction.partition.verification.enable=$1"
 }
 
-# committed PARTITION COUNT PATIENCE-MS: the records of the ledger that count.
+# committed PARTITION COUNT TIMEOUT-MS: prints the committed records of the ledger topic.
 committed() {
   tool consumer.ConsoleConsumer "${server[@]}" --topic ledger --partition "$1" --offset earliest --max-messages "$2" \
     --timeout-ms "$3" --isolation-level read_committed
@@ -37,7 +37,7 @@ expect "transactions used wrongly" '^a commit without a begin: IllegalStateExcep
   '^a commit after a partition of it was deleted: done' '^the transaction after that: done' -- \
   timeout 90 "${java[@]}" Misuse "$BOOTSTRAP" 3
 
-# Protocol 1 is that of Flink's own clients, 2 that of newer ones.
+# Flink's bundled clients use protocol 1, and newer clients use protocol 2.
 for protocol in 1 2; do
   stored=$(timeout 60 "${java[@]}" StoredTransaction write "$BOOTSTRAP" ledger "stored-$protocol")
   # shellcheck disable=SC2086
@@ -46,7 +46,7 @@ for protocol in 1 2; do
 done
 expect "console-consumer after stored transactions" '^stored-1' '^stored-2' 'total of 2 messages' -- committed 0 2 20000
 
-# Of its two words all lines have one, and a hundredth of them the other.
+# Each line has one word that all lines share and one that 1% of them share.
 lines_to_count=20000
 for suffix in lines counts; do
   topics --create --topic "words-$suffix" --partitions 3 --replication-factor 3 > /dev/null
@@ -59,7 +59,7 @@ start_counting() {
   counting=$!
 }
 
-# killed_at LINES STATE-DIRECTORY: counts until it says that it is so far, and is killed in the middle of a transaction.
+# killed_at LINES STATE-DIRECTORY: runs the application until it has counted LINES, then kills it mid-transaction.
 killed_at() {
   local try
   start_counting "$2"

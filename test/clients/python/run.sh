@@ -1,20 +1,20 @@
 #!/usr/bin/env bash
-# kafka-python and confluent-kafka against Jackdaw: the tutorial, the two clients' suites, delays, schemas, a killed leader.
+# Tests kafka-python and confluent-kafka: the tutorial, client features, delayed delivery, schemas and failover.
 #
 #   run.sh [unittest arguments]      e.g. run.sh -v test_confluent.Groups
 #
 # CLIENTS_VENV    a directory that keeps the virtual environment between runs (default: a temporary one)
 # CLIENTS_PYTHON  the interpreter (default python3)
 #
-# Exit codes: 0 all passed, 1 something failed, 77 skipped, with a line that says "SKIPPED:" and why. The clients come from
-# the package index that pip is configured for, the newest of each; the brokers are this checkout's, as `jackdaw dev` starts them.
+# Exit codes: 0 passed, 1 failed, 77 skipped (a line with "SKIPPED:" says why). The latest clients are installed with pip, and the
+# brokers are started from this checkout with `jackdaw dev`.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
 python=${CLIENTS_PYTHON:-python3}
 export NODE=${NODE:-node} JACKDAW=$root/packages/cli/bin/jackdaw.js
 clients=(kafka-python 'confluent-kafka[schemaregistry,avro,json,protobuf]')
-# Without these kafka-python has gzip only.
+# Without these packages, kafka-python supports only gzip.
 codecs=(python-snappy lz4 zstandard)
 
 skip() {
@@ -42,7 +42,7 @@ if [ ! -e "$venv/.jackdaw-ready-with-schemas" ]; then
 fi
 "$venv/bin/python" -m pip list --disable-pip-version-check 2> /dev/null | grep -E '^(kafka-python|confluent-kafka) '
 
-# Three free ports in a row for clients, the same for the quorum 1,000 further on, for the operator 2,000 and for schemas 3,000.
+# Find three consecutive free ports, also at offsets 1,000 (quorum), 2,000 (admin) and 3,000 (schema registry).
 port=$("$venv/bin/python" - << 'P'
 import random, socket
 def is_free(port):

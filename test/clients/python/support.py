@@ -1,7 +1,7 @@
-"""What the Python suites share: where the cluster is, names for topics and groups, waiting for a condition.
+"""Shared code for the Python suites: the cluster address, unique topic and group names, and waiting for conditions.
 
-BOOTSTRAP and the command line of `jackdaw dev` come from run.sh. Nothing here sleeps for a fixed time: `wait_until`
-polls what the test waits for and says what that was when its patience ends.
+BOOTSTRAP and the command line of `jackdaw dev` come from run.sh. Tests never sleep for a fixed time: `wait_until`
+polls a condition and names it on timeout.
 """
 import itertools
 import os
@@ -16,12 +16,12 @@ _numbers = itertools.count()
 
 
 def fresh(name):
-    """A name that no other test, and no earlier run against the same cluster, has used."""
+    """Returns a name that is unique across tests and runs."""
     return "%s-%x-%d" % (name, int(time.time() * 1000), next(_numbers))
 
 
 def wait_until(what, condition):
-    """Polls until the condition gives something true, which it returns."""
+    """Polls until the condition returns a truthy value, and returns that value."""
     deadline = time.monotonic() + patience_s
     while time.monotonic() < deadline:
         result = condition()
@@ -32,11 +32,11 @@ def wait_until(what, condition):
 
 
 def wait_until_known(topic, partitions):
-    """Every broker says who leads the partitions. A creation is answered a moment before all of them know, as in Kafka."""
+    """Waits until every broker knows the partition leaders. As in Kafka, metadata propagates after CreateTopics returns."""
     for server in bootstrap.split(","):
 
         def is_known():
-            # A client that has just begun knows no broker but this one, so that it is this one that answers.
+            # A new client knows only its bootstrap broker, so this broker handles the request.
             client = AdminClient({"bootstrap.servers": server})
             known = client.list_topics(topic, timeout=10).topics[topic].partitions.values()
             return len(known) == partitions and all(p.leader > 0 and p.error is None for p in known)
@@ -45,13 +45,13 @@ def wait_until_known(topic, partitions):
 
 
 def dev(*arguments):
-    """`jackdaw dev kill 2` and its like, on the cluster that run.sh started."""
+    """Runs a `jackdaw dev` command, such as `kill 2`, on the cluster that run.sh started."""
     command = [os.environ["NODE"], os.environ["JACKDAW"], "dev", *arguments, "--data-dir", os.environ["DATA_DIR"]]
     done = subprocess.run(command, capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-# A topic that is compacted as soon as it can be: a segment holds two batches.
+# Config for a topic that is compacted as early as possible. A segment holds two batches.
 compacted = {
     "cleanup.policy": "compact",
     "min.cleanable.dirty.ratio": "0",

@@ -1,4 +1,4 @@
-"""confluent-kafka (librdkafka) against the cluster: producers of every kind, groups under both rebalance protocols, admin."""
+"""Tests confluent-kafka (librdkafka): producers, groups with both rebalance protocols, and the admin client."""
 import json
 import time
 import unittest
@@ -22,7 +22,7 @@ def results(futures):
 
 
 def create(name, partitions=1, config=None):
-    """A new topic; returns once every broker knows who leads its partitions."""
+    """Creates a topic and waits until every broker knows its leaders."""
     topic, admin = fresh(name), admin_client()
     results(admin.create_topics([NewTopic(topic, partitions, 3, config=config or {})]))
     wait_until_known(topic, partitions)
@@ -60,7 +60,7 @@ def consume(consumer, count):
 
 
 def reader(topic, partitions=1, **settings):
-    """A consumer that is assigned the whole topic from its beginning."""
+    """Returns a consumer that is assigned all partitions of the topic from the beginning."""
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": fresh("reader"), **settings})
     consumer.assign([TopicPartition(topic, partition, 0) for partition in range(partitions)])
     return consumer
@@ -195,7 +195,7 @@ class Records(unittest.TestCase):
 
         def is_complete():
             producer.poll(0.1)
-            # A message that met a broker before the topic did is sent again, and counts again.
+            # A message that reaches a broker before the topic's metadata is retried and counted twice.
             return seen and seen[-1]["txmsgs"] >= 1 and seen[-1]["topics"].get(topic)
 
         wait_until("statistics with the topic", is_complete)
@@ -268,7 +268,7 @@ class Groups(unittest.TestCase):
         one, two = member("one"), member("two")
 
         def assigned():
-            """How many partitions each of the two has. Nothing is written: what comes from poll would be an error."""
+            """Returns each consumer's partition count. The topic is empty, so anything that poll returns is an error."""
             for consumer in (one, two):
                 self.assertIsNone(consumer.poll(0.05))
             return len(one.assignment()), len(two.assignment())
@@ -326,7 +326,7 @@ class Group:
             self.consumers.pop().close()
 
     def commit(self):
-        """A commit that comes in the midst of a rebalance may be refused, and what it is about is then read again."""
+        """A commit during a rebalance may be rejected, in which case its records are consumed again."""
         for consumer in self.consumers:
             try:
                 consumer.commit(asynchronous=False)
@@ -356,7 +356,7 @@ class Group:
     def poll(self):
         for consumer in self.consumers:
             for message in consumer.consume(100, 0.05):
-                # A broker hears of a new topic a moment after its creation is answered, as in Kafka; librdkafka asks again.
+                # As in Kafka, metadata propagates after CreateTopics returns. librdkafka retries.
                 if message.error() is not None and message.error().code() == KafkaError.UNKNOWN_TOPIC_OR_PART:
                     continue
                 assert message.error() is None, message.error()

@@ -1,7 +1,7 @@
-"""librdkafka and kafka-python on a delayed topic beside an ordinary one: they get the same answers, only later.
+"""Tests that librdkafka and kafka-python get the same results from a delayed topic as from a normal one, only later.
 
-Each client writes the same records to both topics and asks both the same questions. Records that wait for an hour must look like
-records that were never written; once their time has come, like those of the ordinary topic.
+Each client writes the same records to both topics and sends the same requests. Records that are not yet due must be
+invisible. Once they are due, they must look like those of the normal topic.
 """
 import time
 import unittest
@@ -28,7 +28,7 @@ def records(first, end):
 
 class Librdkafka:
     def write(self, topic, written):
-        """The offset and the time of each record."""
+        """Returns the offset and timestamp of each record."""
         delivered = produce(topic, [(key, value, {"headers": headers}) for key, value, headers in written])
         return [(message.offset(), message.timestamp()[1]) for message in delivered]
 
@@ -51,7 +51,7 @@ class Librdkafka:
         return found
 
     def has_reached(self, end):
-        """By what fetches have said."""
+        """Uses the watermarks cached from fetch responses."""
         return self.eof == end
 
     def offset_for(self, time_ms):
@@ -122,7 +122,7 @@ class KafkaPython:
 
 
 class Side:
-    """One topic, as one client writes and reads it."""
+    """Produces to and consumes from one topic with one client."""
 
     def __init__(self, test, client, config):
         self.client, self.topic = client, create("delays", config={**append_time, **config})
@@ -131,13 +131,13 @@ class Side:
         test.addCleanup(client.consumer.close)
 
     def write(self, written):
-        # So that no earlier record has the time of these.
+        # Ensure that these records have a later timestamp than the previous ones.
         wait_until("the next millisecond", lambda: not self.written or now_ms() > self.written[-1][1])
         self.written += self.client.write(self.topic, written)
         return [offset for offset, _ in self.written]
 
     def look(self, end):
-        """All that the client can learn, once it has read up to `end`."""
+        """Reads up to `end` and returns everything that the client can observe."""
 
         def has_all():
             found = self.client.poll()
@@ -155,7 +155,7 @@ class Side:
         entry = ConfigEntry(delay_key, str(delay_ms), incremental_operation=AlterConfigOpType.SET)
         resource, admin = ConfigResource("topic", self.topic, incremental_configs=[entry]), admin_client()
         results(admin.incremental_alter_configs([resource]))
-        # A broker applies changes in their order: one that knows a newer topic knows the delay.
+        # Brokers apply metadata in order, so one that knows the newer topic also knows the delay.
         create("after-the-change")
 
 
@@ -165,7 +165,7 @@ class Delays(unittest.TestCase):
         for side in (ordinary, delayed):
             side.write(records(0, 2))
             self.assertEqual(side.write(records(2, 3)), [0, 1, 2])
-        # The delayed one first, while its records still wait.
+        # Check the delayed topic first, while its records are not yet due.
         late, before = delayed.look(3), ordinary.look(3)
         self.assertEqual((before["ends"], before["lag"], before["by time"]), ({3}, 2, [0, 0, 2, None, None]))
         self.assertEqual(before["records"], [(i, *record, True) for i, record in enumerate(records(0, 3))])

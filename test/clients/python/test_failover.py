@@ -1,4 +1,4 @@
-"""SIGKILL of a partition's leader under traffic: what was acknowledged is there, once, and in order, for both clients."""
+"""Kills a leader with SIGKILL under load. With both clients, acknowledged records must survive exactly once and in order."""
 import threading
 import unittest
 
@@ -27,7 +27,7 @@ class Failover(unittest.TestCase):
         return partition is not None and len(partition.isrs) == 3
 
     def kill_the_leader_under(self, send, acknowledged):
-        """`send(i)` goes on until 500 records are acknowledged after the leader's death."""
+        """Calls `send(i)` until 500 records have been acknowledged after the leader was killed."""
         is_over = threading.Event()
 
         def produce():

@@ -207,7 +207,7 @@ class Groups(unittest.TestCase):
 
 
 class Members:
-    """Consumers of one group, each in a thread; what each was given and all that was read."""
+    """A group of consumers, each in its own thread. It records their assignments and the consumed records."""
 
     def __init__(self, topic, group):
         self.topic, self.group = topic, group

@@ -1,4 +1,4 @@
-"""confluent-kafka's serializers and the schema registry of the brokers: all three formats, with newer versions of each."""
+"""Tests confluent-kafka's serializers with the schema registry, including schema evolution in all three formats."""
 import json
 import os
 import unittest
@@ -22,7 +22,7 @@ def registry(index=0):
 
 
 def through_a_topic(value, serializer, deserializer, topic=None):
-    """What a consumer reads of a value that a producer has written."""
+    """Produces a value and returns it as deserialized by a consumer."""
     topic = topic or fresh("schemas")
     context = SerializationContext(topic, MessageField.VALUE)
     places = []
@@ -44,7 +44,7 @@ def avro_schema(*fields):
 
 
 def json_schema(**types):
-    """Closed: only then may a property be added."""
+    """The schema is closed, because adding a property is only compatible in a closed schema."""
     properties = {name: {"type": kind} for name, kind in types.items()}
     return json.dumps({"title": "Order", "type": "object", "properties": properties, "additionalProperties": False})
 

@@ -1,4 +1,4 @@
-"""The four programs of a kafka-python tutorial, unchanged and with no topic made beforehand, in three orders of starting."""
+"""Runs four typical kafka-python tutorial programs, with auto-created topics, in three different start orders."""
 import os
 import subprocess
 import sys
@@ -8,7 +8,7 @@ from support import bootstrap, fresh, patience_s
 
 programs = os.path.join(os.path.dirname(os.path.abspath(__file__)), "tutorial")
 count = 200
-# localhost, as tutorials write it: it resolves to ::1 first on many machines, where no broker listens.
+# Tutorials use localhost, which often resolves to ::1 first, where no broker listens.
 server = "localhost:" + bootstrap.split(",")[0].rsplit(":", 1)[1]
 
 

@@ -1,4 +1,4 @@
-# Numbers of all sizes, and text that a properties file would read otherwise.
+# Small and large numbers, and strings that need escaping in a properties file.
 config:
   log.retention.hours: 72
   log.retention.bytes: 107374182400

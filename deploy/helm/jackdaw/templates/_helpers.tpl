@@ -1,4 +1,4 @@
-{{/* Names. They stand in the selector and in the addresses of brokers, so they must never change. */}}
+{{/* These names are part of the selector and of the brokers' addresses, so they must never change. */}}
 {{- define "jackdaw.fullname" -}}
 {{- if .Values.fullnameOverride -}}
 {{- .Values.fullnameOverride | trunc 40 | trimSuffix "-" -}}
@@ -16,7 +16,7 @@
 {{ include "jackdaw.fullname" . }}-brokers
 {{- end -}}
 
-{{/* What follows a pod's name in its address. */}}
+{{/* The DNS suffix that follows a pod's name. */}}
 {{- define "jackdaw.domain" -}}
 {{ include "jackdaw.headless" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
@@ -26,7 +26,7 @@ app.kubernetes.io/name: jackdaw
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
-{{/* Of every object. */}}
+{{/* Labels for every object. */}}
 {{- define "jackdaw.metadata" -}}
 labels:
   {{- include "jackdaw.selector" . | nindent 2 }}
@@ -63,7 +63,7 @@ annotations:
 {{- if hasSuffix "SSL" .Values.listeners.client.protocol }}yes{{ end -}}
 {{- end -}}
 
-{{/* Of the admin port, as probes and Prometheus write it. */}}
+{{/* The URL scheme of the admin port, for probes and Prometheus. */}}
 {{- define "jackdaw.scheme" -}}
 {{- if include "jackdaw.hasTls" . }}HTTPS{{ else }}HTTP{{ end -}}
 {{- end -}}
@@ -76,12 +76,12 @@ annotations:
 {{ default (printf "%s-tls" (include "jackdaw.fullname" .)) .Values.tls.secretName }}
 {{- end -}}
 
-{{/* Where clients inside the Kubernetes cluster begin. */}}
+{{/* The bootstrap address for clients inside the Kubernetes cluster. */}}
 {{- define "jackdaw.bootstrap" -}}
 {{ include "jackdaw.fullname" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:9092
 {{- end -}}
 
-{{/* A value of YAML as a value of a properties file: numbers without an exponent, text as it is. */}}
+{{/* Formats a YAML value for a properties file: numbers without an exponent, and strings with escapes where needed. */}}
 {{- define "jackdaw.property" -}}
 {{- if and (kindIs "float64" .) (eq (float64 (int64 .)) .) -}}
 {{ int64 . }}
@@ -92,7 +92,7 @@ annotations:
 {{- end -}}
 {{- end -}}
 
-{{/* server.properties: what the chart sets, and on top what the values say. Nothing in it depends on replicaCount. */}}
+{{/* server.properties: the chart's defaults, overridden by the values. It does not depend on replicaCount. */}}
 {{- define "jackdaw.properties" -}}
 {{- $client := .Values.listeners.client.protocol -}}
 {{- $map := printf "CLIENT:%s,CONTROLLER:%s" $client $client -}}
@@ -132,7 +132,7 @@ annotations:
 {{- if include "jackdaw.hasTls" . -}}
 {{- $_ := set $own "ssl.keystore.location" "/run/secrets/jackdaw/tls" -}}
 {{- $_ := set $own "ssl.truststore.location" "/run/secrets/jackdaw/tls/ca.crt" -}}
-{{- /* Passwords are typed into the console. Probes have no certificate, whatever clients need. */}}
+{{- /* The console receives passwords, so it needs TLS. Probes have no client certificate, so none is required. */}}
 {{- $_ := set $own "admin.security.protocol" "SSL" -}}
 {{- $_ := set $own "listener.name.admin.ssl.client.auth" "none" -}}
 {{- end -}}
@@ -141,7 +141,7 @@ annotations:
 {{- end -}}
 {{- end -}}
 
-{{/* Configuration and secrets, for brokers and for jobs that use the jackdaw command. */}}
+{{/* Config and secret volumes, for brokers and for jobs that run the CLI. */}}
 {{- define "jackdaw.mounts" -}}
 - { name: config, mountPath: /etc/jackdaw }
 {{- if include "jackdaw.hasLogins" . }}
@@ -152,7 +152,7 @@ annotations:
 {{- end }}
 {{- end -}}
 
-{{/* A job before an upgrade finds only what the release before has: there, secrets are optional. */}}
+{{/* Secrets are optional for pre-upgrade jobs, because the previous release may not have created them. */}}
 {{- define "jackdaw.volumes" -}}
 {{- $optional := ternary ", optional: true" "" .optional -}}
 {{- with .root -}}
@@ -166,12 +166,12 @@ annotations:
 {{- end -}}
 {{- end -}}
 
-{{/* Text as one word of a shell. */}}
+{{/* Quotes a string as a single shell word. */}}
 {{- define "jackdaw.word" -}}
 '{{ include "jackdaw.property" . | replace "\\\\" "\\" | replace "'" "'\\''" }}'
 {{- end -}}
 
-{{/* A job of the jackdaw command. Its labels are not those of brokers, or services would send clients to it. */}}
+{{/* A job that runs the CLI. Its labels differ from the brokers', so that services do not route clients to it. */}}
 {{- define "jackdaw.job" -}}
 apiVersion: batch/v1
 kind: Job
@@ -230,7 +230,7 @@ spec:
         {{- end }}
 {{- end -}}
 
-{{/* Values that cannot work together stop the installation, with what to change. */}}
+{{/* Fails the installation on conflicting values, with a message that says what to change. */}}
 {{- define "jackdaw.checks" -}}
 {{- $voters := int .Values.voters -}}
 {{- if not (has $voters (list 1 3 5)) }}{{ fail (printf "voters is %d; it can be 1, 3 or 5" $voters) }}{{ end -}}

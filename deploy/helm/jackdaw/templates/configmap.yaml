@@ -7,7 +7,7 @@ metadata:
 data:
   server.properties: |
     {{- include "jackdaw.properties" . | trim | nindent 4 }}
-  # The broker's id is the number of its pod. The first brokers are the quorum; the others find it through them.
+  # A broker's ID is its pod's ordinal. The first brokers form the quorum, and the others bootstrap from them.
   start.sh: |
     set -eu
     id=${POD_NAME##*-}
@@ -30,7 +30,7 @@ data:
     advertised=$advertised,EXTERNAL://$(sed -n "$((id + 1))p" /etc/jackdaw-external/addresses)
     {{- end }}
     exec jackdaw server start --config /etc/jackdaw/server.properties --node-id "$id" --set "$quorum" --advertised-listeners "$advertised"
-  # For the jackdaw command in the pods.
+  # Client config for the CLI inside the pods.
   cluster.properties: |
     bootstrap.servers={{ include "jackdaw.bootstrap" . }}
     security.protocol={{ .Values.listeners.client.protocol }}
@@ -44,7 +44,7 @@ data:
     {{- end }}
 {{- if .Values.external.enabled }}
 ---
-# A map of its own: one more broker restarts none of the others.
+# A separate ConfigMap, so that adding a broker does not restart the others.
 apiVersion: v1
 kind: ConfigMap
 metadata:

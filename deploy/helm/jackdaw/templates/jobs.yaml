@@ -1,6 +1,6 @@
 {{- include "jackdaw.checks" . -}}
 {{- define "jackdaw.beforeUpgrade" }}
-# Brokers whose pods this upgrade removes must have handed over what they hold.
+# Brokers must be drained before an upgrade removes their pods.
 leaving=''
 for id in $(jackdaw broker list -o name); do
   [ "$id" -lt {{ int .Values.replicaCount }} ] || leaving="$leaving $id"
@@ -18,7 +18,7 @@ fi
 {{- end }}
 {{- define "jackdaw.afterUpgrade" }}
 until jackdaw cluster info > /dev/null; do sleep 2; done
-# Brokers that are gone for good. Their pods may still be stopping.
+# Unregister the removed brokers. Their pods may still be terminating.
 for id in $(jackdaw broker list -o name); do
   [ "$id" -lt {{ int .Values.replicaCount }} ] || until jackdaw broker remove "$id" --yes; do sleep 2; done
 done

@@ -31,7 +31,7 @@ spec:
   secretName: {{ include "jackdaw.tlsSecret" . }}
   issuerRef:
     {{- toYaml .Values.tls.issuerRef | nindent 4 }}
-  # Brokers show it to clients and to each other.
+  # Brokers use this certificate both for clients and for each other.
   usages: [digital signature, key encipherment, server auth, client auth]
   commonName: {{ include "jackdaw.fullname" . }}
   dnsNames:
@@ -67,7 +67,7 @@ metadata:
   name: {{ include "jackdaw.fullname" . }}
   {{- include "jackdaw.metadata" (dict "Values" (merge (dict "commonLabels" (merge (deepCopy .Values.metrics.serviceMonitor.labels) .Values.commonLabels)) .Values) "Chart" .Chart "Release" .Release) | nindent 2 }}
 spec:
-  # The service that has each broker once.
+  # Scrape the service that lists each broker exactly once.
   selector:
     matchLabels:
       {{- include "jackdaw.selector" . | nindent 6 }}
@@ -95,7 +95,7 @@ spec:
       {{- include "jackdaw.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    # Only brokers and jobs of this release reach the port between brokers.
+    # Only this release's brokers and jobs may reach the inter-broker port.
     - from:
         - podSelector:
             matchLabels:
@@ -113,7 +113,7 @@ spec:
 {{- end }}
 {{- if .Values.metrics.dashboards.enabled }}
 ---
-# Grafana's sidecar imports maps with this label.
+# Grafana's sidecar imports ConfigMaps with this label.
 apiVersion: v1
 kind: ConfigMap
 metadata:

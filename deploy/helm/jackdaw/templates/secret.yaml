@@ -2,7 +2,7 @@
 {{- if and (include "jackdaw.hasLogins" .) (not .Values.auth.existingSecret) }}
 {{- $name := include "jackdaw.authSecret" . }}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
-# Passwords are made once: an upgrade keeps those that are there.
+# Passwords are generated once. Upgrades keep the existing ones.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,5 +1,5 @@
 {{- include "jackdaw.checks" . -}}
-# Where clients begin.
+# The bootstrap service for clients.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
     - { name: kafka, port: 9092, targetPort: client }
     - { name: admin, port: 9644, targetPort: admin }
 ---
-# Each broker's own address. Brokers find each other before they are ready.
+# The headless service gives each broker a DNS name, which must resolve before the broker is ready.
 apiVersion: v1
 kind: Service
 metadata:

@@ -7,7 +7,7 @@ metadata:
 spec:
   serviceName: {{ include "jackdaw.headless" . }}
   replicas: {{ int64 .Values.replicaCount }}
-  # The first start needs a majority of the voters at the same time. Updates still go one by one.
+  # A majority of the voters must start together. Updates still roll one pod at a time.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
@@ -41,7 +41,7 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         fsGroup: 1000
-        # Else each start walks over all files of the volume.
+        # Otherwise, every start changes the ownership of all files in the volume.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       {{- with .Values.priorityClassName }}
@@ -80,7 +80,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # The jackdaw command in this pod finds the cluster by /etc/jackdaw/cluster.properties.
+            # The CLI in this pod finds the cluster through /etc/jackdaw/cluster.properties.
             - { name: XDG_CONFIG_HOME, value: /etc }
             - { name: JACKDAW_PROFILE, value: cluster }
             {{- if .Values.rack.enabled }}
@@ -97,7 +97,7 @@ spec:
             {{- if .Values.external.enabled }}
             - { name: external, containerPort: {{ int64 .Values.external.port }} }
             {{- end }}
-          # After a crash a broker checks its logs before it answers.
+          # After a crash, a broker recovers its logs before it responds.
           startupProbe:
             httpGet: { path: /health/live, port: admin, scheme: {{ include "jackdaw.scheme" . }} }
             periodSeconds: 2

@@ -43,7 +43,11 @@ test('a guard that cannot be obeyed stops the start; the message says what to do
   for (const name of [...guardKeys.keys()].filter((key) => !warningOnly.includes(key))) {
     const refused = load({ [name]: guardingValue(name) });
     assert.ok(!refused.ok, `${name} was taken`);
-    assert.match(refused.errors[0] ?? '', /cannot run this Java plug-in, and without it .+; .+\. To start all the same, set /, name);
+    assert.match(
+      refused.errors[0] ?? '',
+      /cannot run this Java plug-in, and without it .+; .+\. To start all the same, set /,
+      name,
+    );
     const [, setting = ''] = / set (jackdaw\.ignored\.guards=\S+)$/.exec(refused.errors[0] ?? '') ?? [];
     const [key = '', value = ''] = setting.split('=');
     const started = load({ [name]: guardingValue(name), [key]: value });

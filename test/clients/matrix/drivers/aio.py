@@ -1,6 +1,6 @@
-"""Tries features of one version of aiokafka, 0.5 to today.
+"""Tests the features of one aiokafka version, 0.5 or later.
 
-aio.py BOOTSTRAP PREFIX FEATURE..., one JSON line for each; what a feature means stands in ../features.ts.
+aio.py BOOTSTRAP PREFIX FEATURE... prints one JSON line per feature. The features are defined in ../features.ts.
 """
 import asyncio
 import functools
@@ -16,19 +16,19 @@ try:
     from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic
     from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
 except ImportError:
-    # Before 0.8 its users took the administration from kafka-python, which is installed with it.
+    # aiokafka has no admin client before 0.8, so use that of kafka-python, which it depends on.
     AIOKafkaAdminClient = None
 
 FIRST_MS = 1700000000000
 servers = {"bootstrap_servers": bootstrap}
 loop = asyncio.new_event_loop()
 asyncio.set_event_loop(loop)
-# Up to 0.5 a client is told its loop.
+# Up to 0.5, clients need an explicit event loop.
 clients = dict(servers, loop=loop) if aiokafka.__version__.startswith("0.5") else servers
 
 
 def sync(function):
-    """A feature that is a coroutine, as one that is called."""
+    """Wraps a coroutine as a synchronous feature test."""
     return lambda topic, **settings: loop.run_until_complete(function(topic, **settings))
 
 

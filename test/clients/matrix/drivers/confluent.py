@@ -1,6 +1,6 @@
-"""Tries features of one version of confluent-kafka, and so of the librdkafka inside it, 0.11 to today.
+"""Tests the features of one confluent-kafka version, 0.11 or later, and its bundled librdkafka.
 
-confluent.py BOOTSTRAP PREFIX FEATURE..., one JSON line for each; what a feature means stands in ../features.ts.
+confluent.py BOOTSTRAP PREFIX FEATURE... prints one JSON line per feature. The features are defined in ../features.ts.
 Runs on every Python from 3.6.
 """
 import functools
@@ -17,7 +17,7 @@ servers = {"bootstrap.servers": bootstrap}
 if login[0]:
     servers.update(zip(("ssl.ca.location", "sasl.username", "sasl.password"), login))
     servers.update({"security.protocol": "SASL_SSL", "sasl.mechanisms": "SCRAM-SHA-512"})
-    # Before 2.6.1 librdkafka repeats the nonce of SCRAM wrongly, which Kafka 4 refuses, too.
+    # Before 2.6.1, librdkafka sends an incorrect SCRAM nonce, which Kafka 4 rejects too.
     if libversion()[1] < 0x02060100:
         plain = [os.environ["MATRIX_PLAIN_" + name] for name in ("USER", "PASSWORD")]
         servers.update({"sasl.mechanisms": "PLAIN", "sasl.username": plain[0], "sasl.password": plain[1]})
@@ -102,7 +102,7 @@ def groups(topic, **settings):
 
 
 def assigned_groups(topic):
-    # The first version that calls it finished.
+    # The first version in which this feature is generally available.
     if libversion()[1] < 0x020C0000:
         raise Absent()
     groups(topic, **{"group.protocol": "consumer"})
@@ -112,7 +112,7 @@ def times(topic):
     create(topic, 1)
     for i in range(3):
         produce([dict(topic=topic, value="x", timestamp=FIRST_MS + 1000 * i)])
-    # No member: old versions may hang when they are closed while they join (librdkafka's issue 2615).
+    # Do not join the group: old versions can hang if they are closed while joining (librdkafka issue 2615).
     consumer = Consumer(dict(consuming, **{"group.id": topic}))
     until("all brokers to know the topic", lambda: is_known(consumer, topic))
     (found,) = consumer.offsets_for_times([TopicPartition(topic, 0, FIRST_MS + 500)], timeout=20)
@@ -122,7 +122,7 @@ def times(topic):
 
 
 def is_known(consumer, topic):
-    """Asks for times until then: old versions do not ask again when a broker has not heard of a new topic."""
+    """Retries the offset lookup, because old versions do not retry if a broker does not know a new topic yet."""
     try:
         consumer.offsets_for_times([TopicPartition(topic, 0, FIRST_MS)], timeout=20)
         return True
@@ -213,7 +213,7 @@ def member(topic, **settings):
 
 
 def poll(consumer, read):
-    """Adds the value that comes within a moment, if one does, and returns how many there are."""
+    """Polls briefly, appends the value if there is one, and returns the number of values."""
     message = consumer.poll(0.1)
     if message is not None:
         if message.error():

@@ -1,6 +1,6 @@
-"""Tries features of one version of kafka-python, 1.4 to today.
+"""Tests the features of one kafka-python version, 1.4 or later.
 
-kafka_python.py BOOTSTRAP PREFIX FEATURE..., one JSON line for each; what a feature means stands in ../features.ts.
+kafka_python.py BOOTSTRAP PREFIX FEATURE... prints one JSON line per feature. The features are defined in ../features.ts.
 """
 import functools
 import os
@@ -73,7 +73,7 @@ def headers(topic):
 
 
 class Member:
-    """A consumer in a thread of its own: a group needs all its members to poll."""
+    """A consumer in its own thread, because all members of a group must poll concurrently."""
 
     def __init__(self, topic):
         self.topic, self.read, self.assigned, self.error = topic, set(), 0, None
@@ -112,7 +112,7 @@ class Member:
 
 
 def offset(number):
-    """Newer versions want a leader epoch as well."""
+    """Newer versions also require a leader epoch."""
     return OffsetAndMetadata(*([number, ""] + [-1] * (len(OffsetAndMetadata._fields) - 2)))
 
 
@@ -153,7 +153,7 @@ def topic_admin(topic):
     until("the changed configuration", lambda: "3600000" in str(admin.describe_configs([resource])))
     admin.create_partitions({topic: NewPartitions(5)})
     consumer = KafkaConsumer(**servers)
-    # `topics` reads the metadata again, from which the other call takes its answer.
+    # `topics` refreshes the metadata that the other call reads.
     until("five partitions", lambda: topic in consumer.topics() and len(consumer.partitions_for_topic(topic)) == 5)
     admin.delete_topics([topic])
     until("it is gone", lambda: topic not in consumer.topics())

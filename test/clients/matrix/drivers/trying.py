@@ -1,4 +1,4 @@
-"""What the drivers in Python share: the arguments, one JSON line for each feature, waiting for a condition."""
+"""Shared code for the Python drivers: parses the arguments, prints one JSON line per feature, and waits for conditions."""
 import json
 import os
 import sys
@@ -6,7 +6,7 @@ import time
 
 PATIENCE_S = 30
 bootstrap, prefix = sys.argv[1:3]
-# Of a cluster with logins (--secure): certificate file, user, password.
+# For a secure cluster (--secure): the CA file, user name and password.
 login = [os.environ.get(name) for name in ("MATRIX_CA", "MATRIX_USER", "MATRIX_PASSWORD")]
 
 
@@ -31,7 +31,7 @@ def try_features(*tables):
 
 
 def text_of(error):
-    """What a person reads of it: confluent-kafka's errors hold an object that has a text."""
+    """Returns a readable message. confluent-kafka's exceptions wrap an error object that has the text."""
     inner = error.args[0] if error.args else None
     return inner.str() if hasattr(inner, "str") else str(error)
 

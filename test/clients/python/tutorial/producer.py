@@ -1,4 +1,4 @@
-"""Tutorial, first program: numbered words go to a topic that nobody made."""
+"""The tutorial's first program: produces numbered words to an auto-created topic."""
 import sys
 
 from kafka import KafkaProducer

@@ -1,4 +1,4 @@
-"""Tutorial, the end: reads the output, on its own, without a group."""
+"""The tutorial's last program: reads the output topic without a consumer group."""
 import sys
 
 from kafka import KafkaConsumer

@@ -1,4 +1,4 @@
-"""Tutorial, the middle: reads one topic from its beginning and writes what it read, in capitals, to another."""
+"""The tutorial's middle program: copies one topic to another, converting the values to upper case."""
 import sys
 
 from kafka import KafkaConsumer, KafkaProducer

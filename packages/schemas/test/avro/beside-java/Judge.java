@@ -1,6 +1,6 @@
-// Avro's own judgement of pairs of schemas. Reads two lines for each pair from standard input, a schema in each, and writes five:
-// the text of the first, of the second, whether the first reads data of the second, and the second of the first, and the text of
-// the second when it refers to the first. A line that begins with "!" says why there is no answer.
+// Checks pairs of schemas with Avro's Java library. For each pair, it reads two lines from stdin and prints five: both schemas in
+// normalized form, whether the first can read the second's data, the reverse, and the second schema with the first as a
+// reference. A line that starts with "!" is an error.
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
@@ -28,12 +28,12 @@ public class Judge {
     out.flush();
   }
 
-  /** As Confluent's registry has it for new schemas. */
+  /** Uses the parser settings that Confluent's registry applies to new schemas. */
   private static Schema.Parser parser() {
     return new Schema.Parser(NameValidator.STRICT_VALIDATOR).setValidateDefaults(true);
   }
 
-  /** Registries take a judgement that fails for a no: a field may fit several of the writer's. */
+  /** Registries treat an exception as incompatible. One is thrown if a field matches several of the writer's fields. */
   private static String reads(String reader, String writer) {
     Schema parsedReader = parser().parse(reader);
     Schema parsedWriter = parser().parse(writer);

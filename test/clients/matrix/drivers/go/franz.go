@@ -1,4 +1,4 @@
-// Tries features of one version of franz-go and its kadm.
+// Tests the features of one version of franz-go and kadm.
 package main
 
 import (
@@ -22,7 +22,7 @@ func newClient(options ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(connecting(options...)...)
 }
 
-// connecting adds where the cluster is, and how to log in where that is needed.
+// connecting adds the bootstrap servers and any credentials to the options.
 func connecting(options ...kgo.Opt) []kgo.Opt {
 	options = append(options, kgo.SeedBrokers(bootstrap...))
 	if authorities := trusted(); authorities != nil {
@@ -58,7 +58,7 @@ func main() {
 	})
 }
 
-// What asks for groups of KIP-848; nothing in versions that cannot.
+// The options that enable KIP-848 groups. Empty in versions that do not support them.
 var serverSide []kgo.Opt
 
 func must(client *kgo.Client, err error) *kgo.Client {
@@ -68,7 +68,7 @@ func must(client *kgo.Client, err error) *kgo.Client {
 	return client
 }
 
-// The producer is idempotent unless it is told not to be.
+// The producer is idempotent by default.
 func roundTrip(topic string, options ...kgo.Opt) error {
 	if len(options) == 0 {
 		options = append(options, kgo.DisableIdempotentWrite())
@@ -87,7 +87,7 @@ func roundTrip(topic string, options ...kgo.Opt) error {
 	)
 }
 
-// Sessions read and write: what they make of a record goes with its offset.
+// A transact session commits its output together with the input offsets.
 func transactions(topic string) error {
 	source := topic + "-source"
 	if err := first(
@@ -196,7 +196,7 @@ func headers(topic string) error {
 type member struct {
 	client *kgo.Client
 	read   map[string]bool
-	// How many partitions it has; the client writes it while it polls.
+	// The number of assigned partitions, which the client updates while polling.
 	assigned int
 }
 
@@ -400,7 +400,7 @@ func produce(records []*kgo.Record, options ...kgo.Opt) error {
 	return client.ProduceSync(ctx, records...).FirstErr()
 }
 
-// produceRound sends four records, to one partition or to as many as there are.
+// produceRound sends four records, spread over the topic's partitions.
 func produceRound(topic, name string, partitions int) error {
 	var records []*kgo.Record
 	for i, value := range round(name) {

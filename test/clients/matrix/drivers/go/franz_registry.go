@@ -1,6 +1,6 @@
 // Writes and reads orders with franz-go's registry client; schema-clients.test.ts describes the commands.
 //
-// The client frames records and talks to the registry. The data is encoded by the libraries that its users take.
+// The client handles framing and registry requests. Common Go libraries encode the data.
 package main
 
 import (
@@ -121,7 +121,7 @@ func protobufOptions(writer, reader protoreflect.MessageDescriptor) []sr.Encodin
 	return []sr.EncodingOpt{sr.Index(0), sr.EncodeFn(encode), sr.DecodeFn(decode)}
 }
 
-// The registry compiles the text that it was given.
+// The registry compiles the schema's source text.
 func messageOf(id int) protoreflect.MessageDescriptor {
 	schema := must(client.SchemaByID(sr.WithParams(ctx, sr.Format("serialized")), id))
 	var file descriptorpb.FileDescriptorProto

@@ -1,4 +1,4 @@
-// Of the driver for franz-go, for versions that can leave the assignment to the coordinator.
+// The part of the franz-go driver for versions that support server-side assignment.
 package main
 
 import "github.com/twmb/franz-go/pkg/kgo"

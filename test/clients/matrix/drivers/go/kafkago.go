@@ -1,4 +1,4 @@
-// Tries features of one version of kafka-go.
+// Tests the features of one kafka-go version.
 package main
 
 import (
@@ -67,7 +67,7 @@ func headers(topic string) error {
 	)
 }
 
-// member reads in the background: kafka-go tells nobody which partitions it has, the coordinator does.
+// member consumes in the background. kafka-go does not expose its assignment, so the test asks the coordinator.
 type member struct {
 	reader *kafka.Reader
 	values chan string
@@ -80,7 +80,7 @@ func join(topic string) *member {
 	})}
 	go func() {
 		for {
-			// It commits what it returns.
+			// ReadMessage commits each message that it returns.
 			message, err := one.reader.ReadMessage(ctx)
 			if err != nil {
 				close(one.values)
@@ -106,7 +106,7 @@ func (one *member) take(count int) ([]string, error) {
 	return values, nil
 }
 
-// untilShared waits until each member has so many partitions.
+// untilShared waits until each member has the given number of partitions.
 func untilShared(group string, counts ...int) error {
 	return until(fmt.Sprint("partitions shared as ", counts), func() (bool, error) {
 		described, err := client.DescribeGroups(ctx, &kafka.DescribeGroupsRequest{GroupIDs: []string{group}})

@@ -1,4 +1,4 @@
-// Tries features of one version of sarama, of IBM and before that of Shopify.
+// Tests the features of one version of sarama (IBM, formerly Shopify).
 package main
 
 import (
@@ -41,7 +41,7 @@ func main() {
 	try(all)
 }
 
-// withAdmin gives each feature connections of its own: older versions do not open a closed one again.
+// withAdmin creates new connections for each feature, because older versions do not reconnect.
 func withAdmin(feature func(string) error) func(string) error {
 	return func(topic string) (err error) {
 		if admin, err = sarama.NewClusterAdmin(bootstrap, newConfig()); err != nil {
@@ -52,7 +52,7 @@ func withAdmin(feature func(string) error) func(string) error {
 	}
 }
 
-// The version is what a sarama of any age takes for a current broker: 2.1 has all that is tried here.
+// Every sarama version knows Kafka 2.1, which has all the features tested here.
 func newConfig() *sarama.Config {
 	config := sarama.NewConfig()
 	config.Version = sarama.V2_1_0_0
@@ -91,7 +91,7 @@ func roundTrip(topic string, change func(*sarama.Config)) error {
 	)
 }
 
-// transactor is a producer since 1.37; before that it has no transactions.
+// transactor is the transactional API that producers implement since sarama 1.37.
 type transactor interface {
 	sarama.SyncProducer
 	BeginTxn() error
@@ -123,7 +123,7 @@ func transactions(topic string) error {
 	begin := func(producer transactor, value string, offset int64) func() error {
 		return func() error {
 			message := &sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder(value)}
-			// The offset that it commits is the one after that of the message.
+			// This commits the message's offset plus one.
 			copied := &sarama.ConsumerMessage{Topic: topic, Offset: offset - 1}
 			return first(
 				producer.BeginTxn,
@@ -191,7 +191,7 @@ func headers(topic string) error {
 	)
 }
 
-// member is a consumer group's handler, and the loop around it that joins again after each rebalance.
+// member is a consumer group handler, plus the loop that rejoins after each rebalance.
 type member struct {
 	group sarama.ConsumerGroup
 	stop  context.CancelFunc
@@ -256,7 +256,7 @@ func (one *member) close() error {
 	return err
 }
 
-// What was read is marked, and committed when a member leaves.
+// Consumed messages are marked, and committed when the member leaves.
 func groups(topic string) error {
 	var one, two, restarted *member
 	return first(
@@ -289,7 +289,7 @@ func groups(topic string) error {
 	)
 }
 
-// untilCommitted waits for offset 1 of four partitions: older versions lose what they marked before a rebalance, and read again.
+// untilCommitted waits until offset 1 is committed for four partitions. Older versions lose marked offsets in a rebalance.
 func untilCommitted(topic string) error {
 	return until("the commits", func() (bool, error) {
 		offsets, err := admin.ListConsumerGroupOffsets(topic, map[string][]int32{topic: {0, 1, 2, 3}})

@@ -1,4 +1,4 @@
-// What the drivers in Go share: the arguments, one JSON line for each feature, waiting for a condition.
+// Shared code for the Go drivers: parses the arguments, prints one JSON line per feature, and waits for conditions.
 package main
 
 import (
@@ -20,7 +20,7 @@ const (
 
 var bootstrap = strings.Split(os.Args[1], ",")
 
-// trusted is of a cluster with logins (--secure), else nil.
+// trusted is the TLS config for a secure cluster (--secure), or nil.
 func trusted() *tls.Config {
 	text, err := os.ReadFile(os.Getenv("MATRIX_CA"))
 	if err != nil {
@@ -31,7 +31,7 @@ func trusted() *tls.Config {
 	return &tls.Config{RootCAs: authorities}
 }
 
-// errAbsent: this version of the client has no such feature.
+// errAbsent means that this client version does not have the feature.
 var errAbsent = errors.New("not in this version")
 
 type features map[string]func(name string) error
@@ -103,7 +103,7 @@ func hundredValues() []string {
 	return values
 }
 
-// round gives a value for each of four partitions.
+// round returns one value for each of four partitions.
 func round(name string) []string {
 	values := make([]string, 4)
 	for i := range values {

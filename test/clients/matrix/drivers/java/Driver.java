@@ -1,5 +1,5 @@
-// Tries features of one version of kafka-clients, 2.1 to today: Driver BOOTSTRAP PREFIX FEATURE…, one JSON line for each.
-// What each feature means stands in ../../features.ts. What the versions call differently is looked up by name (`call`).
+// Tests one kafka-clients version, 2.1 or later: Driver BOOTSTRAP PREFIX FEATURE… prints one JSON line per feature. The features
+// are defined in ../../features.ts. Methods that differ between versions are invoked by reflection (`call`).
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.*;
@@ -101,7 +101,7 @@ public class Driver {
     return new KafkaProducer<>(config);
   }
 
-  /** Begins one with a record and an offset. Offsets go with the name of the group until 3.9, with its metadata since 2.5. */
+  /** Begins a transaction with a record and an offset. Offsets take a group ID until 3.9, and group metadata since 2.5. */
   static void inTransaction(KafkaProducer<String, String> producer, String topic, String value, long offset) throws Exception {
     producer.beginTransaction();
     producer.send(new ProducerRecord<>(topic, 0, null, value)).get();
@@ -110,7 +110,7 @@ public class Driver {
     try {
       group = Class.forName("org.apache.kafka.clients.consumer.ConsumerGroupMetadata").getConstructor(String.class).newInstance(topic);
     } catch (ClassNotFoundException | NoSuchMethodException old) {
-      // Its name will do.
+      // Fall back to the group ID.
     }
     KafkaProducer.class.getMethod("sendOffsetsToTransaction", Map.class, group.getClass()).invoke(producer, offsets, group);
   }
@@ -221,7 +221,7 @@ public class Driver {
     expect("the rest", readAll(topic, 1, 1).get(0).value().equals("c-0"));
   }
 
-  // ---- what the features share
+  // ---- Shared helpers
 
   static Map<String, Object> producerConfig() {
     return Trying.withLogin(Map.of("bootstrap.servers", bootstrap, "acks", "all",

@@ -1,5 +1,5 @@
-// Tries Flink's KafkaSource and KafkaSink: Flink BOOTSTRAP PREFIX FEATURE…, one JSON line for each. A job in this process that
-// copies one topic into another; it is cancelled, and a second one goes on from the offsets that its checkpoints committed.
+// Tests Flink's KafkaSource and KafkaSink: Flink BOOTSTRAP PREFIX FEATURE… prints one JSON line per feature. An in-process job
+// copies one topic to another and is cancelled. A second job resumes from the offsets that its checkpoints committed.
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.ConcurrentHashMap;
@@ -49,14 +49,14 @@ public class Flink {
       });
     }
     job.cancel().get();
-    // Had the second job read all again, it would say `ONE` into a topic of its own.
+    // If the second job had started from the beginning, it would write `ONE` to its own topic.
     Trying.create(bootstrap, 2, prefix + "-again");
     Trying.produce(bootstrap, prefix + "-in", "four");
     job = start(prefix + "-again");
     Trying.expectValues(bootstrap, prefix + "-again", "FOUR");
   }
 
-  /** A checkpoint stores the transactions that are to be committed after it; whoever goes on from it commits them, perhaps again. */
+  /** A checkpoint stores pending transactions. A job that resumes from it commits them, possibly for the second time. */
   static void exactlyOnce() throws Exception {
     String source = prefix + "-exact-in";
     String target = prefix + "-exact-out";
@@ -64,7 +64,7 @@ public class Flink {
     List<String> expected = new ArrayList<>();
     JobClient exact = start(source, target, DeliveryGuarantee.EXACTLY_ONCE);
     for (int i = 0; i < 30; i++) {
-      // Each tenth record fails the job once.
+      // Every tenth record makes the job fail once.
       String value = i % 10 == 5 ? "fail" + i : "value" + i;
       expected.add(value.toUpperCase());
       Trying.produce(bootstrap, source, value);

@@ -1,5 +1,5 @@
-// Tries Spark's Structured Streaming: Spark BOOTSTRAP PREFIX FEATURE…, one JSON line for each. A query that copies one topic into
-// another, stopped and started again on its checkpoint, and a batch that reads a topic as a table.
+// Tests Spark Structured Streaming: Spark BOOTSTRAP PREFIX FEATURE… prints one JSON line per feature. A query copies one topic to
+// another and is restarted from its checkpoint, and a batch query reads a topic as a table.
 import java.nio.file.*;
 import java.util.Map;
 import org.apache.spark.sql.*;

@@ -1,5 +1,5 @@
-// Tries Spring Kafka as applications use it: Spring BOOTSTRAP PREFIX FEATURE…, one JSON line for each. A template that sends,
-// a listener in a group with two threads, and a listener that fails twice before its record is retried with success.
+// Tests Spring Kafka: Spring BOOTSTRAP PREFIX FEATURE… prints one JSON line per feature. It covers KafkaTemplate, a listener with
+// two threads, and a listener whose record succeeds after two failures.
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -72,7 +72,7 @@ public class Spring {
     Trying.features(args, Map.of("listener", name -> listen(template(), args[1]), "retry", name -> retry(template(), args[1])));
   }
 
-  /** The application is started by whoever asks first. */
+  /** The application is started on first use. */
   @SuppressWarnings("unchecked")
   static KafkaTemplate<String, String> template() {
     if (context == null) context = new AnnotationConfigApplicationContext(Application.class);

@@ -1,5 +1,5 @@
-// Tries Kafka Streams with at-least-once: Streams BOOTSTRAP PREFIX FEATURE…, one JSON line for each. A word count whose store
-// is changelogged; it is closed, its local state removed, and started again, so that the counts come back from the cluster.
+// Tests Kafka Streams with at-least-once processing: Streams BOOTSTRAP PREFIX FEATURE… prints one JSON line per feature. A word
+// count is restarted without its local state, so it must restore the counts from the changelog.
 import java.nio.file.*;
 import java.time.Duration;
 import java.util.*;
@@ -59,7 +59,7 @@ public class Streams {
     streams.start();
   }
 
-  /** The newest count of each word. */
+  /** Returns the latest count of each word. */
   static void untilCounts(Map<String, Long> expected) throws Exception {
     Map<String, Object> config = Map.of("bootstrap.servers", bootstrap, "auto.offset.reset", "earliest");
     Map<String, Long> counts = new HashMap<>();

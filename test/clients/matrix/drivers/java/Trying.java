@@ -1,4 +1,4 @@
-// What the drivers in Java share: one JSON line for each feature, waiting for a condition, and records in and out of a topic.
+// Shared code for the Java drivers: prints one JSON line per feature, waits for conditions, and produces and consumes.
 import java.time.Duration;
 import java.util.*;
 import java.util.function.BooleanSupplier;
@@ -45,7 +45,7 @@ class Trying {
     if (!isSo) throw new Exception("expected " + what);
   }
 
-  /** The same, and how to log in at a cluster that asks for it (--secure). */
+  /** Also adds the credentials for a secure cluster (--secure). */
   static Map<String, Object> withLogin(Map<String, Object> config) {
     Map<String, Object> all = new HashMap<>(config);
     String file = System.getenv("MATRIX_PROPERTIES");
@@ -75,7 +75,7 @@ class Trying {
     }
   }
 
-  /** Reads a topic from its start until these values have come, some of them perhaps more than once, and no others. */
+  /** Consumes a topic from the beginning until all expected values arrive. Duplicates are allowed, but other values are not. */
   static void expectValues(String bootstrap, String topic, String... values) throws Exception {
     Map<String, Object> config = Map.of("bootstrap.servers", bootstrap, "auto.offset.reset", "earliest");
     Set<String> expected = new TreeSet<>(List.of(values));

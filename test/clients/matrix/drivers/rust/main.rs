@@ -1,5 +1,5 @@
-// Tries features of one version of the crate rdkafka: driver BOOTSTRAP PREFIX FEATURE…, one JSON line for each.
-// What each feature means stands in ../../features.ts.
+// Tests one version of the rdkafka crate: driver BOOTSTRAP PREFIX FEATURE… prints one JSON line per feature. The features are
+// defined in ../../features.ts.
 use rdkafka::admin::{AdminClient, AdminOptions, AlterConfig, NewPartitions, NewTopic, ResourceSpecifier, TopicReplication};
 use rdkafka::client::DefaultClientContext;
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer};
