@@ -1,6 +1,6 @@
 /**
- * The part of the metadata that says who may do what, at one applied Raft index: access control lists, users, delegation
- * tokens and quotas. Part of `MetadataImage`, and changed like it by replay only.
+ * The security metadata at one applied Raft index: ACLs, SCRAM users, delegation tokens and quotas. It is part of
+ * `MetadataImage` and changes only through replay.
  */
 
 import { assert, unreachable } from '@jackdaw/base';
@@ -16,21 +16,21 @@ import type {
   UserScramCredentialRecord,
 } from './access-records.ts';
 
-/** Quotas of one entity, by their keys; at least one. */
+/** The quotas of one entity, by quota key. Never empty. */
 export interface EntityQuotas {
   readonly entity: readonly QuotaEntityPart[];
   readonly values: ReadonlyMap<string, number>;
 }
 
-/** What a stretch of records has changed: by id, name or key, with what is there now; null is nothing. */
+/** The changes made by a sequence of records. Each map holds the new value, or null for a deletion. */
 export class AccessDelta {
   readonly acls = new Map<string, AclEntry | null>();
-  /** Those that are gone, as they were. */
+  /** The deleted ACLs. */
   readonly removedAcls: AclEntry[] = [];
   /** Names of users whose credentials have changed. */
   readonly users = new Set<string>();
   readonly tokens = new Map<string, DelegationToken | null>();
-  /** By {@link quotaEntityKey}. */
+  /** Keyed by {@link quotaEntityKey}. */
   readonly quotas = new Map<string, EntityQuotas | null>();
 
   isEmpty(): boolean {
@@ -38,7 +38,7 @@ export class AccessDelta {
   }
 }
 
-/** The same for an entity however its parts are ordered. */
+/** Returns a key for a quota entity that does not depend on the order of its parts. */
 export function quotaEntityKey(entity: readonly QuotaEntityPart[]): string {
   const parts = entity.map(({ entityType, entityName }) => [entityType, entityName]);
   return JSON.stringify(parts.toSorted(([a], [b]) => ((a ?? '') < (b ?? '') ? -1 : 1)));
@@ -46,14 +46,14 @@ export function quotaEntityKey(entity: readonly QuotaEntityPart[]): string {
 
 export class AccessImage {
   readonly #acls = new Map<string, AclEntry>();
-  /** Ids by {@link aclKey}: an entry is there once. */
+  /** Maps {@link aclKey} to the ACL's id, to detect duplicates. */
   readonly #aclIds = new Map<string, string>();
-  /** By user, then by mechanism. */
+  /** Keyed by user name, then by SCRAM mechanism. */
   readonly #users = new Map<string, ReadonlyMap<number, ScramCredential>>();
   readonly #tokens = new Map<string, DelegationToken>();
   readonly #quotas = new Map<string, EntityQuotas>();
 
-  /** By id. */
+  /** Keyed by ACL id. */
   get acls(): ReadonlyMap<string, AclEntry> {
     return this.#acls;
   }
@@ -62,12 +62,12 @@ export class AccessImage {
     return this.#users;
   }
 
-  /** By id. */
+  /** Keyed by token id. */
   get tokens(): ReadonlyMap<string, DelegationToken> {
     return this.#tokens;
   }
 
-  /** By {@link quotaEntityKey}. */
+  /** Keyed by {@link quotaEntityKey}. */
   get quotas(): ReadonlyMap<string, EntityQuotas> {
     return this.#quotas;
   }
@@ -140,7 +140,7 @@ export class AccessImage {
 
   #replayCredential(record: UserScramCredentialRecord, delta: AccessDelta | undefined): void {
     const { name, mechanism, iterations, salt, storedKey, serverKey } = record;
-    // Decoded bytes are views of a whole log entry, which must not live as long as the user.
+    // Copy the bytes. They are views into a log entry and would otherwise keep all of it in memory.
     const credential = { salt: salt.slice(), storedKey: storedKey.slice(), serverKey: serverKey.slice(), iterations };
     this.#users.set(name, new Map([...(this.#users.get(name) ?? []), [mechanism, credential]]));
     delta?.users.add(name);
@@ -171,26 +171,26 @@ export class AccessImage {
   }
 }
 
-/** What differs between two images: for publishers, when a snapshot replaces one by the other. */
+/** Adds the differences between two images to `delta`. Publishers need this when a snapshot replaces the image. */
 export function noteAccessDifference(before: AccessImage, after: AccessImage, delta: AccessDelta): void {
   noteChanged(before.acls, after.acls, (id, acl) => delta.acls.set(id, acl));
   for (const [id, acl] of before.acls) if (!after.acls.has(id)) delta.removedAcls.push(acl);
   noteChanged(before.tokens, after.tokens, (id, token) => delta.tokens.set(id, token));
   noteChanged(before.quotas, after.quotas, (key, quotas) => delta.quotas.set(key, quotas));
-  // Users with new credentials are logged out of the console: an equal copy is no change.
+  // A credential change ends the user's console sessions, so an identical copy must not count as a change.
   const users = new Map(Array.from(after.users, ([name, now]) => [name, unlessNew(before.users.get(name), now)]));
   noteChanged(before.users, users, (name) => delta.users.add(name));
 }
 
 type Credentials = ReadonlyMap<number, ScramCredential>;
 
-/** The credentials from before, where those of now are the same. */
+/** Returns `before` if the credentials are unchanged, so that callers can compare by identity. */
 function unlessNew(before: Credentials | undefined, now: Credentials): Credentials {
   const isSame = before?.size === now.size && [...now].every(([mechanism, one]) => isSameCredential(before.get(mechanism), one));
   return isSame ? before : now;
 }
 
-/** Each password has a salt of its own. */
+/** Compares the iterations, salt and stored key. Each password has its own salt. */
 function isSameCredential(a: ScramCredential | undefined, b: ScramCredential): boolean {
   if (a === undefined || a.iterations !== b.iterations) return false;
   return isSameBytes(a.salt, b.salt) && isSameBytes(a.storedKey, b.storedKey);

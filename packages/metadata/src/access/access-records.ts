@@ -1,12 +1,12 @@
 /**
- * Records about who may do what: access control lists, users, delegation tokens and quotas.
+ * Metadata records for ACLs, SCRAM users, delegation tokens and quotas.
  *
- * They are written from `jackdaw.version` 1 on: a broker of 0.1.0 stops when it meets one (F15).
+ * They require `jackdaw.version` 1, because a 0.1.0 broker stops when it reads one (F15).
  */
 
 import type { RecordOf } from '../records.ts';
 
-/** What a broker must know of a password to check it; the password itself is nowhere (RFC 5802). */
+/** The values needed to verify a password. The password itself is never stored (RFC 5802). */
 export interface ScramCredential {
   readonly salt: Uint8Array;
   readonly storedKey: Uint8Array;
@@ -17,7 +17,7 @@ export interface ScramCredential {
 export type UserScramCredentialRecord = RecordOf<'userScramCredential'>;
 export type RemoveUserScramCredentialRecord = RecordOf<'removeUserScramCredential'>;
 
-/** A token without its secret, which is made from the id. Principals are written `User:alice`, times are wall-clock ms. */
+/** A token without its HMAC, which is derived from the id. Principals look like `User:alice`; timestamps are wall-clock ms. */
 export interface DelegationToken {
   readonly owner: string;
   readonly requester: string;
@@ -30,7 +30,7 @@ export interface DelegationToken {
 
 export type DelegationTokenRecord = RecordOf<'delegationToken'>;
 
-/** One part of whom a quota is for: `user`, `client-id` or `ip`, and its name; null is the default of the type. */
+/** One component of a quota entity: `user`, `client-id` or `ip`, and a name. A null name means the type's default. */
 export interface QuotaEntityPart {
   readonly entityType: string;
   readonly entityName: string | null;
@@ -48,7 +48,7 @@ export type AccessRecord = RecordOf<
   | 'clientQuota'
 >;
 
-/** Kafka's numbers of the SCRAM mechanisms, by the names that clients log in with. */
+/** Maps SASL mechanism names to Kafka's SCRAM mechanism codes. */
 export const scramMechanisms = { 'SCRAM-SHA-256': 1, 'SCRAM-SHA-512': 2 } as const;
 
 export type ScramMechanism = keyof typeof scramMechanisms;

@@ -1,7 +1,7 @@
 /**
- * One entry of an access control list: who may, or may not, do what with which resources, and from where.
+ * ACL bindings and filters. An ACL allows or denies a principal an operation on matching resources from a given host.
  *
- * Numbers and texts are Kafka's. An entry never changes; the same one is stored once, under the id that it got first.
+ * Codes and error messages match Kafka's. ACLs are immutable, and a duplicate is stored only once, under its first id.
  */
 
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
@@ -12,7 +12,7 @@ export interface AclBinding {
   readonly resourceName: string;
   /** LITERAL or PREFIXED. The literal name `*` means every resource of the type. */
   readonly patternType: number;
-  /** `User:alice`; `User:*` is everybody. */
+  /** A principal such as `User:alice`. `User:*` matches every user. */
   readonly principal: string;
   readonly host: string;
   readonly operation: number;
@@ -23,7 +23,7 @@ export interface AclEntry extends AclBinding {
   readonly id: string;
 }
 
-/** What entries are looked for by; null and ANY match everything. */
+/** Selects ACLs. Null and ANY match everything. */
 export interface AclFilter {
   readonly resourceTypeFilter: number;
   readonly resourceNameFilter: string | null;
@@ -40,12 +40,12 @@ export const anyPrincipal = 'User:*';
 const isConcrete = (value: number, values: Readonly<Record<string, number>>): boolean =>
   value !== values['UNKNOWN'] && value !== values['ANY'] && Object.values(values).includes(value);
 
-/** Names as Java prints them. */
+/** Returns the enum constant's name, as Kafka prints it. */
 function nameOf(value: number, values: Readonly<Record<string, number>>): string {
   return Object.entries(values).find(([, one]) => one === value)?.[0] ?? 'UNKNOWN';
 }
 
-/** What is wrong with a new entry, or null (`AclControlManager.validateNewAcl`). */
+/** Returns the validation error for a new ACL, or null (`AclControlManager.validateNewAcl`). */
 export function invalidAcl(acl: AclBinding): string | null {
   const { resourceType, patternType, operation, permissionType, resourceName, principal, host } = acl;
   if (!isConcrete(resourceType, AclResource)) return `Invalid resourceType ${nameOf(resourceType, AclResource)}`;
@@ -62,7 +62,7 @@ export function invalidAcl(acl: AclBinding): string | null {
   return invalidHostPattern(host);
 }
 
-/** What is wrong with a filter, or null. */
+/** Returns the validation error for a filter, or null. */
 export function invalidAclFilter(filter: AclFilter): string | null {
   const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter;
   const isKnown = (value: number, values: Readonly<Record<string, number>>): boolean =>
@@ -71,7 +71,7 @@ export function invalidAclFilter(filter: AclFilter): string | null {
   return isKnown(operation, AclOperation) && isKnown(permissionType, AclPermission) ? null : 'Unknown entryFilter.';
 }
 
-/** `AclBindingFilter.matches`. */
+/** Equivalent to Kafka's `AclBindingFilter.matches`. */
 export function matchesFilter(acl: AclBinding, filter: AclFilter): boolean {
   return (
     isWanted(filter.resourceTypeFilter, acl.resourceType, AclResource.ANY) &&
@@ -87,7 +87,7 @@ function isWanted(wanted: number, value: number, any: number): boolean {
   return wanted === any || wanted === value;
 }
 
-/** MATCH looks for all entries that bear on a resource of the name: its own, those of prefixes, and the ones for every name. */
+/** MATCH selects every ACL that applies to the named resource: literal, prefixed and wildcard. */
 function matchesPattern({ resourceName, patternType }: AclBinding, filter: AclFilter): boolean {
   const { resourceNameFilter: wanted, patternTypeFilter } = filter;
   const isAnyPattern = patternTypeFilter === AclPattern.ANY || patternTypeFilter === AclPattern.MATCH;
@@ -98,7 +98,7 @@ function matchesPattern({ resourceName, patternType }: AclBinding, filter: AclFi
   return wanted === resourceName || resourceName === anyResource;
 }
 
-/** The same for the same entries, different for different ones. */
+/** Returns a key that uniquely identifies an ACL binding. */
 export function aclKey(acl: AclBinding): string {
   const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
   return JSON.stringify([resourceType, patternType, operation, permissionType, resourceName, principal, host]);

@@ -1,9 +1,9 @@
 /**
- * Who may do what: the meaning of Kafka's StandardAuthorizer, with an index that finds the few entries that bear on a request.
+ * Implements the semantics of Kafka's StandardAuthorizer, with an index that finds the ACLs that apply to a request.
  *
- * Super users may do everything. An entry that denies goes before all that allow. Where no entry speaks of a resource, for
- * whomever, `allow.everyone.if.no.acl.found` decides; where one does, who is not allowed is refused. An entry that allows READ,
- * WRITE, DELETE or ALTER allows DESCRIBE too, and ALTER_CONFIGS allows DESCRIBE_CONFIGS; one that denies them does not.
+ * Super users are always allowed. DENY takes precedence over ALLOW. If a resource has no ACLs for any principal,
+ * `allow.everyone.if.no.acl.found` decides; otherwise a matching ALLOW is required. Allowing READ, WRITE, DELETE or ALTER
+ * implies DESCRIBE, and allowing ALTER_CONFIGS implies DESCRIBE_CONFIGS. A DENY implies nothing else.
  */
 
 import { AclOperation, AclPattern, AclPermission } from '@jackdaw/protocol';
@@ -11,14 +11,14 @@ import { anyPrincipal, anyResource, type AclEntry } from './acl.ts';
 import { hostPattern, matchesHost, type ClientHost, type HostPattern } from './host-pattern.ts';
 import { PrefixTree } from './prefix-tree.ts';
 
-/** Who asks, and from where. */
+/** The principal and host that a request comes from. */
 export interface Subject {
-  /** `User:alice` */
+  /** For example, `User:alice`. */
   readonly principal: string;
   readonly host: ClientHost;
 }
 
-/** What is asked for. */
+/** The operation and resource type to authorize. */
 export interface Action {
   readonly operation: number;
   readonly resourceType: number;
@@ -27,31 +27,31 @@ export interface Action {
 export interface Decision {
   readonly isAllowed: boolean;
   readonly because: 'superUser' | 'acl' | 'noAclOfResource' | 'noMatchingAcl';
-  /** The entry that decided; null where none did. */
+  /** The ACL that determined the decision, if any. */
   readonly acl: AclEntry | null;
 }
 
 export interface AuthorizerSettings {
-  /** `super.users`, each as `User:alice`. */
+  /** The principals in `super.users`, such as `User:alice`. */
   readonly superUsers: ReadonlySet<string>;
   /** `allow.everyone.if.no.acl.found` */
   readonly allowsWithoutAcl: boolean;
 }
 
-/** `super.users`: principals, separated by semicolons. */
+/** Parses `super.users`, a semicolon-separated list of principals. */
 export function superUsersOf(text: string | null): string[] {
   const names = (text ?? '').split(';').map((name) => name.trim());
   return names.filter((name) => name !== '');
 }
 
-/** An entry with what it says worked out. */
+/** An ACL, preprocessed for fast matching. */
 interface Rule {
   readonly acl: AclEntry;
   readonly host: HostPattern;
-  /** Bit n: it speaks of AclOperation n. */
+  /** A bit mask: bit n is set if the rule covers AclOperation n. */
   readonly operations: number;
   readonly isDenial: boolean;
-  /** The answer that it gives: made once, not for each request. */
+  /** Preallocated, so that authorizing a request allocates nothing. */
   readonly decision: Decision;
 }
 
@@ -61,21 +61,21 @@ type Rules = Map<string, Rule[]>;
 interface Patterns {
   readonly literal: Map<string, Rules>;
   readonly prefixed: PrefixTree<Rules>;
-  /** Of the literal name `*`. */
+  /** The rules for the wildcard resource name `*`. */
   readonly any: Rules;
-  /** All rules of the type once more, by principal: for questions without a name. */
+  /** All rules of this resource type, indexed by principal, for checks that name no resource. */
   readonly byPrincipal: Map<string, Set<Rule>>;
 }
 
 const superUser: Decision = { isAllowed: true, because: 'superUser', acl: null };
 const refused: Decision = { isAllowed: false, because: 'noMatchingAcl', acl: null };
-/** How a name is asked for that nobody has an entry for (`authorizeByResourceType`). */
+/** A resource name that no ACL mentions, used to probe the default decision (`authorizeByResourceType`). */
 const noSuchName = '\0';
 
 export class Authorizer {
   readonly #settings: AuthorizerSettings;
   readonly #withoutAcl: Decision;
-  /** By resource type. */
+  /** Keyed by resource type. */
   readonly #patterns = new Map<number, Patterns>();
   readonly #rules = new Map<string, Rule>();
   readonly #bearing: Rules[] = [];
@@ -89,7 +89,7 @@ export class Authorizer {
     return this.#rules.size;
   }
 
-  /** Takes a committed entry in, or out when it is null. */
+  /** Adds a committed ACL, or removes it if `acl` is null. */
   update(id: string, acl: AclEntry | null): void {
     const before = this.#rules.get(id);
     if (before !== undefined) this.#remove(before);
@@ -110,12 +110,12 @@ export class Authorizer {
     return allowing ?? (bearing.length > 0 ? refused : this.#withoutAcl);
   }
 
-  /** Whether the subject may do it with one resource of the type at least, there or not (`authorizeByResourceType`). */
+  /** Whether the subject is authorized for at least one resource of the type, existing or not (`authorizeByResourceType`). */
   isAllowedSomewhere(subject: Subject, action: Action): boolean {
     if (this.decide(subject, action, noSuchName).isAllowed) return true;
     const byPrincipal = this.#patterns.get(action.resourceType)?.byPrincipal;
     const own = [...(byPrincipal?.get(subject.principal) ?? []), ...(byPrincipal?.get(anyPrincipal) ?? [])];
-    // What a rule merely implies does not count here, as in Kafka.
+    // As in Kafka, implied operations do not count here.
     const isMeant = ({ acl, host }: Rule): boolean =>
       (acl.operation === action.operation || acl.operation === AclOperation.ALL) && matchesHost(host, subject.host);
     const rules = own.filter(isMeant);
@@ -129,7 +129,7 @@ export class Authorizer {
     return rules.some(({ isDenial, acl }) => !isDenial && !isDenied(acl));
   }
 
-  /** The rules of all patterns that a name has. The list is the same one each time: a decision must not cost an allocation. */
+  /** Returns the rules of every pattern that matches the name. The array is reused to avoid an allocation per decision. */
   #bearingOn({ literal, any, prefixed }: Patterns, resourceName: string): readonly Rules[] {
     const found = this.#bearing;
     found.length = 0;
@@ -175,7 +175,7 @@ export class Authorizer {
   }
 }
 
-/** The rule of a pattern that decides: one that denies, else one that allows. */
+/** Returns the deciding rule of a pattern: a matching DENY if there is one, otherwise a matching ALLOW. */
 function strongest(rules: Rules, subject: Subject, bit: number): Rule | null {
   const own = rules.get(subject.principal);
   const found = own === undefined ? null : strongestOf(own, subject, bit);

@@ -1,4 +1,4 @@
-/** What other packages use of access control, users, tokens and quotas. */
+/** Public exports for ACLs, SCRAM users, delegation tokens and quotas. */
 
 export {
   aclKey,

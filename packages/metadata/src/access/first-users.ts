@@ -1,14 +1,13 @@
 /**
- * The first users of a cluster: those that stand with their passwords in the configuration of a SCRAM listener.
+ * Bootstrap users: those whose passwords are in the configuration of a SCRAM listener.
  *
- * Somebody must be able to log in before anybody can have made a user. So a broker hands over the users of its configuration, and
- * from then on only the metadata counts: a password in a file that was changed or taken away since opens nothing, whichever
- * broker starts when. `firstUsersEnd` of the image says who may still bring some:
+ * An administrator must be able to authenticate before any user has been created, so brokers import the users from their
+ * configuration. After that only the metadata counts: a password that has since been changed or deleted stays invalid, even if
+ * a broker's file still has it. The image's `firstUsersEnd` determines which brokers may still import users:
  *
- * - null: everybody, for no broker has brought any yet.
- * - an index of the quorum's log: brokers that had registered by then. The users of all brokers that run at that moment are
- *   taken, and of none that starts later.
- * - 0: nobody. A user was deleted, and must not come back.
+ * - null: any broker, because none has imported users yet.
+ * - a metadata log index: brokers that registered before it, that is, those running at the time of the first import.
+ * - 0: none. A user was deleted and must not be recreated.
  */
 
 import type { ImageContents } from '../image-parts.ts';
@@ -16,7 +15,7 @@ import { configResourceTypes, firstUsersEndConfig, type ConfigRecord } from '../
 
 type Image = Pick<ImageContents, 'firstUsersEnd'>;
 
-/** Whether a broker with this epoch may still bring users. */
+/** Whether a broker with this epoch may still import bootstrap users. */
 export function mayBringUsers({ firstUsersEnd }: Image, brokerEpoch: number): boolean {
   return firstUsersEnd === null || brokerEpoch < firstUsersEnd;
 }

@@ -1,22 +1,22 @@
 /**
- * The hosts of access control entries: every one (`*`), one address, or a range in CIDR notation (KIP-1276).
+ * ACL host patterns: the wildcard `*`, a single address, or a CIDR range (KIP-1276).
  *
- * Addresses are compared by their bytes, so that `::1` and Java's `0:0:0:0:0:0:0:1` are one, and an IPv4 client that comes by an
- * IPv6 socket has its IPv4 address.
+ * Addresses are compared as bytes, so `::1` equals Java's `0:0:0:0:0:0:0:1`, and an IPv4 client on an IPv6 socket matches its
+ * IPv4 address.
  */
 
 export const anyHost = '*';
 
-/** An address as a client's connection has it; parsed once. */
+/** A client's address, parsed once per connection. */
 export interface ClientHost {
-  /** As Kafka writes it: IPv6 in eight groups, none left out. */
+  /** The address in Kafka's format. IPv6 addresses have all eight groups. */
   readonly text: string;
-  /** 4 or 16; null for what is no address. */
+  /** 4 or 16 bytes, or null if the text is not an IP address. */
   readonly bytes: Uint8Array | null;
 }
 
 export interface HostPattern {
-  /** Null where a range is meant. */
+  /** Null for a CIDR range. */
   readonly text: string | null;
   readonly range: { readonly bytes: Uint8Array; readonly bits: number } | null;
 }
@@ -31,7 +31,7 @@ export function hostPattern(pattern: string): HostPattern {
   if (slash < 0) return { text: clientHost(pattern).text, range: null };
   const bytes = parseAddress(pattern.slice(0, slash));
   const bits = prefixLength(pattern.slice(slash + 1));
-  // What cannot be read matches nobody; it was refused when it was new.
+  // An invalid range matches nothing. Such patterns are rejected when the ACL is created.
   return { text: null, range: bytes === null || bits === null || bits > 8 * bytes.length ? null : { bytes, bits } };
 }
 
@@ -40,7 +40,7 @@ export function matchesHost({ text, range }: HostPattern, host: ClientHost): boo
   return range !== null && host.bytes !== null && isInRange(host.bytes, range);
 }
 
-/** What is wrong with the host of a new entry, or null. */
+/** Returns the validation error for a new ACL's host, or null. */
 export function invalidHostPattern(pattern: string): string | null {
   if (pattern === '') return 'Host pattern cannot be null or empty';
   const slash = pattern.indexOf('/');
@@ -67,7 +67,7 @@ function prefixLength(text: string): number | null {
   return /^\d{1,3}$/.test(text) ? Number(text) : null;
 }
 
-/** 4 bytes for IPv4, also where it is written as IPv6 (`::ffff:10.0.0.1`), else 16; null for what is no address. */
+/** Returns 4 bytes for IPv4, including mapped addresses (`::ffff:10.0.0.1`), 16 for IPv6, or null if the text is invalid. */
 export function parseAddress(text: string): Uint8Array | null {
   if (!text.includes(':')) return parseIpv4(text);
   const zone = text.indexOf('%');
@@ -93,7 +93,7 @@ function parseIpv6(text: string): Uint8Array | null {
   return Uint8Array.from(groups.flatMap((group) => [group >> 8, group & 0xff]));
 }
 
-/** Sixteen bits each; the last two may be written as IPv4. */
+/** Parses 16-bit IPv6 groups. The last two may be written as an IPv4 address. */
 function groupsOf(text: string): number[] | null {
   if (text === '') return [];
   const groups: number[] = [];

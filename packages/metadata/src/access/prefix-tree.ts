@@ -1,14 +1,13 @@
 /**
- * Values by a prefix of names, found for a name in one walk from the shortest prefix to the longest, however many there are.
+ * A radix tree (compressed trie) that finds every stored prefix of a name in one pass, from shortest to longest.
  *
- * A compressed trie: each node adds a piece of text to its parent's, and only where prefixes part, or one ends, is there a node.
- * Whoever looks up walks by `next`, so that a lookup allocates nothing.
+ * Nodes exist only where prefixes branch or end. Callers traverse the tree with `next`, so a lookup allocates nothing.
  */
 
 export interface PrefixNode<T> {
-  /** Length of the whole prefix up to here. */
+  /** The length of the prefix that this node represents. */
   readonly end: number;
-  /** Null where prefixes only part. */
+  /** Null for a node that is only a branch point. */
   readonly value: T | null;
 }
 
@@ -16,19 +15,18 @@ interface Node<T> extends PrefixNode<T> {
   /** What this node adds to its parent's prefix. */
   label: string;
   value: T | null;
-  /** By the first character of their labels. */
+  /** Keyed by the first character of each child's label. */
   children: Map<number, Node<T>>;
 }
 
 export class PrefixTree<T> {
   readonly #root: Node<T> = { label: '', end: 0, value: null, children: new Map() };
 
-  /** Where every walk begins. */
   get root(): PrefixNode<T> {
     return this.#root;
   }
 
-  /** The next node whose prefix `name` has; undefined after the last. */
+  /** Returns the child whose prefix also matches `name`, or undefined if there is none. */
   next(node: PrefixNode<T>, name: string): PrefixNode<T> | undefined {
     const child = (node as Node<T>).children.get(name.charCodeAt(node.end));
     return child !== undefined && name.startsWith(child.label, node.end) ? child : undefined;
@@ -76,7 +74,7 @@ export class PrefixTree<T> {
   }
 }
 
-/** Puts a node between a parent and its child, at which their prefix ends after `length` characters of the child's label. */
+/** Inserts a node between a parent and its child, splitting the child's label after `length` characters. */
 function split<T>(parent: Node<T>, child: Node<T>, length: number): Node<T> {
   const { label } = child;
   const middle: Node<T> = { label: label.slice(0, length), end: parent.end + length, value: null, children: new Map() };
@@ -86,7 +84,7 @@ function split<T>(parent: Node<T>, child: Node<T>, length: number): Node<T> {
   return middle;
 }
 
-/** A node that neither ends a prefix nor parts any gives its place to its child. */
+/** Merges a node that has no value into its child, if it has only one. */
 function joinWithOnlyChild<T>(parent: Node<T>, node: Node<T>): void {
   const [child, other] = node.children.values();
   if (child === undefined || other !== undefined) return;

@@ -1,9 +1,9 @@
 /**
- * Which limit a client has, and with whom it shares it.
+ * Resolves which quota applies to a client, and which clients share it.
  *
- * The most special quota that is set counts alone, in Kafka's order: a user with a client id goes before the user, and users
- * before client ids; names go before defaults. A quota of a user is shared by all its clients, one of a client id by all users
- * with it; a default gives each its own share of the same size (`ClientQuotaManager`).
+ * Only the most specific quota applies, in Kafka's order: user and client id, then user, then client id, with explicit names
+ * before defaults. A user quota is shared by all of the user's clients, and a client id quota by all users with that id. A
+ * default gives each entity a separate quota of the same size (`ClientQuotaManager`).
  */
 
 import type { EntityQuotas } from './access-image.ts';
@@ -13,9 +13,9 @@ import { clientHost } from './host-pattern.ts';
 import { connectionRateQuota, userQuotas, type UserQuotaKind } from './quota-keys.ts';
 
 export interface ClientLimit {
-  /** In the unit of its key, per second. */
+  /** The allowed rate per second, in the unit of the quota key. */
   readonly limit: number;
-  /** The same for all who share it. */
+  /** Clients with the same scope share the quota. */
   readonly scope: string;
 }
 
@@ -28,7 +28,7 @@ type Level = (user: string, clientId: string) => { entity: QuotaEntityPart[]; sc
 const userPart = (entityName: string | null): QuotaEntityPart => ({ entityType: 'user', entityName });
 const clientPart = (entityName: string | null): QuotaEntityPart => ({ entityType: 'client-id', entityName });
 
-/** From the most special to the most general. */
+/** Ordered from most to least specific. */
 const levels: readonly Level[] = [
   (user, clientId) => ({ entity: [userPart(user), clientPart(clientId)], scope: [user, clientId] }),
   (user, clientId) => ({ entity: [userPart(user), clientPart(null)], scope: [user, clientId] }),
@@ -62,13 +62,13 @@ export function limitsOf(
   return found;
 }
 
-/** New connections per second that each address may open; null is no limit. */
+/** Returns a function that gives an address's limit of new connections per second, or null if it is unlimited. */
 export function connectionRates(quotas: ReadonlyMap<string, EntityQuotas>): (address: string) => number | null {
   const rates = new Map<string | null, number>();
   for (const { entity, values } of quotas.values()) {
     const rate = values.get(connectionRateQuota);
     const [{ entityName } = { entityName: null }] = entity;
-    // An address can be written in several ways.
+    // Normalize the address, which can be written in several ways.
     if (rate !== undefined) rates.set(entityName === null ? null : clientHost(entityName).text, rate);
   }
   return (address) => rates.get(clientHost(address).text) ?? rates.get(null) ?? null;

@@ -1,5 +1,5 @@
 /**
- * The limits that a client can have, and for whom they can be set (`QuotaConfig`).
+ * The client quota keys and the entity types that they apply to (`QuotaConfig`).
  */
 
 export interface QuotaKey {
@@ -7,18 +7,18 @@ export interface QuotaKey {
   readonly type: 'double' | 'long' | 'int';
 }
 
-/** `user` and `client-id` may stand together; `ip` stands alone. */
+/** `user` and `client-id` can be combined; `ip` cannot. */
 export const quotaEntityTypes: ReadonlySet<string> = new Set(['user', 'client-id', 'ip']);
 
-/** Kinds of quotas for users and client ids, each with its key. */
+/** The config key of each quota type for users and client ids. */
 export const userQuotas = {
-  /** Bytes per second that are produced. */
+  /** Bytes produced per second. */
   produce: 'producer_byte_rate',
-  /** Bytes per second that are consumed. */
+  /** Bytes fetched per second. */
   fetch: 'consumer_byte_rate',
-  /** Time for which requests keep the broker busy, in percent of one thread. */
+  /** Request processing time, as a percentage of one thread. */
   request: 'request_percentage',
-  /** Partitions per second that are created and deleted. */
+  /** Partitions created or deleted per second. */
   controllerMutation: 'controller_mutation_rate',
 } as const;
 

@@ -1,18 +1,19 @@
 /**
- * How much of something there was lately, and how long a client must pause to come back to its limit: Kafka's two meters.
+ * Kafka's two rate limiters. Each measures recent usage and computes the throttle time that brings a client back within its
+ * quota.
  */
 
 export interface MeterWindows {
-  /** `quota.window.num`: so many are remembered, the one that runs included. */
+  /** The number of sample windows, including the current one (`quota.window.num`). */
   readonly count: number;
   readonly lengthMs: number;
 }
 
-/** An average over the last windows (Kafka's `Rate`): a burst counts until its window is forgotten. */
+/** An average rate over the recent windows (Kafka's `Rate`). A burst counts until its window expires. */
 export class RateMeter {
   readonly #windows: MeterWindows;
   readonly #sums: Float64Array;
-  /** Number of the window that runs, since the clock began. */
+  /** The index of the current window, counted from the clock's origin. */
   #current = 0;
   #total = 0;
 
@@ -21,13 +22,13 @@ export class RateMeter {
     this.#sums = new Float64Array(windows.count);
   }
 
-  /** What the windows hold together. */
+  /** The sum over all windows. */
   total(nowMs: number): number {
     this.#advance(nowMs);
     return this.#total;
   }
 
-  /** A negative value takes back what was recorded in the same window. */
+  /** A negative value undoes an amount recorded in the same window. */
   record(value: number, nowMs: number): void {
     this.#advance(nowMs);
     const at = this.#current % this.#sums.length;
@@ -40,13 +41,13 @@ export class RateMeter {
     return (this.#total * 1_000) / this.#elapsedMs(nowMs);
   }
 
-  /** How long nothing may be added until the average is the limit again; 0 while it is not above. */
+  /** The throttle time after which the average is back at the limit, or 0 if it is within the limit. */
   pauseMs(limitPerSecond: number, nowMs: number): number {
     this.#advance(nowMs);
     return Math.max(0, Math.round((this.#total * 1_000) / limitPerSecond - this.#elapsedMs(nowMs)));
   }
 
-  /** All whole windows and what has passed of the one that runs: a meter that has just begun counts as if it had been idle. */
+  /** The full windows plus the elapsed part of the current one. A new meter is treated as having been idle. */
   #elapsedMs(nowMs: number): number {
     const { count, lengthMs } = this.#windows;
     return Math.max(lengthMs, (count - 1) * lengthMs + (nowMs % lengthMs));
@@ -70,12 +71,12 @@ export class RateMeter {
 }
 
 /**
- * Tokens that come in at the limit and are spent (KIP-599): one that was overspent refuses until it is paid back, but a large
- * expense is never held up by itself. It holds at most what all windows bring together.
+ * A token bucket that refills at the quota rate (KIP-599). A single large operation may overdraw it, after which the client is
+ * throttled until the balance recovers. Its capacity is the quota for all sample windows together.
  */
 export class TokenBucket {
   readonly #windows: MeterWindows;
-  /** Null before the first use: then it is full. */
+  /** Null until first use, when the bucket starts full. */
   #tokens: number | null = null;
   #filledMs = 0;
 
@@ -87,7 +88,7 @@ export class TokenBucket {
     this.#tokens = this.#fill(limitPerSecond, nowMs) - tokens;
   }
 
-  /** How long until what was overspent is paid back; 0 while there is something left. */
+  /** The time until the balance is no longer negative, or 0 if tokens remain. */
   pauseMs(limitPerSecond: number, nowMs: number): number {
     return Math.max(0, Math.round((-this.#fill(limitPerSecond, nowMs) / limitPerSecond) * 1_000));
   }

@@ -1,5 +1,5 @@
 /**
- * Whether brokers have drifted apart, as they do when some topics grow and others are deleted.
+ * Detects imbalance between brokers, which develops as some topics grow and others are deleted.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -7,11 +7,11 @@ import type { Layout } from './layout.ts';
 import type { Steps } from '../steps.ts';
 import { takesReplicas, WorkingLayout, type WorkingBroker } from './working-layout.ts';
 
-/** Further than this from the mean is too far; for bytes, no less than the second figure. */
+/** The tolerated deviation from a broker's fair share. For sizes, at least `toleratedBytes` is tolerated. */
 const toleratedShare = 0.2;
 const toleratedBytes = 1024 ** 3;
 
-/** Brokers with less than their share of something, when any broker is a fifth away from its share; none otherwise. */
+/** For replicas, leaders and bytes: if any broker is over 20% from its fair share, returns the brokers below their share. */
 export function* driftedBrokers(layout: Layout): Steps<NodeId[]> {
   const members = (yield* WorkingLayout.of(layout)).brokers.filter(takesReplicas);
   const below = new Set<NodeId>();

@@ -1,7 +1,7 @@
 /**
- * How many replicas each broker has in the end when the fullest gives to the emptiest, one after the other, as long as that
- * evens them out: in numbers only, without asking which replica it could be. No broker both gives and takes, so the moves are
- * the fewest.
+ * Computes each broker's target replica count, as if replicas were repeatedly moved from the fullest broker to the emptiest
+ * while that improves the balance. It works on counts only and does not pick replicas. No broker both gives and receives, which
+ * minimizes the number of moves.
  */
 
 import { leastGain, type WorkingLayout } from './working-layout.ts';
@@ -10,14 +10,14 @@ export function idealCounts({ brokers, filling }: Pick<WorkingLayout, 'brokers' 
   const counts = Int32Array.from(brokers, ({ replicaCount }) => replicaCount);
   const weightOf = (number: number): number => brokers[number]?.weight ?? 1;
   const countOf = (number: number): number => counts[number] ?? 0;
-  /** What the sum of count² / weight loses when the broker has one less, and gains when it has one more. */
+  /** The marginal change in the sum of count² / weight when a broker loses (`lessOf`) or gains (`moreOf`) a replica. */
   const lessOf = (number: number): number => (2 * countOf(number) - 1) / weightOf(number);
   const moreOf = (number: number): number => (2 * countOf(number) + 1) / weightOf(number);
   const change = (number: number, by: number): void => void (counts[number] = countOf(number) + by);
   const fullest = (): number => brokers.reduce((best, _, number) => (lessOf(number) > lessOf(best) ? number : best), 0);
   const emptiest = (): number =>
     filling.reduce((best, number) => (moreOf(number) < moreOf(best) ? number : best), filling[0] ?? 0);
-  /** Down to the level, and up to it. */
+  /** The number of replicas that a broker must give up (`given`) or receive (`taken`) to reach a load level. */
   const given = (number: number, level: number): number =>
     Math.max(0, countOf(number) - Math.max(0, Math.floor((level * weightOf(number) + 1) / 2)));
   const taken = (number: number, level: number): number =>
@@ -25,7 +25,7 @@ export function idealCounts({ brokers, filling }: Pick<WorkingLayout, 'brokers' 
   const sum = (numbers: readonly number[], amountOf: (number: number) => number): number =>
     numbers.reduce((total, number) => total + amountOf(number), 0);
 
-  // All brokers come near the level on which as much is given as taken, in one step; it is found by halving.
+  // Binary search for the load level at which as many replicas are given as taken, then bring all brokers near it at once.
   const all = [...brokers.keys()];
   let [low, high] = [0, lessOf(fullest())];
   for (let round = 0; round < 50; round++) {

@@ -1,8 +1,7 @@
 /**
- * What brokers and partitions are to a plan of moves: the rules by which a layout is made.
+ * Rules for building the reassignment planner's layout from broker and partition state.
  *
- * The active controller applies them to its image, and the command line to what brokers tell clients, so that both plan the
- * same moves.
+ * The active controller applies them to its image and the CLI to the brokers' responses, so both produce the same plan.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -12,28 +11,28 @@ import { noLeader } from '../records.ts';
 import { allCoordinatorTopics } from '../coordinator-topics.ts';
 import type { BrokerPart, LayoutPartition } from './layout.ts';
 
-/** What operators, and the controller itself, have asked for. */
+/** The balancing goals set by operators or by the controller. */
 export interface BalanceWishes {
   readonly mode: keyof typeof balanceModes;
-  /** Brokers that get their share of everything. */
+  /** Brokers that should receive their fair share of replicas and leaders. */
   readonly fill: ReadonlySet<NodeId>;
-  /** Brokers that hand over everything. */
+  /** Brokers whose replicas should all be moved away. */
   readonly drain: ReadonlySet<NodeId>;
 }
 
-/** Topics that the cluster creates by itself, perhaps before all its brokers are there, and the key with their replicas. */
+/** Maps each internal topic to its replication factor config. These topics may be created before all brokers have joined. */
 export const replicaFactorKeys: ReadonlyMap<string, string> = new Map(
   allCoordinatorTopics.map(({ name, settings }) => [name, settings.replicationFactor]),
 );
 
-/** `isOpen`: it is up, and has a log directory that takes new replicas. */
+/** Classifies a broker for the planner. `isOpen` means that it is live and has a log directory that accepts new replicas. */
 export function brokerPart(id: NodeId, { isOpen }: { readonly isOpen: boolean }, { fill, drain }: BalanceWishes): BrokerPart {
   if (drain.has(id)) return 'leaving';
   if (!isOpen) return 'closed';
   return fill.has(id) ? 'filling' : 'open';
 }
 
-/** Whether replicas that are missing, or were on brokers that are unregistered, are replaced. */
+/** Whether the balancer automatically replaces replicas that are missing or were on unregistered brokers. */
 export function mendsUnasked({ mode, fill }: BalanceWishes): boolean {
   return mode !== 'off' || fill.size > 0;
 }

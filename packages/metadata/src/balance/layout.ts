@@ -1,15 +1,16 @@
 /**
- * Which replicas a cluster has where, and how much is in them: what the planner of moves looks at.
+ * The reassignment planner's input and output: replica placement, partition sizes and planned moves.
  *
- * Plain data, so that the active controller can make it from its image and the brokers' reports, and the command line from what
- * any broker tells a client.
+ * These are plain data, so the active controller can build them from its image and the brokers' reports, and the CLI from any
+ * broker's responses.
  */
 
 import type { NodeId } from '@jackdaw/base';
 
 /**
- * What a broker is to the plan. `filling`: it gets its full share. `open`: it takes the replicas of those that leave. `closed`:
- * it keeps what it has and gets nothing, because it is cordoned, fenced or stopping. `leaving`: it hands over everything.
+ * A broker's role in the plan. `filling`: receives its full share. `open`: accepts replicas from leaving brokers. `closed`:
+ * keeps its replicas but gets no new ones, because it is cordoned, fenced or shutting down. `leaving`: gives up all of its
+ * replicas.
  */
 export type BrokerPart = 'filling' | 'open' | 'closed' | 'leaving';
 
@@ -17,20 +18,20 @@ export interface LayoutBroker {
   readonly id: NodeId;
   readonly rack: string | null;
   readonly part: BrokerPart;
-  /** All its disks together; null while unknown. */
+  /** The totals over all of the broker's disks, or null if unknown. */
   readonly disk: { readonly totalBytes: number; readonly freeBytes: number } | null;
 }
 
 export interface LayoutPartition {
   readonly partitionId: number;
-  /** In the order of preference. Of a partition that is being moved: those that it will have. */
+  /** The replicas in preference order. During a reassignment, the target replicas. */
   readonly replicas: readonly NodeId[];
-  /** How many there should be; more than there are for a topic that was created when there were too few brokers. */
+  /** The desired replication factor. It exceeds the actual one if the topic was created with too few brokers. */
   readonly wantedReplicas: number;
   readonly sizeBytes: number;
   /**
-   * `fixed`: it has no leader that others could copy from. `repair`: only replicas on brokers that leave are replaced, because
-   * the partition is being moved, or not all its replicas are in sync. `free`: it may be moved for the sake of balance.
+   * Which moves are allowed. `fixed`: none, because there is no leader to copy from. `repair`: only replicas on leaving brokers
+   * are replaced, because the partition is being reassigned or is under-replicated. `free`: it may also be moved for balance.
    */
   readonly freedom: 'fixed' | 'repair' | 'free';
 }
@@ -42,7 +43,7 @@ export interface LayoutTopic {
 }
 
 export interface Layout {
-  /** A replica on a broker that is not among them is lost, and replaced. */
+  /** A replica on a broker that is not listed here is considered lost and is replaced. */
   readonly brokers: readonly LayoutBroker[];
   readonly topics: Iterable<LayoutTopic>;
 }
@@ -51,12 +52,12 @@ export interface PlannedMove {
   readonly topicId: string;
   readonly topicName: string;
   readonly partitionId: number;
-  /** The replicas that it has, or would have when the move under way is complete. */
+  /** The current replicas, or the target of the reassignment in progress. */
   readonly before: readonly NodeId[];
-  /** All replicas that the partition shall have, the preferred leader first. */
+  /** The target replicas, with the preferred leader first. */
   readonly replicas: readonly NodeId[];
-  /** Brokers that get a copy; none when only the order changes. */
+  /** The brokers that receive a new replica. Empty if only the order changes. */
   readonly targets: readonly NodeId[];
-  /** Bytes of one copy. */
+  /** The size of one replica. */
   readonly sizeBytes: number;
 }

@@ -1,10 +1,9 @@
 /**
- * The planner of moves: from where replicas are to where they should be, as a pure function.
+ * The reassignment planner: a pure function from the current replica placement to a list of moves.
  *
- * What must be comes first (brokers that leave, missing replicas, racks), then what is good for brokers that are filled: their
- * share of replicas, of bytes and of leaderships. Each step ends when none of its moves would make it better, so a plan that
- * was carried out is followed by an empty one; and what a step does, no later one makes worse. So the steps come to an end,
- * too.
+ * Required moves come first (leaving brokers, missing replicas, rack diversity). Then `filling` brokers get their share of
+ * replicas, bytes and leaders. Each step runs until no move improves it, so replanning after a completed plan yields no moves.
+ * No step undoes an earlier step's progress, so planning terminates.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -16,17 +15,17 @@ import { spreadReplicas } from './spread-replicas.ts';
 import { finish, type Steps } from '../steps.ts';
 import { WorkingLayout, type WorkingPartition, type WorkingTopic } from './working-layout.ts';
 
-/** What has to be moved, in the order in which it should be: away from brokers that leave first. */
+/** Returns the moves in execution order, starting with those off leaving brokers. */
 export function planMoves(layout: Layout): PlannedMove[] {
   return finish(planInSteps(layout));
 }
 
-/** The same for whoever has something else to do, too. */
+/** Like `planMoves`, but yields regularly so that it does not block the event loop. */
 export function* planInSteps(layout: Layout): Steps<PlannedMove[]> {
   const working = yield* WorkingLayout.of(layout);
   for (let isChanged = true; isChanged;) {
     isChanged = false;
-    // What one of them moves may make room for another.
+    // Repeat, because one step's moves may make room for another's.
     for (const step of [replaceReplicas, partRacks, spreadReplicas, spreadBytes]) {
       isChanged = (yield* step(working)) || isChanged;
     }

@@ -1,14 +1,14 @@
 /**
- * The part of a plan that must be: replicas on brokers that leave are replaced, missing ones are added, and two in one rack are
- * parted when another rack is free.
+ * The required steps of a plan: replacing replicas on leaving brokers, adding missing replicas, and separating replicas that
+ * share a rack when another rack is available.
  */
 
 import type { Steps } from '../steps.ts';
 import { gainOf, type WorkingLayout, type WorkingPartition } from './working-layout.ts';
 
 /**
- * Replaces what is on brokers that leave, and adds what is missing to the wanted number of replicas. A replica for which there is
- * no other broker stays where it is: a partition never has fewer than before.
+ * Replaces replicas on leaving brokers and adds replicas up to the desired replication factor. A replica stays where it is if
+ * no other broker can take it, so a partition never loses replicas.
  */
 export function* replaceReplicas(layout: WorkingLayout): Steps<boolean> {
   let isChanged = false;
@@ -34,7 +34,7 @@ export function* replaceReplicas(layout: WorkingLayout): Steps<boolean> {
   return isChanged;
 }
 
-/** Takes one of two replicas in the same rack to a rack that has none; only brokers that are filled get any. */
+/** Moves one of two replicas that share a rack to an unused rack. Only `filling` brokers are targets. */
 export function* partRacks(layout: WorkingLayout): Steps<boolean> {
   let isChanged = false;
   const candidates = layout.filling;
@@ -62,8 +62,8 @@ export function* partRacks(layout: WorkingLayout): Steps<boolean> {
 }
 
 /**
- * A broker in a rack without a replica of the partition if there is one; among them one that has few of the topic, unless others
- * have clearly less altogether.
+ * Picks a target broker. Prefers racks with the fewest replicas of the partition, then the lowest weighted load, in which
+ * replicas of the same topic count twice.
  */
 function bestTarget(
   layout: WorkingLayout,

@@ -1,21 +1,21 @@
 /**
- * Evens out how full disks are, where counting replicas is not enough because some are much larger than others.
+ * Balances disk usage when equal replica counts are not enough because replica sizes differ.
  *
- * A large replica changes places with a small one, so that every broker keeps its number of replicas. Only where a broker is
- * far from its share is that worth the copying.
+ * A large replica is swapped with a small one, so every broker keeps its replica count. The copying is only worthwhile when a
+ * broker is far from its fair share.
  */
 
 import { floorIndex } from '@jackdaw/base';
 import type { Steps } from '../steps.ts';
 import { takesReplicas, type WorkingLayout, type WorkingPartition } from './working-layout.ts';
 
-/** What a broker may have more or less than its share before replicas are exchanged: a tenth, and no less than this. */
+/** Replicas are swapped only if a broker deviates from its fair share by more than this fraction and `toleratedBytes`. */
 const toleratedShare = 0.1;
 const toleratedBytes = 1024 ** 3;
-/** Of each broker's replicas, how many are considered. */
+/** The number of swap candidates considered per broker. */
 const candidateCount = 16;
 
-/** Whether anything was exchanged. */
+/** Returns whether any replicas were swapped. */
 export function* spreadBytes(layout: WorkingLayout): Steps<boolean> {
   if (!excesses(layout).some(({ isFar }) => isFar) || layout.filling.length === 0) return false;
   const sorted = yield* replicasBySize(layout);
@@ -29,13 +29,13 @@ export function* spreadBytes(layout: WorkingLayout): Steps<boolean> {
   }
 }
 
-/** By number of the broker: its replicas that may move, the smallest first. */
+/** Each broker's movable replicas, smallest first, indexed by broker number. */
 type Sorted = readonly WorkingPartition[][];
 
 interface Swap {
   readonly from: number;
   readonly to: number;
-  /** Goes from `from` to `to`, and `small` the other way. */
+  /** Moves from `from` to `to`, while `small` moves in the opposite direction. */
   readonly large: WorkingPartition;
   readonly small: WorkingPartition;
 }
@@ -71,13 +71,13 @@ function exchange(layout: WorkingLayout, sorted: Sorted, { from, to, large, smal
 
 interface Excess {
   readonly number: number;
-  /** Above its share; negative below it. */
+  /** The bytes above the broker's fair share; negative if below. */
   readonly bytes: number;
-  /** Far enough from it for replicas to be exchanged. */
+  /** Whether the deviation is large enough to justify a swap. */
   readonly isFar: boolean;
 }
 
-/** The fullest first. */
+/** Returns each broker's deviation from its fair share, fullest first. */
 function excesses(layout: WorkingLayout): Excess[] {
   const members = [...layout.brokers.entries()].filter(([, broker]) => takesReplicas(broker));
   const sizeBytes = members.reduce((sum, [, one]) => sum + one.sizeBytes, 0);
@@ -107,7 +107,8 @@ function bestSwap(layout: WorkingLayout, sorted: Sorted): Swap | null {
 }
 
 /**
- * The pair whose difference comes closest to what is wanted. It is at least a quarter of it, so that exchanges come to an end.
+ * Finds the pair whose size difference is closest to the target. The difference must be at least a quarter of the target, which
+ * guarantees that swapping terminates.
  */
 function swapBetween(
   layout: WorkingLayout,
@@ -130,7 +131,7 @@ function swapBetween(
   return best?.swap ?? null;
 }
 
-/** They find room where the large ones were. */
+/** Returns the smallest movable replicas. Disk space is not checked, because each replaces a larger one. */
 function smallest(layout: WorkingLayout, sorted: Sorted, { from, to }: { from: number; to: number }): WorkingPartition[] {
   const found: WorkingPartition[] = [];
   for (const partition of sorted[from] ?? []) {

@@ -1,14 +1,13 @@
 /**
- * Evens out how many partitions brokers lead, by the order of replicas alone: no record is copied for it.
+ * Balances preferred leaders by reordering replicas, without copying data.
  *
- * A leadership moves to another replica of its partition. Where no single step helps, a chain of them may: one broker gives to a
- * second, which gives one of its own to a third.
+ * If no single leadership change helps, a chain of them may: broker A passes one partition to B, which passes another to C.
  */
 
 import type { Steps } from '../steps.ts';
 import { gainOf, leastGain, takesReplicas, type WorkingLayout, type WorkingPartition } from './working-layout.ts';
 
-/** Brokers that are filled gain leaderships; the others do only in partitions that this plan moves anyway. */
+/** Only `filling` brokers gain leaders, except in partitions that the plan already moves. */
 export function* spreadLeaders(layout: WorkingLayout): Steps<void> {
   do {
     while (yield* sweep(layout));
@@ -53,7 +52,7 @@ function leaderGain(layout: WorkingLayout, from: number, to: number): number {
   return gainOf(pair.from.leaderCount, pair.to.leaderCount, pair);
 }
 
-/** Finds the shortest chain from any broker to one that would be better off, and moves one leadership along each link of it. */
+/** Finds the shortest chain from any broker to a less loaded one, and moves one leadership along each link. */
 function* shiftAlongChain(layout: WorkingLayout): Steps<boolean> {
   if (!layout.filling.some((to) => layout.brokers.some((_, from) => leaderGain(layout, from, to) > leastGain))) return false;
   const links = yield* linksOf(layout);
@@ -74,7 +73,7 @@ interface Link {
   readonly to: number;
 }
 
-/** For each broker, one partition for each other broker that could lead it in its place. */
+/** For each pair of brokers, finds one partition whose leadership could move from the first to the second. */
 function* linksOf(layout: WorkingLayout): Steps<ReadonlyMap<number, ReadonlyMap<number, Link>>> {
   const links = new Map<number, Map<number, Link>>();
   for (const { partitions } of layout.topics) {

@@ -1,20 +1,20 @@
 /**
- * Evens out how many replicas brokers have, as far as those that are filled can help: with the fewest moves, and so that each
- * topic is spread, too.
+ * Balances replica counts by moving replicas to `filling` brokers, with as few moves as possible and spreading each topic
+ * evenly.
  *
- * First it is worked out how many replicas each broker should have in the end (`ideal-counts.ts`). Then replicas are looked for
- * that bring the brokers there: those that even out their topic, too, before those that do not matter to it, before the rest.
- * Where racks or disks stand in the way, the last rounds take any move that still makes it better.
+ * `ideal-counts.ts` computes each broker's target count. Moves toward those counts are then tried in three passes: moves that
+ * improve their topic's balance, moves that are neutral for it, and the rest. If racks or disk space prevent reaching the
+ * targets, final passes accept any move that improves the balance.
  */
 
 import { idealCounts } from './ideal-counts.ts';
 import type { Steps } from '../steps.ts';
 import { gainOf, leastGain, type WorkingLayout, type WorkingPartition } from './working-layout.ts';
 
-/** Of the brokers that could take a replica, how many are compared. */
+/** The maximum number of eligible target brokers compared for each replica. */
 const comparedTargets = 8;
 
-/** Whether anything was moved. When nothing is, no single move of a replica would make it better. */
+/** Returns whether any replica was moved. If not, no single move would improve the balance. */
 export function* spreadReplicas(layout: WorkingLayout): Steps<boolean> {
   if (!canGain(layout)) return false;
   const ideal = idealCounts(layout);
@@ -36,7 +36,7 @@ export function* spreadReplicas(layout: WorkingLayout): Steps<boolean> {
   return isChanged;
 }
 
-/** Between which brokers replicas may move. What the first two say of a broker changes only when it gives or takes. */
+/** Restricts the sources and targets of moves. `mayGive` and `mayTake` change only when the broker loses or gains a replica. */
 interface Wish {
   readonly mayGive: (from: number) => boolean;
   readonly mayTake: (to: number) => boolean;
@@ -48,12 +48,12 @@ function countGain(layout: WorkingLayout, from: number, to: number): number {
   return gainOf(pair.from.replicaCount, pair.to.replicaCount, pair);
 }
 
-/** Whether any broker could give to one that is filled, as far as numbers go. */
+/** Whether a move to a `filling` broker could improve the balance, judging by counts alone. */
 function canGain(layout: WorkingLayout): boolean {
   return layout.filling.some((to) => layout.brokers.some((_, from) => countGain(layout, from, to) > leastGain));
 }
 
-/** Looks at each replica once. */
+/** Makes one pass over all replicas. */
 function* sweep(layout: WorkingLayout, wish: Wish, leastTopicGain: number): Steps<boolean> {
   const inTopic = new Uint32Array(layout.brokers.length);
   const givers = layout.brokers.map((_, from) => wish.mayGive(from));
@@ -86,12 +86,12 @@ interface Search {
   readonly layout: WorkingLayout;
   readonly wish: Wish;
   readonly leastTopicGain: number;
-  /** Replicas of the topic on each broker. */
+  /** The number of the current topic's replicas on each broker. */
   readonly inTopic: Uint32Array;
   readonly takers: readonly number[];
 }
 
-/** The broker that gains most from having this replica, among the first few that may; null when there is none. */
+/** Returns the best of the first few eligible target brokers for this replica, or null if there is none. */
 function targetOf(
   { layout, wish, leastTopicGain, inTopic, takers }: Search,
   partition: WorkingPartition,
@@ -100,7 +100,7 @@ function targetOf(
   let best: number | null = null;
   let bestGain = Number.NEGATIVE_INFINITY;
   let compared = 0;
-  // Another one begins for each partition.
+  // Start at a different broker for each partition.
   const start = partition.origin.partitionId % takers.length;
   for (let at = 0; at < takers.length && compared < comparedTargets; at++) {
     const to = takers[(start + at) % takers.length] as number;

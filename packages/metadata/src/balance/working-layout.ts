@@ -1,40 +1,39 @@
 /**
- * A layout in which the planner moves replicas about: brokers and partitions by number, and what each broker has, kept up to
- * date.
+ * The planner's mutable layout. Brokers and partitions are addressed by index, and per-broker totals are kept up to date.
  *
- * Every step of the plan changes it through `place`, `move` and `swapOrder`; the difference to the layout that it was made from
- * is the plan. Rules that all steps share are here, too: who may take a replica, and racks.
+ * Planning steps modify it through `place` and `prefer`, and the plan is its difference from the original layout. It also holds
+ * the placement rules that all steps share: broker eligibility and rack diversity.
  */
 
 import { expectDefined, type NodeId } from '@jackdaw/base';
 import type { BrokerPart, Layout, LayoutPartition, LayoutTopic } from './layout.ts';
 import { PartMeter, type Steps } from '../steps.ts';
 
-/** Of a disk, what replicas that are moved there leave free. */
+/** The fraction of a disk that must remain free after replicas are moved to it. */
 export const reservedDiskShare = 0.1;
 
 export interface WorkingBroker {
   readonly id: NodeId;
-  /** Equal for brokers of one rack. */
+  /** A rack index, shared by all brokers in the same rack. */
   readonly rack: number;
   readonly part: BrokerPart;
-  /** Its share beside the others': the size of its disks in eighths of the largest, so that disks of about one size are equal. */
+  /** The broker's disk capacity relative to the largest, rounded to eighths so that similar disks get equal weights. */
   readonly weight: number;
   replicaCount: number;
-  /** Partitions of which it is the preferred leader. */
+  /** The number of partitions for which this broker is the preferred leader. */
   leaderCount: number;
   sizeBytes: number;
-  /** Infinite while its disk is unknown. */
+  /** The space available for new replicas. Infinite if the disk size is unknown. */
   roomBytes: number;
 }
 
 export interface WorkingPartition {
   readonly origin: LayoutPartition;
-  /** Numbers of brokers, in the order of preference. */
+  /** Broker indexes, in preference order. */
   readonly replicas: number[];
-  /** Its place among all partitions. */
+  /** The partition's index among all partitions. */
   readonly place: number;
-  /** Its replicas are others than in the beginning. */
+  /** Whether the plan has moved any of the partition's replicas. */
   isMoved: boolean;
 }
 
@@ -46,10 +45,10 @@ export interface WorkingTopic {
 export class WorkingLayout {
   readonly brokers: WorkingBroker[];
   readonly topics: WorkingTopic[] = [];
-  /** Brokers that get their full share. */
+  /** The indexes of the brokers that should receive their full share. */
   readonly filling: readonly number[];
   readonly meter = new PartMeter();
-  /** Racks in which a broker takes replicas. */
+  /** The racks with at least one broker that accepts replicas. */
   readonly #openRacks: readonly number[];
   readonly #racks = new Map<string | null, number>();
   readonly #numbers: Map<NodeId, number>;
@@ -100,7 +99,7 @@ export class WorkingLayout {
     return known;
   }
 
-  /** An unregistered broker has taken its replicas along: it is one that leaves. */
+  /** Returns a broker's index. An unregistered broker is added as `leaving`, so that its replicas are replaced. */
   #numberOf(id: NodeId): number {
     const known = this.#numbers.get(id);
     if (known !== undefined) return known;
@@ -112,7 +111,7 @@ export class WorkingLayout {
     return expectDefined(this.brokers[number], 'a replica is on a broker of the layout');
   }
 
-  /** Puts a replica on `to`: in the place of the one on `from`, or without `from` behind the others. */
+  /** Places a replica on `to`. It replaces the replica on `from`, or is appended if `from` is null. */
   place(partition: WorkingPartition, to: number, from: number | null): void {
     const { replicas, origin } = partition;
     const at = from === null ? replicas.length : replicas.indexOf(from);
@@ -141,15 +140,15 @@ export class WorkingLayout {
     replicas[at] = before;
   }
 
-  /** Whether `to` may have a replica of the partition at all. */
+  /** Whether broker `to` is eligible for a new replica of the partition. */
   canTake({ replicas, origin }: WorkingPartition, to: number): boolean {
     const broker = this.broker(to);
-    // An empty partition fits everywhere.
+    // An empty partition always fits.
     const hasRoom = origin.sizeBytes <= broker.roomBytes || origin.sizeBytes === 0;
     return takesReplicas(broker) && hasRoom && !replicas.includes(to);
   }
 
-  /** How many replicas of the partition, but for the one on `except`, are in the rack of `broker`. */
+  /** Counts the partition's other replicas in the rack of `broker`, ignoring the one on `except`. */
   neighbours({ replicas }: WorkingPartition, broker: number, except: number | null): number {
     const { rack } = this.broker(broker);
     let count = 0;
@@ -157,14 +156,14 @@ export class WorkingLayout {
     return count;
   }
 
-  /** Two of its replicas are in one rack while another rack is free. */
+  /** Whether two replicas share a rack although an unused rack is available. */
   isCrowded({ replicas }: WorkingPartition): boolean {
     if (this.#openRacks.length === 1 || replicas.length === 1) return false;
     const racks = new Set(replicas.map((number) => this.broker(number).rack));
     return racks.size < replicas.length && this.#openRacks.some((rack) => !racks.has(rack));
   }
 
-  /** Whether the partition would be in no fewer racks than now, and the new replica in one of its own if any is free. */
+  /** Whether a move preserves the partition's rack count and uses an unused rack if one is available. */
   keepsRacks(partition: WorkingPartition, { from, to }: { from: number; to: number }): boolean {
     if (this.neighbours(partition, to, from) === 0) return true;
     return this.neighbours(partition, from, null) > 0 && !this.isCrowded(partition);
@@ -172,8 +171,8 @@ export class WorkingLayout {
 }
 
 /**
- * By how much it evens things out that the broker with `givers` has one less and the one with `takers` one more: what the sum of
- * count² / weight loses. Positive also means that the opposite move would be none, so moves come to an end.
+ * The balance gain from moving one unit from a broker that has `givers` to one that has `takers`, measured as the decrease in
+ * the sum of count² / weight. If it is positive, the reverse move is not, so the planner terminates.
  */
 export function gainOf(givers: number, takers: number, { from, to }: { from: WorkingBroker; to: WorkingBroker }): number {
   return (2 * givers - 1) / from.weight - (2 * takers + 1) / to.weight;
@@ -183,12 +182,12 @@ export function takesReplicas({ part }: Pick<WorkingBroker, 'part'>): boolean {
   return part === 'filling' || part === 'open';
 }
 
-/** Smaller gains are errors of the arithmetic. */
+/** Smaller gains are treated as floating-point error. */
 export const leastGain = 1e-6;
 
 const emptyBroker = { replicaCount: 0, leaderCount: 0, sizeBytes: 0, roomBytes: Number.POSITIVE_INFINITY };
 
-/** A broker that has not told the size of its disks counts as one with the largest. */
+/** Computes broker weights. A broker that has not reported its disk size gets the maximum weight. */
 function weightsOf(brokers: Layout['brokers']): ReadonlyMap<NodeId, number> {
   const largest = Math.max(...brokers.map(({ disk }) => disk?.totalBytes ?? 0));
   const weightOf = (totalBytes: number): number => Math.max(1, Math.round((8 * totalBytes) / largest)) / 8;

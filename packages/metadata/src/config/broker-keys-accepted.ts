@@ -1,13 +1,13 @@
 /**
- * Broker keys of Kafka 4.4.0 that Jackdaw takes and ignores, so that existing files and compose environments start; each that is
- * set is named once in the log. Types, defaults and ranges are Kafka's, and wrong values are refused all the same. Names that
- * Kafka itself has dropped are in `foreign-keys.ts`.
+ * Kafka 4.4.0 broker configs that Jackdaw accepts but ignores, so that existing config files and Compose environments work.
+ * Each one that is set is logged once. Types, defaults and ranges match Kafka's, and invalid values are still rejected. Configs
+ * that Kafka has removed are in `foreign-keys.ts`.
  */
 
 import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
-/** A broker starts with them only where they guard nothing (`guard-keys.ts`). */
+/** Java plug-in configs. The broker starts only if their values enforce no policy (`guard-keys.ts`). */
 const guards = `
 alter.config.policy.class.name class null - ro low
 client.quota.callback.class class null - ro low
@@ -163,7 +163,7 @@ metadata.max.retention.ms long 604800000 - ro high
 num.recovery.threads.per.data.dir int 2 >=1 cluster high
 `;
 
-/** Keys whose reasons are their own. */
+/** Configs that each have their own reason for being ignored. */
 const single = `
 compression.lz4.level int 9 1..17 cluster medium
   Accepted but ignored: the LZ4 codec has only one compression level.
@@ -218,7 +218,7 @@ socket.receive.buffer.bytes int 102400 - ro high
 socket.send.buffer.bytes int 102400 - ro high
 `;
 
-/** Each section with the reason for which its keys do nothing. */
+/** Each table of configs, with the reason why they are ignored. */
 const sections: readonly (readonly [table: string, reason: string])[] = [
   [tls, 'TLS does not use Java classes, and the keystore type is detected from the file.'],
   [sasl, 'it applies only to client-side logins, Kerberos or Java classes.'],

@@ -1,6 +1,6 @@
 /**
- * Broker keys about who may do what and how much: the authorizer, delegation tokens, and quotas. Names,
- * ranges and defaults are Kafka's where the documentation does not say otherwise.
+ * Broker configs for the authorizer, delegation tokens and quotas. Names, ranges and defaults match Kafka's unless the
+ * description says otherwise.
  */
 
 import type { ConfigKey } from './config-key.ts';
@@ -21,7 +21,7 @@ delegation.token.secret.key password null - ro medium
   disabled.
 `;
 
-/** Kafka's authorizer has these: they are described only where they are set. */
+/** In Kafka these belong to the authorizer, so DescribeConfigs lists them only if they are set. */
 const authorizer = `
 allow.everyone.if.no.acl.found boolean false - ro low
   Whether every principal may access a resource that has no ACLs.
@@ -35,7 +35,7 @@ jackdaw.ignored.guards list '' [${[...guardKeys.keys()].join(',')}] ro medium
   listed here. The policy is then not enforced, and the broker logs a warning every day.
 `;
 
-/** Described only where they are set. */
+/** DescribeConfigs lists these only if they are set. */
 const ofFeatures = `
 jackdaw.mirror.allowed.urls list '' - ro medium
   Allowed values for a mirror's sasl.oauthbearer.token.endpoint.url. The broker opens no other URL or file for a mirror. Can also

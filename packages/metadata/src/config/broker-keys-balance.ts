@@ -1,6 +1,6 @@
 /**
- * Broker keys of the balancer, Jackdaw's own: when partitions are moved without being asked for, how many at a time, and for
- * which brokers there is something left to do. All can be changed while the cluster runs; Kafka has none of them.
+ * Jackdaw-specific broker configs for the balancer: when it reassigns partitions, how many at a time, and which brokers are
+ * being filled or drained. All of them are dynamic.
  */
 
 import type { ConfigKey, ConfigValue } from './config-key.ts';

@@ -1,12 +1,12 @@
 /**
- * Broker keys about logs that Jackdaw honours: most of them are the cluster's default of a topic configuration
- * (`topic-keys.ts` says of which), the others steer the log's housekeeping.
+ * The supported broker configs for logs. Most are cluster defaults for topic configs (see `topic-keys.ts`), and the rest
+ * control log maintenance.
  */
 
 import type { ConfigKey, ConfigSynonym } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
-/** Names of one value in several units; Kafka lists the whole chain as synonyms of each (`brokerConfigSynonyms`). */
+/** Configs that express one value in different units. Kafka lists them all as synonyms of each (`brokerConfigSynonyms`). */
 const chains = [
   ['log.roll.ms', 'log.roll.hours'],
   ['log.roll.jitter.ms', 'log.roll.jitter.hours'],
@@ -111,7 +111,7 @@ unclean.leader.election.enable boolean false - cluster high
   Default for the topic config of the same name.
 `;
 
-/** Kafka has it as a dynamic configuration only. */
+/** In Kafka, this config can only be set dynamically. */
 const throttle = `
 replica.alter.log.dirs.io.max.bytes.per.second long null >=0 cluster medium
   Throttle for moving replicas between a broker's log directories, in bytes per second. Unlimited if unset.

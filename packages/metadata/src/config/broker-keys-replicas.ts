@@ -1,11 +1,11 @@
 /**
- * Broker keys about replicas elsewhere: how fast those may catch up that a move brings, and which of them consumers read from.
+ * Broker configs for replication throttling and for fetching from followers.
  */
 
 import type { ConfigKey } from './config-key.ts';
 import { readKeyTable } from './key-table.ts';
 
-/** Kafka has these as dynamic configurations only. */
+/** In Kafka, these configs can only be set dynamically. */
 const throttles = `
 follower.replication.throttled.rate long null >=0 cluster medium
   Maximum bytes per second that this broker receives for replicas listed in their topic's

@@ -1,6 +1,6 @@
 /**
- * Broker keys of the API port: the schema registry, and what else programs ask over HTTP. Names are those of Confluent's Schema
- * Registry where it has the same.
+ * Broker configs for the HTTP API port, which serves the schema registry and other HTTP APIs. Names match Confluent Schema
+ * Registry's where it has an equivalent.
  */
 
 import type { ConfigKey } from './config-key.ts';

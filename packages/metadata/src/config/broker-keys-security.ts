@@ -1,6 +1,6 @@
 /**
- * Broker keys for TLS and SASL that Jackdaw honours. Most can stand for one listener, as `listener.name.<listener>.<key>`
- * (listener-keys.ts); types and defaults are Kafka's.
+ * The supported broker configs for TLS and SASL. Most can be set per listener as `listener.name.<listener>.<key>`
+ * (listener-keys.ts). Types and defaults match Kafka's.
  */
 
 import type { ConfigKey } from './config-key.ts';

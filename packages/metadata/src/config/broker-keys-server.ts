@@ -1,7 +1,7 @@
 /**
- * Broker keys that Jackdaw honours, but for those about logs: identity, listeners, quorum, replication, topics,
- * network, groups, and Jackdaw's own. Names, ranges and defaults are Kafka's where the documentation does not say
- * otherwise; where Kafka's default would stop a newcomer (no `node.id`, no `process.roles`), there is one here.
+ * The supported broker configs for identity, listeners, the quorum, replication, topics, networking and groups, plus
+ * Jackdaw-specific ones. Names, ranges and defaults match Kafka's unless the description says otherwise. Configs that Kafka
+ * requires (`node.id`, `process.roles`) have defaults here, so that a broker starts without configuration.
  */
 
 import type { ConfigKey } from './config-key.ts';
@@ -261,7 +261,7 @@ metrics.per.partition string auto {auto,on,off} ro low
   Whether /metrics includes per-partition series. auto includes them for up to 2,000 local partitions.
 `;
 
-/** Without a host there is nothing to compare a request with. */
+/** The URL must include a host, because requests are checked against it. */
 const url: CustomRule = {
   text: 'http://host/path or https://host/path',
   check: (value) =>

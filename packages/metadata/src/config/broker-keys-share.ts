@@ -1,6 +1,6 @@
 /**
- * Broker keys of share groups (KIP-932) and of the coordinators that keep how far they are. Names, types, defaults and ranges are
- * those of Kafka 4.4.0; `group.share.max.release.backoff.ms` is our own.
+ * Broker configs for share groups (KIP-932) and the share coordinator. Names, types, defaults and ranges match Kafka 4.4.0,
+ * except for `group.share.max.release.backoff.ms`, which is Jackdaw-specific.
  */
 
 import type { ConfigKey } from './config-key.ts';

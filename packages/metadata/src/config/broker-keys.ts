@@ -1,4 +1,4 @@
-/** The table of all broker keys: honoured and accepted, in one Map by name. */
+/** All broker configs by name, both supported and ignored. */
 
 import { accessBrokerKeys } from './broker-keys-access.ts';
 import { acceptedBrokerKeys } from './broker-keys-accepted.ts';

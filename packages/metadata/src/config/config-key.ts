@@ -1,17 +1,16 @@
 /**
- * The shape of one configuration key. Every table of keys (topic, broker, group) is a Map of these, and everything
- * that speaks of configuration is derived from them: validation, start-up loading, DescribeConfigs, the generated
- * documentation. Kafka's counterpart is `ConfigDef.ConfigKey`.
+ * The definition of a config key, like Kafka's `ConfigDef.ConfigKey`. The topic, broker and group config tables are Maps of
+ * these. Validation, loading at startup, DescribeConfigs and the generated documentation are all derived from them.
  */
 
 export type ConfigType = 'boolean' | 'string' | 'int' | 'short' | 'long' | 'double' | 'list' | 'password' | 'class';
 
-/** Who may change a key while the broker runs: nobody, one broker's override, or also the cluster's default. */
+/** How a config can be changed at runtime: not at all, per broker, or also as a cluster-wide default. */
 export type ConfigUpdateMode = 'read-only' | 'per-broker' | 'cluster-wide';
 
 export type ConfigImportance = 'high' | 'medium' | 'low';
 
-/** `honoured`: it changes what Jackdaw does. `accepted`: Kafka's files may hold it; it is ignored and logged once. */
+/** `honoured`: the config takes effect. `accepted`: it is allowed for compatibility with Kafka, but ignored and logged once. */
 export type ConfigStatus = 'honoured' | 'accepted';
 
 export type ConfigUnit = 'ms' | 'seconds' | 'minutes' | 'hours' | 'bytes' | 'ratio';
@@ -22,14 +21,14 @@ export type ConfigUnit = 'ms' | 'seconds' | 'minutes' | 'hours' | 'bytes' | 'rat
  */
 export type ConfigValue = boolean | number | string | readonly string[] | null;
 
-/** What a parsed value must satisfy; `text` completes "… must …" in the documentation. */
+/** A constraint on a parsed value. `text` completes the phrase "… must …" in the documentation. */
 export type ConfigRule =
   | { readonly kind: 'range'; readonly min: number | null; readonly max: number | null; readonly also: number | null }
   | { readonly kind: 'one-of'; readonly values: readonly string[]; readonly ignoreCase: boolean }
   | { readonly kind: 'list-of'; readonly values: readonly string[] }
   | { readonly kind: 'custom'; readonly text: string; readonly check: (value: ConfigValue) => string | null };
 
-/** A broker key that supplies a topic's or group's default; its value times `multiplier` is the key's value. */
+/** A broker config that supplies the default for a topic or group config, after multiplication by `multiplier`. */
 export interface ConfigSynonym {
   readonly name: string;
   readonly multiplier: number;
@@ -38,19 +37,19 @@ export interface ConfigSynonym {
 export interface ConfigKey {
   readonly name: string;
   readonly type: ConfigType;
-  /** Text of the default; null is "no value". */
+  /** The default as a string, or null if there is none. */
   readonly defaultValue: string | null;
   readonly rule: ConfigRule | null;
   readonly unit: ConfigUnit | null;
   readonly doc: string;
   readonly updateMode: ConfigUpdateMode;
-  /** Keys that stand for this one, highest priority first. A broker key's list starts with its own name. */
+  /** This config's synonyms, highest precedence first. A broker config's list starts with its own name. */
   readonly synonyms: readonly ConfigSynonym[];
   readonly importance: ConfigImportance;
-  /** Passwords: the value never leaves the broker, in no log and no response. */
+  /** True for passwords, whose values never appear in logs or responses. */
   readonly sensitive: boolean;
   readonly status: ConfigStatus;
-  /** Described only where it is set: Kafka has it at run time only (`DynamicConfig`), or a part of Kafka reads it by itself. */
+  /** If true, DescribeConfigs lists the config only when it is set, like Kafka's `DynamicConfig` and plug-in configs. */
   readonly isDynamicOnly: boolean;
 }
 

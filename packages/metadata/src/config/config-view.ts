@@ -1,9 +1,9 @@
 /**
- * A broker's configuration as it stands now: what the metadata log says dynamically laid over what the broker was
- * started with. Kafka's order (`DynamicBrokerConfig`): this broker's override, the cluster's default, the static
- * value, the table's default. A key's update mode decides which layers may speak of it.
+ * A broker's effective configuration: dynamic configs from the metadata log on top of the static configuration. Precedence
+ * follows Kafka's `DynamicBrokerConfig`: per-broker override, cluster default, static value, built-in default. A key's update
+ * mode determines which layers may set it.
  *
- * The broker makes one at start and calls `replaceDynamic` whenever the metadata image changes its BROKER resources.
+ * The broker creates one view at startup and calls `replaceDynamic` whenever a BROKER resource changes in the metadata image.
  */
 
 import { assert, expectDefined } from '@jackdaw/base';
@@ -17,24 +17,24 @@ export type ConfigMap = ReadonlyMap<string, string>;
 
 /** The layers above the defaults, highest priority first. */
 export interface ConfigLayers {
-  /** Overrides of this broker (resource BROKER, its id). */
+  /** This broker's overrides (the BROKER resource named by its id). */
   readonly dynamicBroker: ConfigMap;
-  /** Overrides of all brokers (resource BROKER, empty name). */
+  /** The cluster-wide defaults (the BROKER resource with an empty name). */
   readonly dynamicDefault: ConfigMap;
-  /** Flags, environment and file, as merged at start. */
+  /** Flags, environment variables and the config file, merged at startup. */
   readonly staticBroker: ConfigMap;
 }
 
-/** Puts in place of `${file:/path:key}` and the like what they stand for. */
+/** Resolves config provider references such as `${file:/path:key}`. */
 export type ReferenceReader = (
   text: string,
 ) => { readonly ok: true; readonly value: string } | { readonly ok: false; readonly error: string };
 
-/** Passed in, for they read files and variables; where nothing is, such texts stay as they are. */
+/** Injected because resolvers read files and environment variables. By default, references are left unresolved. */
 export interface References {
-  /** In secrets that a client sets while the broker runs. */
+  /** Resolves references in dynamically set secrets. */
   readonly inDynamic: ReferenceReader;
-  /** In the options of a login file. */
+  /** Resolves references in the options of a JAAS file. */
   readonly inLoginFile: ReferenceReader;
 }
 
@@ -43,10 +43,10 @@ const asWritten: ReferenceReader = (value) => ({ ok: true, value });
 export class ConfigView {
   readonly references: References;
   #layers: ConfigLayers;
-  /** Parsed effective values; emptied whenever a layer changes. Bounded by the table of keys. */
+  /** A cache of parsed values, cleared whenever a layer changes. Its size is bounded by the number of config keys. */
   readonly #parsed = new Map<string, ConfigValue>();
 
-  /** `staticBroker` holds only keys that were set, with values that the loader has found valid. */
+  /** `staticBroker` must contain only explicitly set configs that have already been validated. */
   constructor(staticBroker: ConfigMap, references: References = { inDynamic: asWritten, inLoginFile: asWritten }) {
     this.references = references;
     this.#layers = { dynamicBroker: new Map(), dynamicDefault: new Map(), staticBroker };
@@ -57,8 +57,7 @@ export class ConfigView {
   }
 
   /**
-   * Puts new dynamic layers in place of the old ones. What a layer may not say, or says wrongly, is left out; the
-   * result lists it, a sentence each, for the log.
+   * Replaces the dynamic layers. Skips configs that are invalid or not allowed in their layer, and returns a warning for each.
    */
   replaceDynamic(layers: { readonly dynamicBroker: ConfigMap; readonly dynamicDefault: ConfigMap }): string[] {
     const complaints: string[] = [];
@@ -78,7 +77,7 @@ export class ConfigView {
     return complaints;
   }
 
-  /** References are for secrets only: what they stand for is never shown to whoever set them. */
+  /** Resolves references only in sensitive configs, so that a client can never read the resolved value back. */
   #resolved(name: string, text: string, complaints: string[]): string | null {
     if (brokerKeyNamed(name)?.sensitive !== true) return text;
     const resolved = this.references.inDynamic(text);
@@ -87,14 +86,14 @@ export class ConfigView {
     return null;
   }
 
-  /** The effective text of a key of the broker table, or of another one that is set; null is "no value". */
+  /** Returns the effective string value of a known or explicitly set config, or null if it has none. */
   text(name: string): string | null {
     const { dynamicBroker, dynamicDefault, staticBroker } = this.#layers;
     const set = dynamicBroker.get(name) ?? dynamicDefault.get(name) ?? staticBroker.get(name);
     return set ?? keyNamed(name).defaultValue;
   }
 
-  /** Whether any layer sets the key, be it to its default. */
+  /** Whether any layer sets the config, even if to its default value. */
   isSet(name: string): boolean {
     const { dynamicBroker, dynamicDefault, staticBroker } = this.#layers;
     return dynamicBroker.has(name) || dynamicDefault.has(name) || staticBroker.has(name);
@@ -109,7 +108,7 @@ export class ConfigView {
     return parsed.value;
   }
 
-  /** The value of a numeric key that always has one. */
+  /** Returns the value of a numeric config that is never null. */
   number(name: string): number {
     const value = this.value(name);
     assert(typeof value === 'number', `${name} has no numeric value`);

@@ -1,5 +1,5 @@
 /**
- * When consumers get the records of a topic.
+ * The topic config for delayed delivery.
  */
 
 import { readKeyTable } from './key-table.ts';
@@ -10,7 +10,7 @@ jackdaw.delivery.delay.ms long 0 0..31536000000 cluster medium
   than the delay.
 `;
 
-/** Described only where they are set. */
+/** DescribeConfigs lists these only if they are set. */
 export const deliveryKeys = readKeyTable(ofTopics, {
   status: 'honoured',
   synonyms: new Map([['jackdaw.delivery.delay.ms', []]]),

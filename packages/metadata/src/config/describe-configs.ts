@@ -1,7 +1,7 @@
 /**
- * The entries of a DescribeConfigs answer: value, where it comes from, and every other place that could have said it.
- * Consoles, Terraform providers and kafka-configs.sh read the synonyms, so their order and the quirk that hours do
- * not show under a key in milliseconds are Kafka's (`ConfigHelper`).
+ * Builds the entries of a DescribeConfigs response: each config's value, source and synonyms. Consoles, Terraform providers and
+ * kafka-configs.sh depend on the synonyms, so we copy Kafka's order and its quirk of omitting a synonym in hours under a config
+ * in milliseconds (`ConfigHelper`).
  */
 
 import { brokerConfigKeys } from './broker-keys.ts';
@@ -24,7 +24,7 @@ export const configSources = {
   dynamicBrokerLogger: 6,
   clientMetrics: 7,
   group: 8,
-  /** Our own. */
+  /** Jackdaw-specific. */
   mirror: 64,
 } as const;
 export type ConfigSourceCode = (typeof configSources)[keyof typeof configSources];
@@ -35,7 +35,7 @@ export interface ConfigEntrySynonym {
   readonly source: ConfigSourceCode;
 }
 
-/** One entry, field for field as DescribeConfigsResponse v4 has it. */
+/** A config entry with the fields of DescribeConfigsResponse v4. */
 export interface ConfigEntry {
   readonly name: string;
   readonly value: string | null;
@@ -49,14 +49,14 @@ export interface ConfigEntry {
 
 export type DescribedResource =
   | { readonly type: 'topic' | 'group' | 'client-metrics' | 'mirror'; readonly overrides: ConfigMap }
-  /** This broker, all keys. */
+  /** All configs of this broker. */
   | { readonly type: 'broker' }
-  /** The dynamic defaults of all brokers: only what is set. */
+  /** The cluster-wide dynamic defaults that are set. */
   | { readonly type: 'cluster-default' };
 
 export interface DescribeOptions {
   readonly view: ConfigView;
-  /** Which keys; null or empty is all of them. */
+  /** The configs to describe. Null or empty means all. */
   readonly names?: readonly string[] | null;
   readonly includeSynonyms?: boolean;
   readonly includeDocumentation?: boolean;
@@ -75,7 +75,7 @@ const typeCodes: Readonly<Record<ConfigType, number>> = {
 };
 const unknownTypeCode = 0;
 
-/** Entries of the resource, sorted by name; names that are not in its table are left out, as in Kafka. */
+/** Returns the resource's entries, sorted by name. As in Kafka, unknown names are omitted. */
 export function describeConfigs(resource: DescribedResource, options: DescribeOptions): ConfigEntry[] {
   switch (resource.type) {
     case 'topic':
@@ -113,7 +113,7 @@ function describeTable(table: ConfigTable, options: OverriddenTable): ConfigEntr
   });
 }
 
-/** Only groups and mirrors list a default of their own when no broker key stands behind it. */
+/** Only groups and mirrors list the built-in default as a synonym when no broker config supplies one. */
 function ownDefault(key: ConfigKey, source: ConfigSourceCode): ConfigEntrySynonym[] {
   if (source !== configSources.group && source !== configSources.mirror) return [];
   return [{ name: key.name, value: key.defaultValue, source: configSources.defaultConfig }];
@@ -132,7 +132,7 @@ function describeBroker(options: DescribeOptions): ConfigEntry[] {
   });
 }
 
-/** Keys for single listeners that were set while the broker runs. */
+/** Describes the per-listener configs that were set dynamically. */
 function describeListenerKeys(options: DescribeOptions): ConfigEntry[] {
   return [...options.view.layers.dynamicBroker].flatMap(([name, value]) => {
     const key = listenerKeyOf(name)?.key;
@@ -142,7 +142,7 @@ function describeListenerKeys(options: DescribeOptions): ConfigEntry[] {
   });
 }
 
-/** What was set under a name that no table has, as Kafka lists it: its type is unknown, so it counts as sensitive. */
+/** Describes static configs that are not in the table. As in Kafka, their type is unknown, so they are treated as sensitive. */
 function describeOpenKeys(options: DescribeOptions): ConfigEntry[] {
   return [...options.view.layers.staticBroker.keys()]
     .filter((name) => !brokerConfigKeys.has(name) && isWanted(name, options))
@@ -174,7 +174,7 @@ function describeClusterDefault(options: DescribeOptions): ConfigEntry[] {
 
 interface EntryParts {
   readonly value: string | null;
-  /** Every place that says something, highest priority first; the first one is the source. */
+  /** Every source that sets the config, highest precedence first. The first is the effective source. */
   readonly all: readonly ConfigEntrySynonym[];
   readonly readOnly: boolean;
   readonly options: DescribeOptions;
@@ -195,8 +195,8 @@ function entry(key: ConfigKey, { value, all, readOnly, options }: EntryParts): C
 }
 
 /**
- * Layer by layer, in each layer the whole chain of names. What comes before the first mention of `name` itself is
- * dropped: so Kafka does, and so `retention.ms` by default shows no synonym, for only log.retention.hours has a default.
+ * Lists the synonyms that are set, layer by layer. As in Kafka, everything before the first occurrence of `name` is dropped. So
+ * `retention.ms` has no synonyms by default, because only log.retention.hours has a default.
  */
 function brokerSynonyms(name: string, view: ConfigView): ConfigEntrySynonym[] {
   const key = brokerConfigKeys.get(name);

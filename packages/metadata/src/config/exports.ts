@@ -1,4 +1,4 @@
-/** The public names of the configuration tables; `src/index.ts` exports this file whole. */
+/** Public exports of the config tables, re-exported by `src/index.ts`. */
 
 export type {
   ConfigImportance,
