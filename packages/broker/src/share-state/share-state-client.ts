@@ -142,9 +142,14 @@ export class ShareStateClient {
     const untilMs = clock.monotonicMs() + timeoutMs();
     const answers = new Map<string, Answer | number>();
     let waiting = question.partitions;
+    let isUnavailable = false;
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
-      await this.#askOnce({ ...question, partitions: waiting }, answers);
-      waiting = waiting.filter((one) => this.#mayPass(one, errorOf(answers.get(nameOf(one)))));
+      // While no coordinator answers, retry only a sample, and a different one each time.
+      const asked: typeof waiting = isUnavailable ? waiting.slice(0, maxSmallRequestPartitions) : waiting;
+      await this.#askOnce({ ...question, partitions: asked }, answers);
+      const failed: typeof waiting = asked.filter((one) => this.#mayPass(one, errorOf(answers.get(nameOf(one)))));
+      isUnavailable = failed.length === asked.length;
+      waiting = [...waiting.slice(asked.length), ...failed];
       if (waiting.length === 0 || this.#isClosed || clock.monotonicMs() + pauseMs >= untilMs) break;
       await sleep(timers, pauseMs);
       if (question.isWanted?.() === false) break;

@@ -94,3 +94,13 @@ test('the first question brings the topic of the states into being', async () =>
   const states = partitions.map((one) => ({ ...one, stateEpoch: 1, startOffset: -1 }));
   assert.deepEqual(await client.initialize('g', states), [ErrorCode.NONE, ErrorCode.NONE, ErrorCode.NONE]);
 });
+
+test('while no coordinator answers, only a sample of a bulk request is retried', async () => {
+  const many = Array.from({ length: 300 }, (_, partition) => ({ topicId, partition }));
+  const { client, asked } = worldOf([ErrorCode.NETWORK_EXCEPTION, ErrorCode.NETWORK_EXCEPTION]);
+  assert.deepEqual(new Set(await client.delete('g', many)), new Set([ErrorCode.NONE]));
+  assert.deepEqual(
+    asked.map(({ length }) => length),
+    [300, 100, 100, 200],
+  );
+});
