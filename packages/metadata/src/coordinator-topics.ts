@@ -1,24 +1,24 @@
 /**
- * The coordinators: each keeps its state in an internal topic, in the partition that its key belongs to. What differs between
- * them beside their state machines stands here: what FindCoordinator calls them, and where the settings of their topic are.
+ * Describes each coordinator's internal topic, FindCoordinator key type and broker configs. A coordinator stores each key's
+ * state in the partition that the key maps to.
  */
 import { internalTopics } from './topic-name.ts';
 
 export interface CoordinatorTopic {
   readonly name: string;
-  /** Of FindCoordinator. */
+  /** The key type in FindCoordinator requests. */
   readonly keyType: number;
-  /** Keys of the broker's configuration. */
+  /** The names of the broker configs that apply to this topic. */
   readonly settings: {
     readonly replicationFactor: string;
     readonly numPartitions: string;
     readonly segmentBytes: string;
     readonly loadBufferBytes: string;
-    /** Without one, the default of all topics counts. */
+    /** If omitted, the default `min.insync.replicas` applies. */
     readonly minIsr?: string;
   };
   readonly compressionType: string;
-  /** What Kafka gives the topic. Here no coordinator's log is compacted or loses records by their age. */
+  /** The cleanup configs that Kafka sets on the topic. Jackdaw never applies compaction or time-based retention to these logs. */
   readonly cleanup: Readonly<Record<string, string>>;
 }
 

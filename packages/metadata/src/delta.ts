@@ -1,9 +1,9 @@
 /**
- * What a stretch of replayed records has changed, for publishers: they create, close, promote and demote partitions,
- * reload configurations and reconnect to brokers (flow "Metadata").
+ * The changes made by a sequence of replayed records. Publishers use them to open and close partitions, change leadership,
+ * reload configs and reconnect to brokers (flow "Metadata").
  *
- * Each thing is noted once with its state before the first change and after the last; a topic that was created and
- * removed in the same stretch leaves no trace.
+ * Each object appears once, with its state before the first change and after the last. A topic that is created and deleted
+ * within the same delta does not appear.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -27,7 +27,7 @@ export interface BrokerChange {
   readonly after: BrokerRegistration | null;
 }
 
-/** A topic as it was when it was removed; its partitions are the ones to close. */
+/** A deleted topic, with the partitions that must be closed. */
 export interface DeletedTopic {
   readonly id: string;
   readonly name: string;
@@ -40,14 +40,14 @@ export interface ConfigChange extends ConfigResource {
 }
 
 export class MetadataDelta {
-  /** Ids of the topics created, with their names. */
+  /** The created topics, as a map from id to name. */
   readonly createdTopics = new Map<string, string>();
-  /** By topic id. */
+  /** Keyed by topic id. */
   readonly deletedTopics = new Map<string, DeletedTopic>();
-  /** By topic id, then by partition. */
+  /** Keyed by topic id, then by partition. */
   readonly changedPartitions = new Map<string, Map<number, PartitionChange>>();
   readonly changedBrokers = new Map<NodeId, BrokerChange>();
-  /** By `configKey(resource)`. */
+  /** Keyed by `configKey(resource)`. */
   readonly changedConfigs = new Map<string, ConfigChange>();
   readonly changedFeatures = new Set<string>();
   readonly access = new AccessDelta();
@@ -81,7 +81,7 @@ export class MetadataDelta {
     const changes = this.changedPartitions.get(topic.id);
     this.changedPartitions.delete(topic.id);
     if (this.createdTopics.delete(topic.id)) return;
-    // The publisher knows partitions as they were before this stretch; ones created within it, it never opened.
+    // Report partitions as they were before this delta. The publisher never opened those created within it.
     const partitions = new Map<number, PartitionRegistration>();
     for (const [partitionId, registration] of topic.partitions) {
       const change = changes?.get(partitionId);

@@ -1,10 +1,9 @@
 /**
- * The features of a cluster: what each level stands for, and which levels this build can run.
+ * The cluster's feature flags: what each level means, and which levels this build supports.
  *
- * Brokers of two releases share a cluster while it is upgraded, and one that meets a record which it does not know stops (F15).
- * So a record type, a version of a record or a call between brokers that is younger than 0.1.0 is used only when the level of
- * `jackdaw.version` says that every broker and controller knows it. An operator raises the level after the last broker has been
- * replaced; new clusters start at the newest.
+ * Two releases run side by side during a rolling upgrade, and a broker stops if it reads an unknown record (F15). So record
+ * types, record versions and inter-broker calls added after 0.1.0 are gated on `jackdaw.version`. The operator raises the level
+ * after upgrading every node. New clusters start at the latest level.
  */
 
 import type { ImageContents } from './image-parts.ts';
@@ -13,11 +12,11 @@ import type { BrokerFeature } from './records.ts';
 export const metadataVersionFeature = 'metadata.version';
 export const jackdawVersionFeature = 'jackdaw.version';
 export const transactionVersionFeature = 'transaction.version';
-/** 1: consumer groups whose coordinator assigns partitions, with their own records (KIP-848). */
+/** Level 1 enables consumer groups with server-side assignment (KIP-848). */
 export const groupVersionFeature = 'group.version';
-/** 1: share groups (KIP-932); 2: they may have a topic for what they could not deliver (KIP-1191). */
+/** Level 1 enables share groups (KIP-932), and level 2 their dead-letter topics (KIP-1191). */
 export const shareVersionFeature = 'share.version';
-/** 1: the quorum's log says who votes, so that voters can change; 0: the configuration does (KIP-853). */
+/** At level 0 the voter set is static. At level 1 it is stored in the metadata log and can change (KIP-853). */
 export const kraftVersionFeature = 'kraft.version';
 
 /**
@@ -33,7 +32,7 @@ export const jackdawLevels = { none: 0, elasticAndSecure: 1, guarded: 2 } as con
 export const supportedFeatures: readonly BrokerFeature[] = [
   // Kafka's levels: 7 is 3.3-IV3, its oldest; 33 is 4.4-IV2.
   { name: metadataVersionFeature, minSupportedVersion: 7, maxSupportedVersion: 33 },
-  // 0: Kafka's first protocol of transactions, 1: more in their records, 2: an epoch for each transaction (KIP-890).
+  // 0: the original protocol. 1: extended state records. 2: an epoch bump per transaction (KIP-890).
   { name: transactionVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 2 },
   { name: groupVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: shareVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 2 },
@@ -45,12 +44,12 @@ export const supportedFeatures: readonly BrokerFeature[] = [
 /** Features that 0.1.0 has: their levels do not depend on `jackdaw.version`. */
 export const oldFeatures: ReadonlySet<string> = new Set([metadataVersionFeature, 'eligible.leader.replicas.version']);
 
-/** The level of `jackdaw.version` that the cluster works with. */
+/** Returns the cluster's finalized `jackdaw.version` level. */
 export function jackdawLevel(image: Pick<ImageContents, 'features'>): number {
   return image.features.get(jackdawVersionFeature) ?? jackdawLevels.none;
 }
 
-/** Why a node cannot run a feature at `level`; null when it can. Level 0 is the absence of a feature: everybody can. */
+/** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,
   features: readonly BrokerFeature[],

@@ -1,5 +1,5 @@
 /**
- * What a metadata image is made of: topics, brokers, and resources with configurations. Values are immutable.
+ * The immutable values that make up a metadata image: topics, brokers and config resources.
  */
 
 import type { NodeId, RaftIndex } from '@jackdaw/base';
@@ -22,7 +22,7 @@ export interface BrokerRegistration {
   readonly endPoints: readonly BrokerEndpoint[];
   readonly features: readonly BrokerFeature[];
   readonly rack: string | null;
-  /** A fenced broker leads nothing, is in no ISR and is not told to clients. */
+  /** A fenced broker leads no partitions, is in no ISR and is hidden from clients. */
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
   readonly logDirs: readonly string[];
@@ -32,7 +32,7 @@ export interface BrokerRegistration {
 export interface ConfigResource {
   /** One of `configResourceTypes`. */
   readonly resourceType: number;
-  /** Topic, broker id in decimal, group; the empty broker name is the cluster's default. */
+  /** A topic name, group id or decimal broker id. An empty broker name means the cluster-wide default. */
   readonly resourceName: string;
 }
 
@@ -41,7 +41,7 @@ export function configKey(resourceType: number, resourceName: string): string {
   return `${resourceType}:${resourceName}`;
 }
 
-/** What a snapshot holds of an image. */
+/** The parts of an image that a snapshot stores. */
 export interface ImageContents {
   readonly clusterId: string | null;
   readonly features: ReadonlyMap<string, number>;

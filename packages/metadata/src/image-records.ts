@@ -1,15 +1,15 @@
 /**
- * An image as records: the body of a Raft snapshot. Replaying them into an empty image gives an equal one.
+ * Converts an image to the records of a Raft snapshot. Replaying them into an empty image reproduces it.
  *
- * The order is Kafka's: features first (they say how to read the rest), then brokers, topics with their configurations
- * and partitions, other configurations, producer ids, and who may do what.
+ * Features come first, because they determine how the rest is read. Brokers, topics and partitions, configs, producer ids and
+ * security metadata follow.
  */
 
 import type { BrokerRegistration, ImageContents } from './image-parts.ts';
 import { registrationToRecord } from './partition-registration.ts';
 import { clusterIdConfig, configResourceTypes, firstUsersEndConfig, nextNodeIdConfig, type MetadataRecord } from './records.ts';
 
-/** One after the other; the image must not change meanwhile. */
+/** Yields the image's records lazily. The image must not change during iteration. */
 export function* recordsOf(image: ImageContents): Generator<MetadataRecord, void> {
   for (const [name, featureLevel] of image.features) yield { type: 'featureLevel', name, featureLevel };
   const clusterWide = { resourceType: configResourceTypes.broker, resourceName: '' };

@@ -1,9 +1,9 @@
 /**
- * The cluster's metadata at one applied Raft index: topics, partitions, brokers, configurations, features.
+ * The cluster's metadata at one applied Raft index: topics, partitions, brokers, configs and features.
  *
- * `replay` is the only way in which it changes, on the active controller and on every other node alike, and
- * `applyEntry` applies each Raft entry exactly once (B17). A broken record is a bug of the controller that wrote it and
- * crashes the node rather than let replicas disagree. Values inside the maps are immutable and shared by clones.
+ * On every node it changes only through `replay`, and `applyEntry` applies each Raft entry exactly once (B17). An invalid
+ * record is a controller bug, and crashes the node rather than letting replicas diverge. Map values are immutable and shared
+ * between clones.
  */
 
 import { assert, expectDefined, type NodeId, type RaftIndex, type Term } from '@jackdaw/base';
@@ -47,13 +47,13 @@ export class MetadataImage {
   appliedTerm: Term = 0;
   /** First producer id of the block that will be handed out next. */
   nextProducerId = 0;
-  /** Lowest id that a new node may get; 0 before the first has asked for one. */
+  /** The lowest id that may be allocated to a new node, or 0 if none has been allocated. */
   nextNodeId = 0;
-  /** Which brokers may still bring the users of their configuration: see `access/first-users.ts`. */
+  /** Determines which brokers may still import bootstrap users (see `access/first-users.ts`). */
   firstUsersEnd: RaftIndex | null = null;
   readonly #topicsById = new Map<string, TopicImage & { readonly partitions: Map<number, PartitionRegistration> }>();
   readonly #topicIdsByName = new Map<string, string>();
-  /** From the unified form to the one topic name that has it; only names with `.` or `_`. */
+  /** Maps the normalized form of each topic name that contains `.` or `_` to the actual name. */
   readonly #collidingNames = new Map<string, string>();
   readonly #brokers = new Map<NodeId, BrokerRegistration>();
   readonly #configs = new Map<string, ConfigResource & { readonly overrides: Map<string, string> }>();
@@ -73,7 +73,7 @@ export class MetadataImage {
     return this.#brokers;
   }
 
-  /** By {@link configKey}; a resource without overrides is absent. */
+  /** Keyed by {@link configKey}. Resources without overrides are omitted. */
   get configs(): ReadonlyMap<string, ConfigResource & { readonly overrides: ReadonlyMap<string, string> }> {
     return this.#configs;
   }
@@ -96,7 +96,7 @@ export class MetadataImage {
     return this.#topicsById.get(topicId)?.partitions.get(partitionId) ?? null;
   }
 
-  /** A topic other than `name` that is the same up to `.` and `_`. */
+  /** Returns an existing topic whose name equals `name` if `.` and `_` are treated as the same. */
   collidingTopic(name: string): string | null {
     if (!hasCollisionChars(name)) return null;
     return this.#collidingNames.get(unifyCollisionChars(name)) ?? null;
@@ -107,13 +107,13 @@ export class MetadataImage {
     return this.#configs.get(configKey(resourceType, resourceName))?.overrides ?? noOverrides;
   }
 
-  /** Registered, not fenced and not shutting down: may lead and may be in an ISR. */
+  /** Whether the broker is registered, unfenced and not shutting down, so that it may lead or join an ISR. */
   isActiveBroker(brokerId: NodeId): boolean {
     const broker = this.#brokers.get(brokerId);
     return broker !== undefined && !broker.fenced && !broker.inControlledShutdown;
   }
 
-  /** KIP-966 is on. */
+  /** Whether eligible leader replicas (KIP-966) are enabled. */
   isElrEnabled(): boolean {
     return (this.#features.get('eligible.leader.replicas.version') ?? 0) >= 1;
   }
@@ -162,7 +162,7 @@ export class MetadataImage {
     }
   }
 
-  /** An independent image with the same contents: what the active controller speculates on (E11). */
+  /** Returns an independent copy, which the active controller uses as its speculative image (E11). */
   clone(): MetadataImage {
     const copy = new MetadataImage();
     copy.clusterId = this.clusterId;
@@ -186,7 +186,7 @@ export class MetadataImage {
     return [...recordsOf(this)];
   }
 
-  /** The image of a snapshot that was taken after the entry `at`. */
+  /** Builds an image from the records of a snapshot taken at entry `at`. */
   static fromRecords(records: Iterable<MetadataRecord>, at: { index: RaftIndex; term: Term }): MetadataImage {
     const image = new MetadataImage();
     for (const record of records) image.replay(record);
@@ -244,8 +244,8 @@ export class MetadataImage {
   }
 
   /**
-   * Where the ISR is empty the ELR stays, unlike in Kafka: nothing is written there, so its members still hold all that
-   * was committed, and without them the partition could only be elected uncleanly.
+   * Clears a topic's ELRs. Unlike Kafka, we keep the ELR if the ISR is empty: nothing can be written then, so its members still
+   * have every committed record, and without them only an unclean election would be possible.
    */
   #clearElrOf(topic: TopicImage, delta: MetadataDelta | undefined): void {
     for (const [partitionId, registration] of topic.partitions) {
@@ -330,7 +330,7 @@ export class MetadataImage {
   }
 
   #replayProducerIds(record: ProducerIdsRecord, delta: MetadataDelta | undefined): void {
-    // C4: a block is never handed out twice, whichever controller did it.
+    // C4: no block of producer ids is allocated twice, even across controllers.
     assert(
       record.nextProducerId > this.nextProducerId,
       `producer ids go back: ${this.nextProducerId} to ${record.nextProducerId}`,

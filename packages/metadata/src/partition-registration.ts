@@ -1,9 +1,9 @@
 /**
- * One partition as the controller has registered it, and how a change record alters it.
+ * A partition's state in the metadata, and how change records are applied to it.
  *
- * Registrations are immutable: replay puts a new one in place of the old, so images may share them. The epoch rules
- * are Kafka's `PartitionRegistration.merge`: every change raises `partitionEpoch`; a record that names a leader, even
- * the same one, raises `leaderEpoch` as well (A9: a leader that restarts comes back in a higher epoch).
+ * Registrations are immutable, so images can share them. Epochs follow Kafka's `PartitionRegistration.merge`: every change
+ * bumps `partitionEpoch`, and a record that names a leader, even the same one, also bumps `leaderEpoch` (A9: a restarted leader
+ * returns in a higher epoch).
  */
 
 import { assert, type LeaderEpoch, type NodeId } from '@jackdaw/base';
@@ -22,15 +22,15 @@ export interface PartitionRegistration {
   readonly replicas: readonly NodeId[];
   /** One log directory uuid for each replica, in the same order. */
   readonly directories: readonly string[];
-  /** ⊆ replicas; empty only while there is no leader. */
+  /** A subset of `replicas`. Empty only while there is no leader. */
   readonly isr: readonly NodeId[];
   readonly removingReplicas: readonly NodeId[];
   readonly addingReplicas: readonly NodeId[];
-  /** Where it returns when its move is called off, in this order. Empty when it does not move, and below `jackdaw.version` 2. */
+  /** The replicas to restore, in order, if the reassignment is canceled. Empty if there is none, or below `jackdaw.version` 2. */
   readonly originalReplicas: readonly NodeId[];
-  /** ⊆ replicas and disjoint from the ISR (KIP-966): may lead when the ISR is empty. */
+  /** The replicas outside the ISR that may lead if the ISR is empty (KIP-966). */
   readonly elr: readonly NodeId[];
-  /** The last leader before the partition lost its last eligible replica; at most one. */
+  /** The fallback candidates if the ISR and ELR are empty: the last leader, then replicas that lost eligibility by crashing. */
   readonly lastKnownElr: readonly NodeId[];
   /** A member of the ISR, or −1. */
   readonly leader: NodeId;
@@ -98,11 +98,11 @@ export function mergePartitionChange(before: PartitionRegistration, record: Part
   return after;
 }
 
-/** Crashes on a registration that no controller may write: the rules every replica's safety stands on. */
+/** Asserts the invariants of a partition registration, on which replication safety depends. */
 export function expectValid(registration: PartitionRegistration): void {
   const { replicas, isr, elr, leader } = registration;
   assert(replicas.length > 0, 'a partition has at least one replica');
-  // Plain loops: this runs for every change of every partition, and lists are a handful long.
+  // Use plain loops: this runs for every partition change, and the lists are short.
   for (let i = 1; i < replicas.length; i++) {
     assert(replicas.lastIndexOf(replicas[i] as NodeId, i - 1) < 0, `broker ${replicas[i]} holds two replicas`);
   }
@@ -128,9 +128,9 @@ export function isReassigning(registration: PartitionRegistration): boolean {
 }
 
 /**
- * The number of in-sync replicas that `min.insync.replicas` asks of a partition: at most as many as it has. Those that a move
- * brings do not count, or a partition that gets more replicas would take no records until they have caught up (A24). The leader
- * goes by the same number (`PartitionLeader.effectiveMinIsr`): below it nothing is committed, so the ELR has everything.
+ * Returns `min.insync.replicas`, capped at the partition's replica count. Replicas being added by a reassignment do not count,
+ * or writes would fail until they caught up (A24). The leader uses the same value (`PartitionLeader.effectiveMinIsr`) and
+ * commits nothing below it, so ELR members have every committed record.
  */
 export function effectiveMinIsr(
   configured: number,
@@ -139,13 +139,13 @@ export function effectiveMinIsr(
   return Math.max(1, Math.min(configured, replicas.length - addingReplicas.length));
 }
 
-/** Log directory uuids that name no directory (Kafka's DirectoryId). */
+/** The reserved log directory ids (Kafka's `DirectoryId`). */
 export const directoryIds = {
-  /** Written before directories existed. */
+  /** The record was written before directory ids existed. */
   migrating: 'AAAAAAAAAAAAAAAAAAAAAA',
-  /** The broker has several directories and has not said which one it chose. */
+  /** The broker has several directories and has not reported which one it chose. */
   unassigned: 'AAAAAAAAAAAAAAAAAAAAAQ',
-  /** On a directory that the broker no longer has. */
+  /** The replica was in a directory that the broker no longer has. */
   lost: 'AAAAAAAAAAAAAAAAAAAAAg',
 } as const;
 

@@ -1,9 +1,8 @@
 /**
- * Metadata records as bytes: each in the frame of Kafka's `MetadataRecordSerde` (frame version, type, version, body), and
- * a list of them as the payload of one Raft entry, which is applied whole or not at all.
+ * Serializes metadata records. Each is framed as in Kafka's `MetadataRecordSerde` (frame version, type, version, body).
  *
- * Payload: one format byte, then each frame behind its length. A format, type or version that this build does not know
- * was written by a newer one; guessing would corrupt the cluster's state, so the node refuses to start (F15).
+ * A Raft entry's payload is a format byte followed by length-prefixed frames, and is applied atomically. An unknown format,
+ * type or version comes from a newer release. Guessing could corrupt the cluster's state, so the node fails to start (F15).
  */
 
 import { decodeWhole, ProtocolError, Reader, writeBody, Writer, type MessageSchema } from '@jackdaw/protocol';
@@ -13,7 +12,7 @@ import { recordsOf } from './image-records.ts';
 import { MetadataImage } from './image.ts';
 import { recordTables, type MetadataRecord, type RecordType } from './records.ts';
 
-/** The metadata log holds something that this build cannot read, and must not guess at: do not start. */
+/** Thrown if the metadata log contains data that this build cannot read. The node must not start. */
 export class MetadataFormatError extends Error {
   override readonly name = 'MetadataFormatError';
 }
@@ -24,16 +23,16 @@ const recordsInStep = 10;
 
 const tables: Readonly<Record<RecordType, MessageSchema>> = recordTables;
 const typeByKey = new Map((Object.keys(recordTables) as RecordType[]).map((type) => [tables[type].key, type]));
-/** Encoding is synchronous and its results are copies, so one writer each is enough. */
+/** These writers can be shared, because encoding is synchronous and returns copies. */
 const frameWriter = new Writer();
 const payloadWriter = new Writer();
 
-/** The payload of one Raft entry. */
+/** Encodes records as the payload of one Raft entry. */
 export function encodeRecordBatch(records: readonly MetadataRecord[]): Uint8Array {
   return joinFrames(records.map(encodeRecord));
 }
 
-/** The payload of one Raft entry from records that are encoded already. */
+/** Joins already encoded records into the payload of one Raft entry. */
 export function joinFrames(frames: readonly Uint8Array[]): Uint8Array {
   payloadWriter.reset();
   payloadWriter.unsignedVarint(payloadFormat);
@@ -53,13 +52,13 @@ export function decodeRecordBatch(payload: Uint8Array): MetadataRecord[] {
   });
 }
 
-/** One record in Kafka's frame. */
+/** Encodes one record with Kafka's framing. */
 export function encodeRecord(record: MetadataRecord): Uint8Array {
   const table = tables[record.type];
   frameWriter.reset();
   frameWriter.unsignedVarint(frameVersion);
   frameWriter.unsignedVarint(expectDefined(table.key, `${table.name} has no number`));
-  // The newest.
+  // Always write the latest version.
   const version = table.versions[1];
   frameWriter.unsignedVarint(version);
   writeBody(table, version, { writer: frameWriter, draft: record });
@@ -83,12 +82,12 @@ export function decodeRecord(frame: Uint8Array): MetadataRecord {
   });
 }
 
-/** The body of a Raft snapshot: the image as one payload. */
+/** Encodes the image as the body of a Raft snapshot. */
 export function encodeSnapshot(image: MetadataImage): Uint8Array {
   return finish(encodeSnapshotInSteps(image));
 }
 
-/** The same in steps of less than a millisecond, between which the image must not change. */
+/** Like `encodeSnapshot`, but in steps of under a millisecond. The image must not change between steps. */
 export function* encodeSnapshotInSteps(image: MetadataImage): Steps<Uint8Array> {
   const writer = new Writer();
   writer.unsignedVarint(payloadFormat);
@@ -100,7 +99,7 @@ export function* encodeSnapshotInSteps(image: MetadataImage): Steps<Uint8Array> 
   return writer.toBytes();
 }
 
-/** The image in a snapshot that was taken after the entry `at`. */
+/** Decodes a snapshot taken at entry `at`. */
 export function decodeSnapshot(payload: Uint8Array, at: { index: RaftIndex; term: Term }): MetadataImage {
   return MetadataImage.fromRecords(decodeRecordBatch(payload), at);
 }

@@ -1,9 +1,9 @@
 /**
- * Cluster metadata as records: the only thing that changes an image ("decide, record, replay").
+ * The metadata records, which are the only way to change an image.
  *
- * The controller decides a list of these, Raft commits the list as one entry, every node replays it. Names, fields and
- * defaults are those of Kafka's metadata record messages, as the protocol's tables have them; `type` tells them apart. Values
- * travel as in Kafka: −1 is "no leader", null in a change record is "did not change".
+ * The controller produces a list of records, Raft commits it as one entry, and every node replays it. Names, fields and
+ * defaults match Kafka's metadata records, with `type` as the discriminant. As in Kafka, −1 means "no leader" and null in a
+ * change record means "unchanged".
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -42,17 +42,17 @@ export type LeaderRecoveryState = 0 | 1;
 export const leaderRecovered: LeaderRecoveryState = 0;
 export const leaderRecovering: LeaderRecoveryState = 1;
 
-/** Kafka's ConfigResource types that are stored as metadata. `mirror` is our own, and used from `jackdaw.version` 2 on. */
+/** The ConfigResource type codes. `mirror` is Jackdaw-specific and requires `jackdaw.version` 2. */
 export const configResourceTypes = { topic: 2, broker: 4, brokerLogger: 8, clientMetrics: 16, group: 32, mirror: 64 } as const;
 
-/** The cluster's id has no record of its own in Kafka: here it is the cluster-wide configuration of this name. */
+/** Kafka has no record type for the cluster id, so it is stored as this cluster-wide config. */
 export const clusterIdConfig = 'cluster.id';
-/** So has the id that the next new node gets; only from `jackdaw.version` 1 on. */
+/** The cluster-wide config that stores the next node id to allocate. Requires `jackdaw.version` 1. */
 export const nextNodeIdConfig = 'jackdaw.next.node.id';
-/** And so has the end of the first users (`access/first-users.ts`); only from `jackdaw.version` 2 on. */
+/** The cluster-wide config that stores the cutoff for bootstrap users (`access/first-users.ts`). Requires `jackdaw.version` 2. */
 export const firstUsersEndConfig = 'jackdaw.first.users.end';
 
-/** Each type of record and its table in Kafka's log; the types below follow from it. */
+/** Maps each record type to its schema. The record types below are derived from it. */
 export const recordTables = {
   registerBroker: registerBrokerRecord,
   unregisterBroker: unregisterBrokerRecord,
@@ -69,7 +69,7 @@ export const recordTables = {
   brokerRegistrationChange: brokerRegistrationChangeRecord,
   noOp: noOpRecord,
   clearElr: clearElrRecord,
-  // Who may do what: from `jackdaw.version` 1 on, since a broker of 0.1.0 stops when it meets one (F15).
+  // Security records require `jackdaw.version` 1, because a 0.1.0 broker stops when it reads one (F15).
   accessControlEntry: accessControlEntryRecord,
   removeAccessControlEntry: removeAccessControlEntryRecord,
   userScramCredential: userScramCredentialRecord,
@@ -93,7 +93,7 @@ type Immutable<T> = T extends Uint8Array
 
 export type RegisterBrokerRecord = RecordOf<'registerBroker'>;
 export type BrokerEndpoint = RegisterBrokerRecord['endPoints'][number];
-/** The levels of a feature that a broker can run, both included. */
+/** The inclusive range of levels that a broker supports for a feature. */
 export type BrokerFeature = RegisterBrokerRecord['features'][number];
 export type UnregisterBrokerRecord = RecordOf<'unregisterBroker'>;
 export type TopicRecord = RecordOf<'topic'>;
@@ -108,7 +108,7 @@ export type ProducerIdsRecord = RecordOf<'producerIds'>;
 export type BrokerRegistrationChangeRecord = RecordOf<'brokerRegistrationChange'>;
 export type ClearElrRecord = RecordOf<'clearElr'>;
 
-/** A change record in which nothing changes yet; `changes` overrides the fields that do. */
+/** Builds a partition change record. Fields not in `changes` are marked as unchanged. */
 export function partitionChange(
   topicId: string,
   partitionId: number,
@@ -132,7 +132,7 @@ export function partitionChange(
   };
 }
 
-/** A registration change in which nothing changes yet; `changes` overrides the fields that do. */
+/** Builds a broker registration change record. Fields not in `changes` are marked as unchanged. */
 export function brokerRegistrationChange(
   brokerId: NodeId,
   brokerEpoch: number,

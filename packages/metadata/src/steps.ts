@@ -1,12 +1,12 @@
 /**
- * Work that is done in parts: a plan for a hundred thousand partitions takes half a second of a core, and the controller has
- * others to answer meanwhile.
+ * Helpers for running long computations in steps. Planning for 100,000 partitions takes half a second of CPU, during which the
+ * controller must keep serving requests.
  */
 
-/** Each `next` does a part; the last one has the result. */
+/** An incremental computation. Each `next` runs one step, and the last returns the result. */
 export type Steps<Result> = Generator<undefined, Result, undefined>;
 
-/** All of it at once. */
+/** Runs all steps synchronously and returns the result. */
 export function finish<Result>(steps: Steps<Result>): Result {
   for (;;) {
     const step = steps.next();
@@ -14,14 +14,14 @@ export function finish<Result>(steps: Steps<Result>): Result {
   }
 }
 
-/** How many partitions are looked at in one part. */
+/** The number of partitions processed per step. */
 const partitionsInPart = 500;
 
-/** Counts work, and says when a part is done. */
+/** Counts processed partitions to decide when to yield. */
 export class PartMeter {
   #partitions = 0;
 
-  /** Whether it is time to yield, after so many partitions more. */
+  /** Adds to the partition count, and returns whether it is time to yield. */
   isDone(partitions: number): boolean {
     this.#partitions += partitions;
     if (this.#partitions < partitionsInPart) return false;

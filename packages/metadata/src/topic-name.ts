@@ -1,11 +1,11 @@
 /**
- * Which names a topic may have (Kafka's `Topic` class).
+ * Topic name validation (Kafka's `Topic` class).
  *
- * A name becomes a directory's name and a label of metrics, so the letters are few and the length bounded; names that
- * differ only in `.` and `_` would be one metric and are refused as colliding.
+ * Names are used in directory names and metric labels, so their characters and length are restricted. Names that differ only in
+ * `.` and `_` would share a metric and are rejected as collisions.
  */
 
-/** Characters; a directory `<topic>-<partition>` must stay below the 255 bytes of a file name. */
+/** Keeps the directory name `<topic>-<partition>` within the 255-byte file name limit. */
 export const maxTopicNameLength = 249;
 
 export const internalTopics = {
@@ -22,13 +22,13 @@ const internalTopicNames: ReadonlySet<string> = new Set([
 ]);
 const legalName = /^[a-zA-Z0-9._-]+$/;
 
-/** Kafka's sentence about what is wrong with `name`, or null when nothing is. */
+/** Returns Kafka's error message for an invalid topic name, or null if it is valid. */
 export function invalidTopicName(name: string): string | null {
   const reason = reasonInvalid(name);
   return reason === null ? null : `Topic name is invalid: ${reason}`;
 }
 
-/** Topics that clients may read but not write, create or alter at will. */
+/** Whether the topic is internal. Clients may read internal topics, but not freely write, create or alter them. */
 export function isInternalTopic(name: string): boolean {
   return internalTopicNames.has(name);
 }
@@ -37,7 +37,7 @@ export function hasCollisionChars(name: string): boolean {
   return name.includes('_') || name.includes('.');
 }
 
-/** The name under which two colliding names are the same. */
+/** Normalizes a topic name, so that colliding names become equal. */
 export function unifyCollisionChars(name: string): string {
   return name.replaceAll('.', '_');
 }

@@ -1,16 +1,16 @@
 /**
- * Names that files and environments written for Kafka hold, although Kafka 4 has no such broker key: it dropped them, hides
- * them, or only a plug-in or an image reads them. Like Kafka, a broker starts with any value of theirs; unlike Kafka, it says
- * why they do nothing. They are described only where they are set.
+ * Names that appear in Kafka config files but are not Kafka 4 broker configs: removed or internal configs, and those read only
+ * by a plug-in or container image. Like Kafka, the broker accepts any value for them, but it also logs why they have no effect.
+ * DescribeConfigs lists them only if they are set.
  */
 
-/** Names that hold words which the file's author, a plug-in or a vendor chose, and all that spoke to ZooKeeper. */
+/** Prefixes of config names defined by users, plug-ins or vendors, and of all ZooKeeper configs. */
 export const openBrokerKeyPrefixes = ['listener.name.', 'rsm.config.', 'rlmm.config.', 'confluent.', 'quorum.', 'zookeeper.'];
 
-/** Parameters of what the file's author has named himself. */
+/** The prefix of the parameters of user-defined config providers. */
 const providerPrefix = 'config.providers.';
 
-/** Each section with the reason for which its names do nothing. A row is a name and, maybe, the key to use instead. */
+/** Configs grouped by the reason why they are ignored. Each row is a name, optionally followed by its replacement. */
 const sections: readonly (readonly [reason: string, rows: string])[] = [
   [
     'Removed in Kafka 4 or earlier.',
@@ -90,9 +90,9 @@ quota.producer.default
 
 export interface ForeignKey {
   readonly name: string;
-  /** Why it does nothing: a sentence. */
+  /** A sentence that explains why the config has no effect. */
   readonly reason: string;
-  /** The key that says here what this one said; null when none does. */
+  /** The config to use instead, if any. */
   readonly successor: string | null;
 }
 
@@ -108,12 +108,12 @@ export const foreignBrokerKeys: ReadonlyMap<string, ForeignKey> = new Map(
   ),
 );
 
-/** Whether a key that is in no table is nevertheless taken. */
+/** Whether a config is accepted even though it is not in the config table. */
 export function isOpenBrokerKey(name: string): boolean {
   return name.toLowerCase().startsWith(providerPrefix) || isIgnoredBrokerKey(name);
 }
 
-/** The same for those that are known to do nothing. */
+/** Whether a config outside the config table is known to have no effect. */
 export function isIgnoredBrokerKey(name: string): boolean {
   const lower = name.toLowerCase();
   return foreignBrokerKeys.has(lower) || openBrokerKeyPrefixes.some((prefix) => lower.startsWith(prefix));

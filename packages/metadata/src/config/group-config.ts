@@ -1,13 +1,13 @@
 /**
- * Settings of one group: what it may have, and what counts for it (Kafka's `GroupConfig`).
+ * Validates and resolves per-group configs (Kafka's `GroupConfig`).
  *
- * Most have a broker key that is their default, and two that limit them. These are those of whoever looks, and may change after a
- * group has got its value: what is beyond them then counts as the nearest that is allowed.
+ * Most have a broker config that supplies the default, and two more that set the minimum and maximum. The bounds are those of
+ * the local broker and may change after the group config was set, so out-of-range values are clamped when they are read.
  */
 import { assert } from '@jackdaw/base';
 import type { ConfigMap, ConfigView } from './config-view.ts';
 
-/** Numbers, by the kind of group. */
+/** The numeric group configs that have broker-level bounds. */
 const limited: ReadonlySet<string> = new Set([
   'consumer.session.timeout.ms',
   'consumer.heartbeat.interval.ms',
@@ -23,19 +23,19 @@ const kinds = ['consumer', 'share'];
 
 const deadLetterTopic = 'errors.deadletterqueue.topic.name';
 
-/** `group.share.session.timeout.ms` for `share.session.timeout.ms`, and with `min` or `max` before the setting. */
+/** Returns the broker config for a group config's default or bound, such as `group.share.min.session.timeout.ms`. */
 function brokerKey(name: string, bound?: 'min' | 'max'): string {
   return bound === undefined ? `group.${name}` : `group.${name.replace('.', `.${bound}.`)}`;
 }
 
 export interface GroupChange {
-  /** All that is set for the group after the change; each value is valid in itself. */
+  /** All of the group's overrides after the change. Each has already been validated individually. */
   readonly overrides: ConfigMap;
-  /** What the change sets or removes: older values may be beyond limits that came after them. */
+  /** The configs being set or removed. Only these are checked, because older values may predate the current bounds. */
   readonly changes: ReadonlyMap<string, string | null>;
 }
 
-/** What the limits have against a change, or null. */
+/** Returns an error if the change violates the broker's bounds, otherwise null. */
 export function checkGroupLimits({ overrides, changes }: GroupChange, view: ConfigView): string | null {
   for (const [name, text] of changes) {
     if (!limited.has(name) || text === null) continue;
@@ -52,7 +52,7 @@ export function checkGroupLimits({ overrides, changes }: GroupChange, view: Conf
   return isInternal ? `${deadLetterTopic}: DLQ topic name must not start with '__'` : null;
 }
 
-/** The value that counts for a group. */
+/** Returns the effective value of a numeric group config, clamped to the broker's bounds. */
 export function groupNumber(name: string, overrides: ConfigMap, view: ConfigView): number {
   assert(limited.has(name), `${name} is no number of a group with limits`);
   const text = overrides.get(name);

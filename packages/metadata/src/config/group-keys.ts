@@ -1,7 +1,7 @@
 /**
- * Configurations of single groups (ConfigResource GROUP) and of client-metrics subscriptions (CLIENT_METRICS), as in Kafka 4.4.0
- * (`GroupConfig`, `ClientMetricsConfigs`), and `share.release.backoff.*`, which is our own. The broker keys `group.consumer.*`,
- * `group.share.*` and `group.streams.*` supply their defaults.
+ * Configs for groups (resource type GROUP) and client metrics subscriptions (CLIENT_METRICS), as in Kafka 4.4.0 (`GroupConfig`,
+ * `ClientMetricsConfigs`), plus Jackdaw's `share.release.backoff.*`. The broker configs `group.consumer.*`, `group.share.*` and
+ * `group.streams.*` supply their defaults.
  */
 
 import type { ConfigSynonym, ConfigTable, ConfigValue } from './config-key.ts';
@@ -92,7 +92,7 @@ share.session.timeout.ms int 45000 >=1 cluster medium
   Time without a heartbeat after which a member is removed from the share group.
 `;
 
-/** Of streams groups, which are not served. */
+/** Configs for streams groups, which are not supported. */
 const others = `
 streams.assignment.interval.ms int 1000 >=0 cluster medium
   Minimum time between assignments in a streams group.
@@ -125,7 +125,7 @@ export const groupConfigKeys: ConfigTable = tableOf(
   readKeyTable(others, { status: 'accepted', synonyms, rules }),
 );
 
-/** No broker key stands behind these. */
+/** Client metrics configs have no broker-level synonyms. */
 const clientMetricsSynonyms = new Map(['interval.ms', 'match', 'metrics'].map((name): [string, ConfigSynonym[]] => [name, []]));
 
 export const clientMetricsConfigKeys: ConfigTable = tableOf(

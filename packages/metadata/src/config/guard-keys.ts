@@ -1,16 +1,16 @@
 /**
- * Keys with which an operator guards a cluster by Java code: rules for topics, names for access control, quotas, checks of
- * certificates and tokens. That code cannot run here. Whoever set such a key relies on it, so a broker does not start without
- * what it checks, unless `jackdaw.ignored.guards` says so. Kafka does not start either when it lacks the class.
+ * Configs that enforce a policy through a Java plug-in: topic policies, principal builders, quota callbacks, and certificate or
+ * token validators. Jackdaw cannot run plug-ins. Because the operator relies on the policy, the broker fails to start unless
+ * `jackdaw.ignored.guards` lists the config. Kafka also fails to start if the class is missing.
  *
- * The keys of Kafka 4 are declared in `broker-keys-accepted.ts`, the others in `foreign-keys.ts`.
+ * The Kafka 4 configs are declared in `broker-keys-accepted.ts`, the others in `foreign-keys.ts`.
  */
 
 export interface GuardKey {
   readonly name: string;
-  /** Values with which it guards nothing that is not guarded here as well. */
+  /** Matches values that are safe to ignore, because Jackdaw already behaves the same way. */
   readonly harmless: RegExp;
-  /** What is so without it, and what to do instead: two clauses. VALUE is that of the key. */
+  /** Message fragments: the consequence of ignoring the config (`lost`) and the remedy. VALUE stands for the config's value. */
   readonly lost: string;
   readonly instead: string;
   /** False if the broker only warns about the key. */
@@ -18,7 +18,7 @@ export interface GuardKey {
 }
 
 const onlyEmpty = /^$/;
-/** `Long.MAX_VALUE`, which is no quota. */
+/** Matches an empty value or `Long.MAX_VALUE`, which means unlimited. */
 const noQuota = /^(9223372036854775807)?$/;
 
 const rows: readonly (readonly [name: string, harmless: RegExp, lost: string, instead: string])[] = [
@@ -124,14 +124,14 @@ export const guardKeys: ReadonlyMap<string, GuardKey> = new Map(
   ]),
 );
 
-/** The guard that a setting puts up and that cannot be had here, also for a single listener; null for all others. */
+/** Returns the policy that a broker or listener config requires but Jackdaw cannot enforce, or null. */
 export function missingGuard(name: string, value: string): GuardKey | null {
   const lower = name.toLowerCase();
   const guard = guardKeys.get(lower) ?? (lower.startsWith('listener.name.') ? guardOfListener(lower) : undefined);
   return guard === undefined || guard.harmless.test(value.trim()) ? null : guard;
 }
 
-/** A listener's name, and maybe that of a mechanism, stand before the key. */
+/** Matches by suffix, because the key is prefixed with a listener name and possibly a mechanism. */
 function guardOfListener(name: string): GuardKey | undefined {
   return [...guardKeys.values()].find((guard) => name.endsWith(`.${guard.name}`));
 }

@@ -1,10 +1,14 @@
 /**
- * Reads the tables of keys, which are kept as text because a row of text stays readable at 400 rows.
+ * Parses the config tables, which are written as text so that they stay readable at 400 rows.
  *
- * A row is `name type default rule mode importance`; the indented lines below it are its documentation. Columns:
- * default `null` = no value, `''` = empty; rule `-` = none, `>=1`, `0..1`, `1..9|-1`, `{a,b}` one of (`i{a,b}` in any
- * case), `[a,b]` a list of, `[]` a list without duplicates, `@name` a function given by the table's owner; mode `ro` = read-only,
- * `broker` = per-broker, `cluster` = cluster-wide. A malformed row is a bug, hence the assertions.
+ * A row is `name type default rule mode importance`, and the indented lines below it are its documentation.
+ *
+ * - default: `null` for no value, `''` for the empty string.
+ * - rule: `-` for none; a range (`>=1`, `0..1`, `1..9|-1`); one of `{a,b}` (`i{a,b}` ignores case); a list of `[a,b]`; `[]` for
+ *   any list without duplicates; or `@name` for a custom validator.
+ * - mode: `ro` (read-only), `broker` (per-broker) or `cluster` (cluster-wide).
+ *
+ * A malformed row is a bug and fails an assertion.
  */
 
 import { assert, expectDefined } from '@jackdaw/base';
@@ -23,11 +27,11 @@ import type {
 
 export interface KeyTableOptions {
   readonly status: ConfigStatus;
-  /** Documentation of the rows that have none of their own. */
+  /** The default documentation for rows that have none. */
   readonly doc?: string;
   readonly rules?: ReadonlyMap<string, CustomRule>;
   readonly isDynamicOnly?: boolean;
-  /** Synonyms of a key, highest priority first; a key that is absent has only itself. */
+  /** Each config's synonyms, highest precedence first. A config that is not listed is its own only synonym. */
   readonly synonyms?: ReadonlyMap<string, readonly ConfigSynonym[]>;
 }
 
@@ -74,7 +78,7 @@ export function readKeyTable(text: string, options: KeyTableOptions): ConfigKey[
   return keys;
 }
 
-/** One table of several lists; a name that comes twice is a bug. */
+/** Merges lists of configs into one sorted table. Asserts that no name is declared twice. */
 export function tableOf(...lists: readonly (readonly ConfigKey[])[]): ConfigTable {
   const table = new Map<string, ConfigKey>();
   for (const key of lists.flat().toSorted((a, b) => (a.name < b.name ? -1 : 1))) {

@@ -1,7 +1,7 @@
 /**
- * Keys for one listener, and for one SASL mechanism on it: `listener.name.internal.ssl.keystore.location`,
- * `listener.name.internal.scram-sha-256.sasl.jaas.config`. What follows the prefix is a key of the broker's table, with its type,
- * its rule and its secrecy (`ListenerName.configPrefix` in Kafka).
+ * Parses per-listener and per-mechanism config names, such as `listener.name.internal.ssl.keystore.location` and
+ * `listener.name.internal.scram-sha-256.sasl.jaas.config`. The suffix is a regular broker config, whose type, validation and
+ * sensitivity apply (Kafka's `ListenerName.configPrefix`).
  */
 
 import { brokerConfigKeys } from './broker-keys.ts';
@@ -9,7 +9,7 @@ import type { ConfigKey } from './config-key.ts';
 
 export const listenerKeyPrefix = 'listener.name.';
 
-/** In small letters, as they stand in keys. */
+/** Lowercase, as they appear in config names. */
 export const saslMechanismNames: ReadonlySet<string> = new Set([
   'plain',
   'scram-sha-256',
@@ -18,22 +18,22 @@ export const saslMechanismNames: ReadonlySet<string> = new Set([
   'gssapi',
 ]);
 
-/** What a listener may have for itself. */
+/** Matches the configs that can be set per listener. */
 const ofListeners = /^(ssl\.|sasl\.|principal\.builder\.class$|connections\.max\.reauth\.ms$|max\.connection)/;
 
 export interface ListenerKey {
-  /** In small letters. */
+  /** The listener name in lowercase. */
   readonly listener: string;
-  /** Null: for the whole listener. */
+  /** The SASL mechanism, or null if the config applies to the whole listener. */
   readonly mechanism: string | null;
   readonly key: ConfigKey;
 }
 
-/** Null when the name is not of this form, or no key follows the prefix. */
+/** Parses a per-listener config name. Returns null if it lacks the prefix or does not end in a known config. */
 export function listenerKeyOf(name: string): ListenerKey | null {
   const lower = name.toLowerCase();
   if (!lower.startsWith(listenerKeyPrefix)) return null;
-  // A listener's name may have dots itself: the shortest one behind which a key stands is meant.
+  // Listener names may contain dots, so take the shortest name that is followed by a known config.
   for (let dot = lower.indexOf('.', listenerKeyPrefix.length + 1); dot >= 0; dot = lower.indexOf('.', dot + 1)) {
     const listener = lower.slice(listenerKeyPrefix.length, dot);
     const rest = lower.slice(dot + 1);
@@ -46,7 +46,7 @@ export function listenerKeyOf(name: string): ListenerKey | null {
   return null;
 }
 
-/** The broker's table, and the keys that a listener can have for itself. */
+/** Looks up a broker config by name, with or without a listener prefix. */
 export function brokerKeyNamed(name: string): ConfigKey | undefined {
   return brokerConfigKeys.get(name) ?? listenerKeyOf(name)?.key;
 }

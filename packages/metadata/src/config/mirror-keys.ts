@@ -1,6 +1,6 @@
 /**
- * Configurations of mirrors, which copy topics from another cluster, and of the mirrored topics. Names are those of similar
- * products where these have the same setting, and of Kafka's client properties.
+ * Configs for mirrors, which copy topics from another cluster, and for mirrored topics. Names follow Kafka's client configs,
+ * and similar products where they have an equivalent.
  */
 
 import type { ConfigSynonym, ConfigTable } from './config-key.ts';
@@ -32,8 +32,8 @@ topics.exclude list '' - cluster medium
 `;
 
 /**
- * Connections to the source. Keys and certificates are text: a client must not make brokers open files. Certificates are
- * sensitive, as in Kafka, because a PEM file often contains the private key too.
+ * Configs for connecting to the source cluster. Keys and certificates are inline, so that a client cannot make brokers open
+ * files. Certificates are sensitive, as in Kafka, because a PEM file often contains the private key too.
  */
 const connection = `
 bootstrap.servers list '' - cluster high
@@ -90,7 +90,7 @@ export const mirrorDestinationKeys: readonly string[] = [
   'ssl.endpoint.identification.algorithm',
   'ssl.truststore.certificates',
 ];
-/** A private key is not among them: it never leaves the broker. */
+/** The secrets that a mirror sends to a remote server. Private keys are not listed, because they never leave the broker. */
 export const transmittedMirrorSecrets: readonly string[] = [
   'sasl.jaas.config',
   'sasl.oauthbearer.client.credentials.client.secret',
@@ -114,7 +114,7 @@ mirror.topic.state string mirroring {finishing,mirroring,promoting} cluster medi
   becomes writable.
 `;
 
-/** Described only where they are set. */
+/** DescribeConfigs lists these only if they are set. */
 export const mirroredTopicKeys = readKeyTable(ofTopics, {
   status: 'honoured',
   synonyms: noSynonyms(ofTopics),

@@ -1,23 +1,19 @@
 /**
- * "Did you mean …": the known name closest to a misspelt one, by edit distance. Used for configuration keys at start
- * and for topic configurations in error texts.
+ * Finds "did you mean" suggestions for misspelled config names, by edit distance.
  */
 
-/**
- * Longer names are compared with nothing: no key is that long, and a peer that sends a thousand of them must not make the
- * comparisons slow.
- */
+/** Longer names get no suggestion. No config name is this long, and the limit bounds the work that a client can cause. */
 const maxComparedLength = 64;
 
-/** The nearest of `candidates` by Levenshtein distance, or null when none is near enough to be meant. */
+/** Returns the closest candidate by Levenshtein distance, or null if none is close enough. */
 export function nearestName(name: string, candidates: Iterable<string>): string | null {
-  // A third of the letters may be wrong; beyond that a suggestion misleads more than it helps.
+  // Allow up to a third of the characters to differ. Beyond that, suggestions are misleading.
   return nearestWithin(name, candidates, Math.floor(name.length / 3));
 }
 
 /**
- * Finds the candidate of which a name is a slip of the keyboard: a letter or two are wrong, or only the separators. Unlike the
- * nearest name, it is certain enough to refuse what was written.
+ * Returns a function that detects likely typos: names that differ from a candidate only in separators or in one or two
+ * characters. It is stricter than `nearestName`, so a match justifies rejecting the input.
  */
 export function misspellings(candidates: Iterable<string>): (name: string) => string | null {
   const all = [...candidates];
@@ -49,10 +45,7 @@ function nearestWithin(name: string, candidates: Iterable<string>, maxDistance: 
   return best;
 }
 
-/**
- * Insertions, deletions and replacements that turn `from` into `to`; two rows of the classic matrix. Stops with `enough` as
- * soon as it cannot come to less.
- */
+/** Computes the Levenshtein distance with two matrix rows. Returns `enough` early if the distance cannot be smaller. */
 export function editDistance(from: string, to: string, enough = Number.POSITIVE_INFINITY): number {
   let previous = Uint16Array.from({ length: to.length + 1 }, (_, column) => column);
   let current = new Uint16Array(to.length + 1);

@@ -1,7 +1,6 @@
 /**
- * Text → value by a key's type and rule, with Kafka's meaning and Kafka's error texts (`ConfigDef.parseType`,
- * `Range`, `ValidString`, `ValidList`). Used by the start-up loader, by CreateTopics, by AlterConfigs and by whoever
- * reads a stored override.
+ * Parses and validates config values with Kafka's semantics and error messages (`ConfigDef.parseType`, `Range`, `ValidString`,
+ * `ValidList`). Used at startup, by CreateTopics and AlterConfigs, and when reading stored overrides.
  */
 
 import type { ConfigKey, ConfigRule, ConfigType, ConfigValue } from './config-key.ts';
@@ -10,7 +9,7 @@ export type ParsedConfigValue =
   | { readonly ok: true; readonly value: ConfigValue }
   | { readonly ok: false; readonly error: string };
 
-/** Longest value that any key takes; a peer's longer one is refused before it is parsed. */
+/** The maximum length of any config value. Longer values are rejected before parsing. */
 export const maxConfigValueLength = 32_767;
 
 const integerLimits: ReadonlyMap<ConfigType, readonly [bigint, bigint]> = new Map([
@@ -19,7 +18,7 @@ const integerLimits: ReadonlyMap<ConfigType, readonly [bigint, bigint]> = new Ma
   ['long', [-(2n ** 63n), 2n ** 63n - 1n]],
 ]);
 
-/** Parses and checks `text`; null is "no value", which only keys without a default take. */
+/** Parses and validates `text`. Null is allowed only for configs that have no default. */
 export function parseConfigValue(key: ConfigKey, text: string | null): ParsedConfigValue {
   if (text === null) return key.defaultValue === null ? { ok: true, value: null } : wrong(key, text, 'Value must be non-null');
   if (text.length > maxConfigValueLength)
@@ -30,7 +29,7 @@ export function parseConfigValue(key: ConfigKey, text: string | null): ParsedCon
   return complaint === null ? parsed : { ok: false, error: complaint };
 }
 
-/** The value's one spelling, as Kafka's `convertToString` writes it: trimmed, lists joined by bare commas. */
+/** Returns the canonical form of a value, like Kafka's `convertToString`: trimmed, with no spaces around list commas. */
 export function canonicalConfigText(key: ConfigKey, text: string): string {
   const trimmed = text.trim();
   if (key.type === 'list') return splitList(trimmed).join(',');
@@ -78,7 +77,7 @@ function parseIntegerValue(key: ConfigKey, text: string): ParsedConfigValue {
   return { ok: true, value: clampToSafe(value) };
 }
 
-/** Offsets and durations beyond 2^53 − 1 mean "never": clamping keeps them so without bigint arithmetic. */
+/** Values beyond 2^53 − 1 effectively mean "unlimited". Clamping preserves that without bigint arithmetic. */
 function clampToSafe(value: bigint): number {
   if (value > BigInt(Number.MAX_SAFE_INTEGER)) return Number.MAX_SAFE_INTEGER;
   if (value < BigInt(Number.MIN_SAFE_INTEGER)) return Number.MIN_SAFE_INTEGER;
@@ -93,7 +92,7 @@ function parseDouble(text: string): number | null {
   return /^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/.test(text) ? Number(text) : null;
 }
 
-/** Java writes a whole double with ".0". */
+/** Formats a double like Java, which appends ".0" to whole numbers. */
 function javaDoubleText(text: string): string {
   const value = parseDouble(text);
   if (value === null) return text;
@@ -147,7 +146,7 @@ function wrong(key: ConfigKey, text: string | null, reason: string): ParsedConfi
   return { ok: false, error: complaint(key, text ?? 'null', reason) };
 }
 
-/** Kafka's sentence; a password's value is not repeated, a long one is cut. */
+/** Formats Kafka's error message, hiding passwords and truncating long values. */
 function complaint(key: ConfigKey, text: string, reason: string): string {
   const shown = key.sensitive ? '[hidden]' : text.length > 256 ? `${text.slice(0, 256)}…` : text;
   return `Invalid value ${shown} for configuration ${key.name}: ${reason}`;

@@ -1,6 +1,6 @@
 /**
- * Topics whose records wait until they are due, and are then sent to another topic: schedules, where each record says when and
- * where, and retries, where the topic does.
+ * Configs for topics whose records are delivered to another topic when they are due. In a schedule topic, each record specifies
+ * the time and destination. In a retry topic, the topic config does.
  */
 import { durationMs } from '@jackdaw/base';
 import type { ConfigValue } from './config-key.ts';
@@ -34,7 +34,7 @@ jackdaw.schedule.enable boolean false - cluster medium
 
 const names = Array.from(ofTopics.matchAll(/^(\S+) /gm), (row) => row[1] ?? '');
 
-/** Described only where they are set. */
+/** DescribeConfigs lists these only if they are set. */
 export const scheduleTopicKeys = readKeyTable(ofTopics, {
   status: 'honoured',
   synonyms: new Map(names.map((name) => [name, []])),
@@ -50,7 +50,7 @@ export type ScheduledTopic =
   | { readonly kind: 'schedule'; readonly deadLetterTopic: string }
   | { readonly kind: 'retry'; readonly to: string; readonly delaysMs: readonly number[]; readonly deadLetterTopic: string };
 
-/** Null for an ordinary topic. */
+/** Returns a topic's schedule or retry settings, or null for an ordinary topic. */
 export function scheduledTopicOf(overrides: ReadonlyMap<string, string | null>): ScheduledTopic | null {
   const textOf = (name: string): string => overrides.get(name) ?? '';
   const to = textOf('jackdaw.retry.to');
@@ -64,7 +64,7 @@ export function scheduledTopicOf(overrides: ReadonlyMap<string, string | null>):
   return { kind: 'schedule', deadLetterTopic: textOf('jackdaw.schedule.dead.letter.topic') };
 }
 
-/** What these settings say of each other and of the rest. */
+/** Returns an error if the schedule and retry configs conflict with each other or with the cleanup policy. */
 export function scheduleProblem(overrides: ReadonlyMap<string, string | null>): string | null {
   const topic = scheduledTopicOf(overrides);
   const hasDelays = (overrides.get('jackdaw.retry.delays') ?? '').trim() !== '';

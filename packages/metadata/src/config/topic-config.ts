@@ -1,7 +1,6 @@
 /**
- * What a topic's configuration comes to: its own overrides over the broker's keys over the defaults, as one typed
- * object that the log, the replicas and the handlers read. Computed when the metadata image or the broker's dynamic
- * configuration changes, never on a request's path.
+ * Resolves a topic's effective configuration (topic overrides, then broker configs, then defaults) into a typed object. It is
+ * recomputed when the metadata image or the broker's dynamic config changes, never on the request path.
  */
 
 import { assert, expectDefined } from '@jackdaw/base';
@@ -13,19 +12,18 @@ import { topicConfigKeys } from './topic-keys.ts';
 export type CompressionTypeName = 'producer' | 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
 
 /**
- * The largest batch that the links between brokers carry. A larger one would be acknowledged by its leader and never replicated,
- * so none is taken, whatever a topic or a broker allows.
+ * The largest batch that inter-broker links can carry. A larger one could be acknowledged but never replicated, so it is
+ * rejected regardless of the topic and broker configs.
  */
 export const largestBatchBytes = 127 * 1024 * 1024;
 
-/** Durations in ms, sizes in bytes; "no limit" is −1 for retention and `Number.MAX_SAFE_INTEGER` elsewhere. */
 /** A topic that is copied from another cluster. */
 export interface MirroredTopic {
   readonly mirror: string;
-  /** Name and id at the source. */
+  /** The topic's name in the source cluster. */
   readonly sourceTopic: string;
   readonly sourceTopicId: string;
-  /** Whether the copy goes on: to the last record there is (`finishing`), or no further (`promoting`). */
+  /** `finishing` stops mirroring once the topic has caught up, and `promoting` stops it immediately. */
   readonly state: 'mirroring' | 'finishing' | 'promoting';
 }
 
@@ -37,14 +35,14 @@ export interface TopicConfig {
   readonly compressionLz4Level: number;
   readonly compressionZstdLevel: number;
   readonly deleteRetentionMs: number;
-  /** 0: records are delivered as soon as they are committed. */
+  /** The delivery delay. If 0, records are delivered as soon as they are committed. */
   readonly deliveryDelayMs: number;
   readonly fileDeleteDelayMs: number;
   readonly flushMessages: number;
   readonly flushMs: number;
-  /** Replicas whose replication is slowed down: `partition:broker`, or `*` alone for all. */
+  /** The throttled replicas as `partition:broker` pairs, or `*` for all. */
   readonly followerThrottledReplicas: readonly string[];
-  /** Whether records name registered schemas, and by which class Confluent's brokers know the subjects of the topic. */
+  /** Whether record keys must reference a schema that is registered for the topic. */
   readonly areKeySchemasChecked: boolean;
   readonly areValueSchemasChecked: boolean;
   readonly keySubjectStrategy: string;
@@ -60,7 +58,7 @@ export interface TopicConfig {
   readonly minCleanableDirtyRatio: number;
   readonly minCompactionLagMs: number;
   readonly minInsyncReplicas: number;
-  /** Null for a topic that clients write to. */
+  /** Null unless the topic is mirrored. */
   readonly mirrored: MirroredTopic | null;
   readonly preallocate: boolean;
   readonly retentionBytes: number;
@@ -72,7 +70,10 @@ export interface TopicConfig {
   readonly uncleanLeaderElectionEnable: boolean;
 }
 
-/** The typed configuration of a topic with these overrides; an override that does not parse is passed over. */
+/**
+ * Resolves a topic's config, ignoring invalid overrides. Durations are in ms and sizes in bytes. "Unlimited" is −1 for
+ * retention and `Number.MAX_SAFE_INTEGER` elsewhere.
+ */
 export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView): TopicConfig {
   const value = (name: string): ConfigValue => {
     const key = expectDefined(topicConfigKeys.get(name), `no topic configuration is called ${name}`);
@@ -137,12 +138,12 @@ function mirroredOf(value: (name: string) => ConfigValue): MirroredTopic {
   };
 }
 
-/** One topic configuration's effective value as text, in Kafka's spelling: what CreateTopics and DescribeConfigs answer. */
+/** Returns a topic config's effective value as a string, as CreateTopics and DescribeConfigs report it. */
 export function effectiveTopicConfigText(name: string, overrides: ConfigMap, view: ConfigView): string | null {
   return effectiveConfigText(topicConfigKeys, name, { overrides, view });
 }
 
-/** The same for a key of any table whose synonyms are broker keys (topics, groups). */
+/** Returns a topic or group config's effective value as a string, falling back to its broker-level synonyms. */
 export function effectiveConfigText(
   table: ConfigTable,
   name: string,
@@ -162,7 +163,7 @@ function effectiveText(key: ConfigKey, overrides: ConfigMap, view: ConfigView): 
   return key.defaultValue === null ? null : canonicalConfigText(key, key.defaultValue);
 }
 
-/** Hours and minutes to milliseconds; a negative retention means "no limit", which is −1 in every unit. */
+/** Converts hours or minutes to milliseconds. A negative value means unlimited and becomes −1. */
 function times(text: string, multiplier: number): string {
   if (multiplier === 1) return text;
   const value = BigInt(text.trim());

@@ -1,6 +1,7 @@
 /**
- * Every topic configuration of Kafka 4.4.0, with the broker keys that supply its default, and those of our own. Defaults, ranges
- * and the order of synonyms are Kafka's (`LogConfig`, `ServerTopicConfigSynonyms`), for tools and Terraform files compare them.
+ * All topic configs of Kafka 4.4.0 and Jackdaw's additions, with the broker configs that supply their defaults. Defaults,
+ * ranges and synonym order match Kafka's (`LogConfig`, `ServerTopicConfigSynonyms`), because tools such as Terraform compare
+ * them.
  */
 
 import type { ConfigSynonym, ConfigTable, ConfigValue } from './config-key.ts';
@@ -138,7 +139,7 @@ unclean.leader.election.enable boolean false - cluster medium
 const strategies = 'io.confluent.kafka.serializers.subject.';
 const strategyRule = `{${['Topic', 'Record', 'TopicRecord'].map((kind) => `${strategies}${kind}NameStrategy`).join(',')}}`;
 
-/** Those of Confluent's brokers: told only where they are set, for Kafka's do not have them. */
+/** Confluent-specific configs. Kafka does not have them, so DescribeConfigs lists them only if they are set. */
 const schemas = `
 confluent.key.schema.validation boolean false - cluster medium
   Whether to reject records (INVALID_RECORD) whose key does not reference a schema registered for the topic.
@@ -187,7 +188,7 @@ function checkThrottledReplicas(value: ConfigValue): string | null {
   return "it must be the literal '*' or a list of replicas in the format [partitionId]:[brokerId],[partitionId]:[brokerId],...";
 }
 
-/** Kafka's answer when the cluster has no tiered storage. */
+/** Rejects remote storage with the error that Kafka returns when tiered storage is disabled. */
 function checkRemoteStorage(value: ConfigValue): string | null {
   if (value !== true) return null;
   return 'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.';

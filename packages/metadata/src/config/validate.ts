@@ -1,8 +1,8 @@
 /**
- * Checks of configurations that clients send: CreateTopics, AlterConfigs and IncrementalAlterConfigs. Each function
- * answers null or the text of an INVALID_CONFIG error, in Kafka's words where Kafka has words for it.
+ * Validates configs sent in CreateTopics, AlterConfigs and IncrementalAlterConfigs. Each function returns null or the error
+ * message, using Kafka's wording where possible.
  *
- * Only names of the tables pass, so nothing that a client names can load code, files or environment variables.
+ * Only known config names are accepted, so a client cannot load code, files or environment variables.
  */
 
 import { brokerConfigKeys } from './broker-keys.ts';
@@ -16,12 +16,12 @@ import { parseConfigValue } from './parse-value.ts';
 import { scheduleProblem } from './schedule-keys.ts';
 import { topicConfigKeys } from './topic-keys.ts';
 
-/** One topic configuration on its own; `value` null is refused, for removing is another operation. */
+/** Validates a single topic config. A null value is rejected, because deletion is a separate operation. */
 export function validateTopicConfig(name: string, value: string | null): string | null {
   return validateIn(topicConfigKeys, 'topic', { name, value });
 }
 
-/** All overrides of a topic together: each alone, then what they say of each other (`LogConfig.validate`). */
+/** Validates a topic's overrides, individually and then in combination (`LogConfig.validate`). */
 export function validateTopicConfigs(overrides: ReadonlyMap<string, string | null>): string | null {
   for (const [name, value] of overrides) {
     const error = validateTopicConfig(name, value);
@@ -37,7 +37,7 @@ export function validateTopicConfigs(overrides: ReadonlyMap<string, string | nul
   return scheduleProblem(overrides);
 }
 
-/** A delay counts from the append, and retention must not take what nobody could read. */
+/** A delivery delay is measured from the append time, and retention must not delete records before they become readable. */
 function delayProblem(overrides: ReadonlyMap<string, string | null>): string | null {
   const delayMs = numberOf(overrides, 'jackdaw.delivery.delay.ms');
   if (delayMs === 0) return null;
@@ -56,10 +56,10 @@ export interface BrokerConfigChange {
   readonly scope: 'broker' | 'cluster';
 }
 
-/** Certificates and authorities (`SslConfigs.RECONFIGURABLE_CONFIGS`): a change without a listener's name has no effect. */
+/** Keystore and truststore configs, which can be changed dynamically only per listener (`SslConfigs.RECONFIGURABLE_CONFIGS`). */
 const ofListenersOnly = /^ssl\.(keystore|truststore|key)\./;
 
-/** A dynamic change of a broker configuration (`DynamicBrokerConfig.validateConfigs`). */
+/** Validates a dynamic broker config change (`DynamicBrokerConfig.validateConfigs`). */
 export function validateBrokerConfigChange(change: BrokerConfigChange): string | null {
   const guard = missingGuard(change.name, change.value ?? '');
   if (guard !== null) return `Invalid value for configuration ${change.name}: ${guardProblem(guard, change.value ?? '')}`;
@@ -77,7 +77,7 @@ export function validateBrokerConfigChange(change: BrokerConfigChange): string |
   return validateIn(brokerConfigKeys, 'broker', change);
 }
 
-/** A key for one listener is its broker's own: others have their own certificates. */
+/** Listener configs cannot be set cluster-wide, because each broker has its own certificates. */
 function validateListenerConfigChange({ name, value, scope }: BrokerConfigChange, key: ConfigKey): string | null {
   if (key.updateMode === 'read-only') return `Cannot update these configs dynamically: [${name}]`;
   if (scope === 'cluster') {

@@ -1,7 +1,7 @@
 /**
- * CreateAcls (30) and DeleteAcls (31): entries of access control lists come and go, all of one request at once.
+ * CreateAcls (30) and DeleteAcls (31). Each request is applied atomically.
  *
- * An entry that is there already is a success that changes nothing, so a request can be repeated (`AclControlManager`).
+ * Creating an ACL that already exists succeeds without a change, so retries are safe (`AclControlManager`).
  */
 
 import type { CreateAclsRequest, CreateAclsResponseDraft, DeleteAclsRequest, DeleteAclsResponseDraft } from '@jackdaw/protocol';

@@ -1,11 +1,10 @@
 /**
- * The controller while its node leads the metadata quorum: what the driver makes when it has won and drops when it has
- * lost.
+ * The active controller. The driver creates one when its node becomes the quorum leader and discards it on losing leadership.
  *
- * It decides on a speculative image: a copy of the committed one with everything proposed since on top, so that two
- * requests in a row see each other's effects before either is committed. The committed image is never touched, so
- * losing leadership needs no undoing (E11). Make it only when the own term's first entry is committed and applied: then
- * the committed image holds all that earlier leaders may have promised.
+ * It works on a speculative image: a copy of the committed image plus everything proposed since. Consecutive requests therefore
+ * see each other's effects before they commit, and losing leadership requires no rollback (E11). Create it only after the
+ * current term's first entry has been committed and applied, so that the image includes everything that earlier leaders
+ * committed.
  */
 
 import { assert, expectDefined, type NodeId, type Prng, type RaftIndex, type Term, sometimes } from '@jackdaw/base';
@@ -40,20 +39,20 @@ export interface ActiveControllerOptions {
   readonly controllerId: NodeId;
   readonly settings: ControllerSettings;
   readonly prng: Prng;
-  /** A fresh random uuid in Kafka's text form. */
+  /** Generates a random UUID in Kafka's string format. */
   readonly newUuid: () => string;
   /**
-   * Incarnation of the broker in this very process; null on a node without one. An older one of the same node is then
-   * known to be dead: it is fenced by the first `tick` and does not keep its successor waiting for a session timeout.
+   * The incarnation id of the broker in this process, or null if there is none. Any other incarnation of this node must be
+   * dead, so the first `tick` fences it instead of waiting for its session to time out.
    */
   readonly localIncarnationId: string | null;
   /** Monotonic milliseconds. */
   readonly nowMs: number;
-  /** Largest payload of one Raft entry, in bytes; larger atomic changes are refused (E12). */
+  /** The maximum payload size of a Raft entry. Larger atomic changes are rejected (E12). */
   readonly maxEntryBytes?: number;
 }
 
-/** When a decision is asked for, and which index its first entry will have. */
+/** The current time, and the index that the next proposed entry will get. */
 export interface ControllerMoment {
   /** Monotonic milliseconds. */
   readonly nowMs: number;
@@ -61,16 +60,17 @@ export interface ControllerMoment {
 }
 
 export const defaultMaxEntryBytes = 4 * 1024 * 1024;
-/** How often partitions without a leader are looked at again for an unclean election. */
+/** How often leaderless partitions are checked for a possible unclean election. */
 export const uncleanElectionIntervalMs = 5_000;
 /**
- * Records of one Raft entry, where they can be split: nodes apply an entry at once, and serve clients between two. Room for one
- * part of many changes and what comes with it: the epoch of a broker is the index of the entry in which it registers.
+ * The maximum number of records per Raft entry for non-atomic changes, because a node serves clients only between entries. It
+ * must fit a full batch of partition changes plus a registration, since a broker's epoch is the index of the entry that
+ * registers it.
  */
 const maxEntryRecords = 2 * maxChangesAtOnce;
-/** Later than now, and not later than the next tick. */
+/** A delay that makes a task due on the next tick, but not on the current one. */
 const nextTickMs = 1;
-/** Of a request whose version does not matter to the decision. */
+/** The API version used for operations that do not depend on one. */
 const newestVersion = 0x7fff;
 
 export class ActiveController {
@@ -81,9 +81,9 @@ export class ActiveController {
   readonly #crashElections: CrashElections;
   readonly #balancer = new Balancer();
   readonly #maxEntryBytes: number;
-  /** What is done in parts, and not done yet. */
+  /** Incremental operations that are still in progress. */
   readonly #underWay: Record<'elections' | 'fencing', Generator<OperationResult<null>, void> | null>;
-  /** A broker was unfenced, and may lead more partitions than were given to it at once. */
+  /** Set when leaderless partitions may have become electable, for example after a broker was unfenced. */
   #owesLeaders = false;
   #nextBalanceMs: number;
   #nextUncleanElectionMs: number;
@@ -100,7 +100,7 @@ export class ActiveController {
       brokenStreamGraceMs: view.number('broker.disconnect.fencing.ms'),
     });
     this.#crashElections = new CrashElections(this.#image, this.#heartbeats, view.number('broker.session.timeout.ms'));
-    // Nobody has reported to this controller yet: whoever was alive gets a full session to do so.
+    // A new controller has seen no heartbeats yet, so give every unfenced broker a full session timeout.
     for (const { brokerId, brokerEpoch, incarnationId, fenced } of this.#image.brokers.values()) {
       if (fenced) continue;
       this.#heartbeats.touch(brokerId, brokerEpoch, nowMs);
@@ -115,12 +115,12 @@ export class ActiveController {
     this.#nextTokenCheckMs = nowMs + this.#tokenCheckIntervalMs();
   }
 
-  /** What is decided so far, committed or not. For decisions only: what clients are told comes from the committed image. */
+  /** The speculative image, including uncommitted changes. Never serve it to clients. */
   get image(): MetadataImage {
     return this.#image;
   }
 
-  /** The first records of a new cluster; an empty decision when it exists already. */
+  /** Proposes a new cluster's initial records. Does nothing if the cluster is already initialized. */
   bootstrap(clusterId: string, moment: ControllerMoment): ControllerDecision {
     const records = bootstrapRecords(this.#image, clusterId, this.#context(moment, newestVersion));
     const parts = splitIntoEntries(records, this.#maxEntryBytes);
@@ -128,8 +128,8 @@ export class ActiveController {
   }
 
   /**
-   * Answers a request in parts, so that nobody waits for the whole of a large one: each is to be proposed before the next one is
-   * asked for, at its own moment, and others may be answered in between. The last one has the response.
+   * Handles a request in steps, so that a large one does not block others. The caller must propose each yielded decision, then
+   * resume with the current time and index. The return value carries the response.
    */
   *answer(request: ControllerRequest): Generator<ControllerDecision, ControllerReply, ControllerMoment> {
     const { prepare, division } = expectDefined(
@@ -155,7 +155,7 @@ export class ActiveController {
     return { ...last, response: division.join([...responses, last.response], request.body) };
   }
 
-  /** Answers a request whose key is in `controllerApiKeys`; its records are in effect for the next one. */
+  /** Handles a request whose API key is in `controllerApiKeys`. Its effects are visible to the next request. */
   handle(request: ControllerRequest): ControllerReply {
     const operation = expectDefined(operationByKey.get(request.apiKey), `the controller has no API ${request.apiKey}`);
     const context = { ...this.#context(request, request.apiVersion), principal: request.principal ?? '' };
@@ -171,19 +171,19 @@ export class ActiveController {
     return { ...this.#propose(result, parts, request), response: result.response, ...(canElect && { isPart: true }) };
   }
 
-  /** The heartbeat stream of a broker ended unexpectedly. It is fenced soon unless it comes back; `tick` does it. */
+  /** Called when a broker's heartbeat stream ends unexpectedly. `tick` fences the broker unless it reconnects soon. */
   onBrokerStreamBroken(brokerId: NodeId, nowMs: number): void {
     sometimes('controller: stream of a broker broke');
     this.#heartbeats.streamBroken(brokerId, nowMs);
   }
 
-  /** The process of a broker is known to be gone: it cannot come back within a grace, so the next `tick` fences it. */
+  /** Called when a broker's process is known to be dead. The next `tick` fences it without a grace period. */
   onBrokerGone(brokerId: NodeId): void {
     sometimes('controller: broker known to be gone');
     this.#heartbeats.expire(brokerId);
   }
 
-  /** Does what is due: call it at {@link nextDeadlineMs} or somewhat later, and again at once after a part. */
+  /** Runs the tasks that are due. Call it at {@link nextDeadlineMs}, and again immediately if the result has `isPart` set. */
   tick(moment: ControllerMoment): ControllerDecision {
     const decisions: ControllerDecision[] = [];
     const decide: Decide = (operation) => {
@@ -202,7 +202,7 @@ export class ActiveController {
     };
   }
 
-  /** Fences brokers, and elects leaders that are missing. True: this has changed as much as one turn may, and there is more. */
+  /** Continues fencing brokers and electing missing leaders. Returns true if it reached the per-turn limit on changes. */
   #goOn(moment: ControllerMoment, decide: Decide): boolean {
     this.#underWay.fencing ??= fenceStaleBrokers(this.#image, this.#context(moment, newestVersion));
     if (this.#owesLeaders && this.#underWay.elections === null) {
@@ -221,7 +221,7 @@ export class ActiveController {
     return false;
   }
 
-  /** What has been due for longest, for each looks at all partitions. True: something else is due, too. */
+  /** Runs only the most overdue periodic task, because each scans all partitions. Returns true if another is also due. */
   #doPeriodically(nowMs: number, decide: Decide): boolean {
     const nextMs = (): number =>
       Math.min(this.#nextUncleanElectionMs, this.#nextBalanceMs, this.#nextTokenCheckMs, this.#balancer.dueMs);
@@ -240,14 +240,14 @@ export class ActiveController {
     return nowMs >= nextMs();
   }
 
-  /** Of the moves that the balancer may begin together, the share that producers put up with. */
+  /** The fraction of the balancer's limits that it can use without hurting produce latency. */
   get balancePace(): number {
     return this.#balancer.pace;
   }
 
-  /** When `tick` next has something to do, in monotonic milliseconds; without the balancer, which looks every second at least. */
+  /** The monotonic time at which `tick` is next due. Excludes the balancer, which runs at least once a second. */
   nextDeadlineMs(): number {
-    // A session ends after its deadline, not at it.
+    // A session expires only after its deadline has passed.
     const session = this.#heartbeats.nextDeadlineMs();
     const periodic = Math.min(this.#nextBalanceMs, this.#nextUncleanElectionMs, this.#nextTokenCheckMs);
     return session === null ? periodic : Math.min(session + 1, periodic);
@@ -271,7 +271,7 @@ export class ActiveController {
     return view.number('leader.imbalance.check.interval.seconds') * 1_000;
   }
 
-  /** Of records whose prefixes leave the cluster in a good state: entries that each node applies in a moment. */
+  /** Splits a non-atomic result into small entries. Every prefix of the records must leave the cluster in a valid state. */
   #entriesOf({ records }: OperationResult<unknown>): EntryPart[] {
     return splitIntoEntries(records, this.#maxEntryBytes, maxEntryRecords);
   }
@@ -292,23 +292,23 @@ export class ActiveController {
   }
 }
 
-/** There may be more to elect: the next tick goes on. */
+/** Whether the round reached its limit on elections, so that the next tick should continue. */
 function isRoundFull({ records }: OperationResult<null>): boolean {
   return records.length >= maxElectionsPerRound;
 }
 
-/** Makes a decision at its own moment, and has it proposed. */
+/** Runs an operation with a fresh context and proposes its records. */
 type Decide = (operation: (at: ControllerContext) => OperationResult<null>) => OperationResult<null>;
 
-/** The records of one entry, and their bytes. */
+/** The records of one Raft entry, with their encoded frames. */
 interface EntryPart {
   readonly records: MetadataRecord[];
   readonly frames: Uint8Array[];
 }
 
-/** As few entries as the limits allow; the order of records stays. */
+/** Packs records, in order, into as few entries as the limits allow. */
 function splitIntoEntries(records: readonly MetadataRecord[], maxEntryBytes: number, maxRecords = Infinity): EntryPart[] {
-  /** The format byte, or the length before a record; generously. */
+  /** An upper bound for the size of the format byte or of a record's length prefix. */
   const framingBytes = 5;
   const parts: EntryPart[] = [];
   let sizeBytes = Number.POSITIVE_INFINITY;

@@ -1,8 +1,8 @@
 /**
- * AllocateNodeId (Jackdaw's own): a new node gets an id that nobody has had.
+ * AllocateNodeId (Jackdaw-specific): assigns a new node an id that has never been used.
  *
- * The id is used only once its record is committed, so two nodes that start at once never share one. It is above all that the
- * metadata names, replicas included: a broker that was unregistered may still be named by partitions.
+ * The id is returned only after its record is committed, so nodes that start concurrently get different ids. It is higher than
+ * every id in the metadata, including replica assignments, which may still refer to unregistered brokers.
  */
 
 import type { AllocateNodeIdRequest, AllocateNodeIdResponseDraft } from '@jackdaw/protocol';

@@ -1,7 +1,7 @@
 /**
- * AllocateProducerIds (67): a broker gets a block of producer ids for InitProducerId.
+ * AllocateProducerIds (67): allocates a block of producer ids to a broker, for use in InitProducerId.
  *
- * The block is used only once its record is committed, so an id is never given twice, whoever crashes (C4).
+ * A block is used only after its record is committed, so no id is issued twice, even across crashes (C4).
  */
 
 import type { AllocateProducerIdsRequest, AllocateProducerIdsResponseDraft } from '@jackdaw/protocol';
@@ -14,7 +14,6 @@ import type { ControllerContext, OperationResult } from './operation.ts';
 
 type Response = AllocateProducerIdsResponseDraft;
 
-/** Ids in a block. */
 export const producerIdBlockSize = 1_000;
 
 export function allocateProducerIds(

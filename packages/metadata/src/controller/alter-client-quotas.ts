@@ -1,7 +1,7 @@
 /**
- * AlterClientQuotas (49): limits for users, client ids, both together, or IP addresses are set and removed (KIP-546).
+ * AlterClientQuotas (49): sets and removes quotas for users, client ids, user and client id pairs, and IP addresses (KIP-546).
  *
- * Each entity is changed whole or not at all; an entity that a request names twice is refused (`ClientQuotaControlManager`).
+ * Each entity is changed atomically. An entity that appears twice in a request is rejected (`ClientQuotaControlManager`).
  */
 
 import type { AlterClientQuotasRequest, AlterClientQuotasResponseDraft } from '@jackdaw/protocol';
@@ -62,7 +62,7 @@ function recordsFor(image: MetadataImage, { entity, ops }: Entry): AccessRecord[
   return records;
 }
 
-/** The quotas that an entity can have, or what is wrong with it. */
+/** Returns the quota keys that are valid for the entity, or an error if the entity is invalid. */
 function keysFor(entity: readonly QuotaEntityPart[]): ReadonlyMap<string, QuotaKey> | ApiError {
   if (entity.length === 0) return apiError('INVALID_REQUEST', 'Invalid empty client quota entity');
   const names = new Map<string, string | null>();
@@ -82,7 +82,7 @@ function keysFor(entity: readonly QuotaEntityPart[]): ReadonlyMap<string, QuotaK
     const text = 'Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId';
     return apiError('INVALID_REQUEST', text);
   }
-  // Names of hosts are not taken: every broker might find another address behind one.
+  // Host names are rejected, because brokers might resolve them to different addresses.
   if (ip !== null && clientHost(ip).bytes === null) {
     return apiError('INVALID_REQUEST', `${ip} is not a valid IP or resolvable host.`);
   }
@@ -95,7 +95,7 @@ const wholeTolerance = 1e-6;
 function invalidQuota(keys: ReadonlyMap<string, QuotaKey>, name: string, value: number): string | null {
   const key = keys.get(name);
   if (key === undefined) return `Invalid configuration key ${name}`;
-  // Not a number is no quota either.
+  // The negated comparison also rejects NaN.
   if (!(value > 0)) return `Quota ${name} must be greater than 0`;
   if (key.type === 'double') return null;
   if (key.type === 'int' && value > int32Max) return `Proposed value for ${name} is too large for an INT.`;
@@ -103,7 +103,7 @@ function invalidQuota(keys: ReadonlyMap<string, QuotaKey>, name: string, value: 
   return value % 1 > wholeTolerance ? `${name} cannot be a fractional value.` : null;
 }
 
-/** As Java prints it. */
+/** Formats an entity like Kafka's `ClientQuotaEntity.toString`. */
 function entityText(entity: readonly QuotaEntityPart[]): string {
   const parts = entity.map(({ entityType, entityName }) => `${entityType}=${entityName}`);
   return `ClientQuotaEntity(entries={${parts.join(', ')}})`;

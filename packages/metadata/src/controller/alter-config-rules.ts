@@ -1,6 +1,6 @@
 /**
- * Which configuration changes are allowed, for AlterConfigs and IncrementalAlterConfigs: names, values, resources that
- * exist, and what KIP-966 says of `min.insync.replicas`. Codes and sentences are Kafka's (`ConfigurationControlManager`,
+ * Validation for AlterConfigs and IncrementalAlterConfigs: config names, values, resource existence, and KIP-966's restrictions
+ * on `min.insync.replicas`. Error codes and messages match Kafka's (`ConfigurationControlManager`,
  * `ControllerConfigurationValidator`, `ConfigAdminManager`).
  */
 
@@ -30,15 +30,15 @@ import type { ControllerContext } from './operation.ts';
 
 const minIsrConfig = 'min.insync.replicas';
 const ofLaterBrokers: ReadonlySet<string> = new Set(['mirror.name', 'jackdaw.delivery.delay.ms']);
-/** A resource with the overrides it would have and the names that the request touches. */
+/** A proposed change to one resource's configs. */
 export interface ConfigChangeSet extends ConfigResource {
   /** All overrides after the change. */
   readonly overrides: ReadonlyMap<string, string>;
-  /** Name and new value of each override that is set or, with null, removed. */
+  /** The changed configs and their new values. Null removes an override. */
   readonly changes: ReadonlyMap<string, string | null>;
 }
 
-/** What is wrong with a change, or null. */
+/** Returns the validation error for a config change, or null. */
 export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet, context: ControllerContext): ApiError | null {
   const error = checkMinIsrChange(image, change) ?? checkLengths(change);
   if (error !== null) return error;
@@ -61,14 +61,14 @@ export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet,
 }
 
 export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<string, string>): ApiError | null {
-  // A broker that does not know them would let clients write to a mirror, or deliver records too soon, or never.
+  // An older broker would ignore these configs, and so accept writes to a mirrored topic or deliver records early or never.
   const needsAll = [...overrides.keys()].find((name) => ofLaterBrokers.has(name) || isScheduleKey(name));
   if (needsAll !== undefined && jackdawLevel(image) < jackdawLevels.guarded) return needsGuarded(needsAll);
   const message = validateTopicConfigs(overrides);
   return message === null ? checkOwnMirror(image, overrides) : apiError('INVALID_CONFIG', message);
 }
 
-/** The table's entry for a name, or null; tells lists from other types and knows defaults. */
+/** Returns the definition of a config for the resource type, or null if it is unknown. */
 export function configKeyFor(resourceType: number, name: string): ConfigKey | null {
   switch (resourceType) {
     case configResourceTypes.topic:
@@ -86,7 +86,7 @@ export function configKeyFor(resourceType: number, name: string): ConfigKey | nu
   }
 }
 
-/** A changed `min.insync.replicas` makes the ELRs that it governed meaningless; they start again (KIP-966). */
+/** Changing `min.insync.replicas` invalidates the affected ELRs, so they must be cleared (KIP-966). */
 export function clearElrRecords(image: MetadataImage, records: readonly ConfigRecord[]): ClearElrRecord[] {
   if (!image.isElrEnabled()) return [];
   return records
@@ -97,7 +97,7 @@ export function clearElrRecords(image: MetadataImage, records: readonly ConfigRe
     }));
 }
 
-/** With ELR on, all brokers must agree on min ISR: it is set for the cluster, and always set. */
+/** With ELR enabled, all brokers must agree on min ISR, so it must stay set cluster-wide and cannot be set per broker. */
 function checkMinIsrChange(image: MetadataImage, { resourceType, resourceName, changes }: ConfigChangeSet): ApiError | null {
   if (!image.isElrEnabled() || resourceType !== configResourceTypes.broker || !changes.has(minIsrConfig)) return null;
   if (resourceName !== '') {
@@ -138,7 +138,7 @@ function checkBrokerResource(
   const scope = resourceName === '' ? 'cluster' : 'broker';
   for (const [name, value] of changes) {
     if (name === clusterIdConfig) return apiError('INVALID_REQUEST', `Unknown broker config name: ${clusterIdConfig}`);
-    // Removing is always allowed: it may be the way to get rid of what an older version accepted.
+    // Always allow removal, so that values accepted by an older version can be cleaned up.
     const message = value === null ? null : validateBrokerConfigChange({ name, value, scope });
     if (message !== null) return apiError('INVALID_REQUEST', message);
   }
@@ -153,7 +153,7 @@ function checkBrokerName(image: MetadataImage, name: string, context: Controller
   return apiError('BROKER_ID_NOT_REGISTERED', `No node with id ${brokerId} found.`);
 }
 
-/** Without any setting it is gone; before that, its topics must have been given to somebody. */
+/** Removing all of a mirror's configs deletes it, which is allowed only if it has no topics left. */
 function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | null {
   const { resourceName, overrides } = change;
   if (jackdawLevel(image) < jackdawLevels.guarded) return needsGuarded('A mirror');
@@ -167,7 +167,10 @@ function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | 
   return checkEach(overrides, validateMirrorConfig) ?? checkStoredSecrets(image, change);
 }
 
-/** Otherwise a client could learn a stored password by pointing the mirror at a server of its own. */
+/**
+ * Requires secrets to be re-entered when the destination changes. Otherwise a client could steal a stored password by pointing
+ * the mirror at its own server.
+ */
 function checkStoredSecrets(image: MetadataImage, { resourceName, overrides, changes }: ConfigChangeSet): ApiError | null {
   const before = image.overridesOf(configResourceTypes.mirror, resourceName);
   const changed = mirrorDestinationKeys.find((name) => overrides.get(name) !== before.get(name));
@@ -186,7 +189,7 @@ function checkLimits(image: MetadataImage, change: ConfigChangeSet, context: Con
   return message === null ? null : apiError('INVALID_CONFIG', message);
 }
 
-/** A topic without its mirror would be read-only for ever. */
+/** Checks that the topic's mirror exists. Otherwise the topic would be read-only forever. */
 function checkOwnMirror(image: MetadataImage, overrides: ReadonlyMap<string, string>): ApiError | null {
   const mirror = overrides.get('mirror.name') ?? '';
   if (mirror === '' || image.overridesOf(configResourceTypes.mirror, mirror).size > 0) return null;

@@ -1,8 +1,8 @@
 /**
- * AlterConfigs (33) and IncrementalAlterConfigs (44): the one replaces a resource's overrides, the other sets, deletes,
- * appends and subtracts. Each resource is changed whole or not at all; the resources of a request in one entry.
+ * AlterConfigs (33) replaces a resource's overrides. IncrementalAlterConfigs (44) sets, deletes, appends to or subtracts from
+ * individual ones. Each resource changes atomically, and a request's changes are written as one Raft entry.
  *
- * BROKER_LOGGER resources never come here: their levels live in the broker that is named.
+ * BROKER_LOGGER resources never reach the controller, because each broker keeps its own log levels.
  */
 
 import type {
@@ -25,7 +25,7 @@ type Alteration = IncrementalResource['configs'][number];
 type ReplacedResource = AlterConfigsRequest['resources'][number];
 type Response = AlterConfigsResponseDraft & IncrementalAlterConfigsResponseDraft;
 
-/** Name and new value of each override, null to remove it. */
+/** The changed configs and their new values. Null removes an override. */
 type Changes = ReadonlyMap<string, string | null>;
 
 /** Kafka's AlterConfigOp. */
@@ -108,7 +108,7 @@ function alterOne<R extends ConfigResource & { readonly configs: readonly NamedC
   }
   const error = checkConfigChange(image, { resourceType, resourceName, overrides, changes }, context);
   if (error !== null) return error;
-  // A broker is told again even of the value it has: it may have to read a renewed file behind it (KAFKA-14136).
+  // Write broker configs even if unchanged, because the broker may need to reload a file that they name (KAFKA-14136).
   const isTold = (name: string, value: string | null): boolean =>
     value !== (before.get(name) ?? null) || (resourceType === configResourceTypes.broker && value !== null);
   return [...changes]
@@ -142,7 +142,7 @@ function incrementalChanges(image: MetadataImage, resource: IncrementalResource)
   return changes;
 }
 
-/** The value after the operation, null when it is removed, or what is wrong with the operation. */
+/** Returns the value after the operation, null if it is deleted, or an error. */
 function alteredValue(resourceType: number, alteration: Alteration, before: string | null): string | null | ApiError {
   const { name, value, configOperation } = alteration;
   switch (configOperation) {

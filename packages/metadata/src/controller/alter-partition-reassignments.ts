@@ -1,9 +1,9 @@
 /**
- * AlterPartitionReassignments (45): an operator gives partitions other replicas, or calls a move off (KIP-455, KIP-860).
+ * AlterPartitionReassignments (45): starts or cancels partition reassignments (KIP-455, KIP-860).
  *
- * One record names the new replicas beside the old ones, in the order that is wanted at the end. The leader takes the new ones
- * into the ISR when they have caught up, and the change of the ISR that completes the move takes the old ones away
- * (`partition-change.ts`, A24). Rules and sentences are those of Kafka's `ReplicationControlManager`.
+ * One record adds the new replicas alongside the old ones, in the target order. The leader adds them to the ISR as they catch
+ * up, and the ISR change that completes the reassignment removes the old replicas (`partition-change.ts`, A24). Rules and error
+ * messages match Kafka's `ReplicationControlManager`.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -77,7 +77,7 @@ function alterOne(
 
 export function move(decision: Decision, { topic, partitionId, before }: Moved, wanted: readonly number[]): void {
   const original = replicasBefore(before);
-  // What an earlier move was only bringing goes at once, where it has nothing yet that the partition could need.
+  // A replica that an earlier reassignment was adding is dropped immediately, unless it has joined the ISR or ELR.
   const isLoss = (id: number): boolean =>
     !before.addingReplicas.includes(id) || before.isr.includes(id) || before.elr.includes(id);
   const removingReplicas = before.replicas.filter((id) => !wanted.includes(id) && isLoss(id)).toSorted((a, b) => a - b);
@@ -90,7 +90,7 @@ export function move(decision: Decision, { topic, partitionId, before }: Moved, 
   decision.changePartition(topic, partitionId, { replicas, removingReplicas, addingReplicas, originalReplicas });
 }
 
-/** Back to the replicas from before the move. Where only new ones are in sync, that would lose records. */
+/** Cancels a reassignment and restores the original replicas. This is unclean if only new replicas are in sync. */
 function callOff(decision: Decision, { topic, partitionId, before }: Moved): ApiError {
   if (!isReassigning(before)) return apiError('NO_REASSIGNMENT_IN_PROGRESS');
   const replicas = replicasBefore(before);
@@ -103,14 +103,14 @@ function callOff(decision: Decision, { topic, partitionId, before }: Moved): Api
     return apiError('INVALID_REPLICA_ASSIGNMENT', message);
   }
   sometimes('controller: move called off');
-  // Without a member in sync, any live replica is elected, as for an unclean election; or none while all are down.
+  // If no original replica is in sync, any live one is elected uncleanly. If all are down, the partition has no leader.
   decision.changePartition(topic, partitionId, { replicas, isr: inSync, removingReplicas: [], addingReplicas: [] });
   return noError;
 }
 
 /**
- * Those that the partition had before it began to move, and keeps when the move is called off. Kafka, and a cluster of the level
- * before, do not know their order any more: they take that of the move, and with it another preferred leader.
+ * Returns the replicas from before the reassignment. Kafka, and clusters at an older feature level, do not record their order,
+ * so they use the reassignment's order, which may change the preferred leader.
  */
 function replicasBefore({ replicas, addingReplicas, originalReplicas: known }: PartitionRegistration): readonly number[] {
   return known.length > 0 ? known : replicas.filter((id) => !addingReplicas.includes(id));
@@ -129,7 +129,7 @@ function wrongAssignment(image: MetadataImage, replicas: readonly number[]): Api
   return null;
 }
 
-/** KIP-860: of a partition that moves already, what counts is how many replicas it is to have at the end. */
+/** Rejects a change of replication factor (KIP-860). An ongoing reassignment counts with its target replicas. */
 function changedFactor(before: PartitionRegistration, wanted: readonly number[]): ApiError | null {
   const current = before.replicas.length - before.removingReplicas.length;
   if (wanted.length === current) return null;

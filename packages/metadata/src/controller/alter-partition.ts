@@ -1,9 +1,9 @@
 /**
- * AlterPartition (56): the leader of a partition proposes another ISR, or that it has recovered.
+ * AlterPartition (56): a partition's leader proposes a new ISR, or reports that it has recovered.
  *
- * A compare-and-set on (leaderEpoch, partitionEpoch) (A15); a replica may join only when it is registered, unfenced, not
- * shutting down and still the incarnation that the leader saw (A14, KIP-841, KIP-903), and its log not lost: a damaged
- * one is fetched again first (B3). A refused partition is left as it was; the others of the request are not affected.
+ * The update is a compare-and-set on (leaderEpoch, partitionEpoch) (A15). A replica may join only if its broker is registered,
+ * unfenced, not shutting down and still in the epoch that the leader saw (A14, KIP-841, KIP-903). Its log must not be marked
+ * lost: a corrupt log is fetched again first (B3). A rejected partition does not affect the others in the request.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -24,11 +24,11 @@ type PartitionResult = AlterPartitionResponseDraft['topics'][number]['partitions
 
 interface Member {
   readonly brokerId: number;
-  /** −1: the leader did not look. */
+  /** The broker epoch that the leader saw, or −1 to skip the check. */
   readonly brokerEpoch: number;
 }
 
-/** From this version on the proposed ISR names broker epochs. */
+/** The first API version in which the proposed ISR includes broker epochs. */
 const firstVersionWithEpochs = 3;
 
 export function alterPartition(
@@ -60,7 +60,7 @@ interface Proposal {
   readonly image: MetadataImage;
   readonly topic: TopicImage;
   readonly partition: AlteredPartition;
-  /** The broker that asks. */
+  /** The broker that sent the request. */
   readonly leader: number;
   readonly isr: readonly Member[];
 }
@@ -80,7 +80,7 @@ function alterOne(decision: Decision, proposal: Proposal): PartitionResult {
     leaderRecoveryState: partition.leaderRecoveryState === leaderRecovering ? leaderRecovering : leaderRecovered,
   });
   const after = changed ?? before;
-  // The change completed a reassignment and thereby moved the leadership: the asker must read the metadata first.
+  // The change completed a reassignment and moved leadership, so the sender must refresh its metadata.
   if (after.leaderEpoch !== before.leaderEpoch && after.leader !== leader) return failed(partition, ErrorCode.NEW_LEADER_ELECTED);
   return {
     partitionIndex: partition.partitionIndex,
@@ -93,7 +93,7 @@ function alterOne(decision: Decision, proposal: Proposal): PartitionResult {
   };
 }
 
-/** An epoch above ours says that we are the old controller; one below, that the leader is behind. */
+/** A higher epoch than ours means that this controller is stale. A lower one means that the leader is. */
 function checkEpochs(before: PartitionRegistration, { partition, leader }: Proposal): number | null {
   noteOldEpochs(before, partition);
   if (partition.leaderEpoch > before.leaderEpoch) return ErrorCode.NOT_CONTROLLER;
@@ -104,7 +104,7 @@ function checkEpochs(before: PartitionRegistration, { partition, leader }: Propo
   return null;
 }
 
-/** For the simulator: whose knowledge is old. */
+/** Records simulator coverage of requests with stale epochs. */
 function noteOldEpochs(before: PartitionRegistration, { leaderEpoch, partitionEpoch }: AlteredPartition): void {
   if (leaderEpoch < before.leaderEpoch) sometimes('controller: ISR change of an old leader refused');
   else if (partitionEpoch < before.partitionEpoch) sometimes('controller: outdated ISR change refused');
@@ -123,7 +123,7 @@ function checkMembers(before: PartitionRegistration, { image, isr }: Proposal): 
   const isIneligible = ({ brokerId, brokerEpoch }: Member): boolean => {
     if (!image.isActiveBroker(brokerId)) return true;
     const broker = image.brokers.get(brokerId);
-    // What the leader knows of it may be from before its disk failed.
+    // The leader's view of the replica may predate a disk failure.
     const isOnline = broker !== undefined && isDirectoryOnline(broker, directoryOf(before, brokerId));
     if (!before.isr.includes(brokerId) && !isOnline) return true;
     return brokerEpoch !== -1 && broker?.brokerEpoch !== brokerEpoch;

@@ -1,8 +1,8 @@
 /**
- * AlterUserScramCredentials (51): users get passwords, or lose them (KIP-554).
+ * AlterUserScramCredentials (51): sets and deletes SCRAM credentials (KIP-554).
  *
- * A client sends the password salted and hashed; stored is what a login is checked against, from which the password cannot be
- * had back. One user is altered once in a request (`ScramControlManager`).
+ * The client sends a salted password, and only the keys derived from it are stored. Each user may be altered once per request
+ * (`ScramControlManager`).
  */
 
 import type { AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponseDraft } from '@jackdaw/protocol';
@@ -17,7 +17,7 @@ import type { ControllerContext, OperationResult } from './operation.ts';
 type Request = AlterUserScramCredentialsRequest;
 type Response = AlterUserScramCredentialsResponseDraft;
 
-/** Fewer would be too quick to guess (RFC 5802), more would keep brokers busy (Kafka's limits). */
+/** Kafka's limits. Fewer iterations make brute force too cheap (RFC 5802), and more cost brokers too much CPU. */
 export const scramIterations = { min: 4_096, max: 16_384 } as const;
 
 const mechanisms: ReadonlySet<number> = new Set(Object.values(scramMechanisms));
@@ -49,7 +49,7 @@ export function alterUserScramCredentials(
   return { records, response: { throttleTimeMs: 0, results }, events: [] };
 }
 
-/** Some may still come, and one of them might have the name and the password of the user who is deleted. */
+/** Whether bootstrap users can still be imported, which could recreate a deleted user. */
 function hasFirstUsers(image: MetadataImage): boolean {
   return jackdawLevel(image) >= jackdawLevels.guarded && image.firstUsersEnd !== 0;
 }

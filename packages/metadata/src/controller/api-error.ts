@@ -1,8 +1,8 @@
 /**
- * Kafka errors as values: the code that a client acts on and the sentence that a person reads.
+ * Kafka errors as values: an error code and an optional message.
  *
- * The sentences are Kafka's, for tools and tests compare them. An error that is given no sentence of its own has none,
- * as in Kafka when an exception carries only its default text.
+ * Messages match Kafka's, because tools and tests compare them. The message is null where Kafka would use the exception's
+ * default text.
  */
 
 import { ErrorCode, type ErrorName } from '@jackdaw/protocol';
@@ -16,8 +16,8 @@ export interface ApiError {
 export const noError: ApiError = { errorCode: ErrorCode.NONE, errorMessage: null };
 
 /**
- * In UTF-16 units; longer sentences are cut. They quote what the client sent, up to 32 KiB of it, and one answer may hold the
- * same sentence for each of a million things that were asked for.
+ * Longer messages are truncated to this many UTF-16 units. A message may quote up to 32 KiB of client input, and a response may
+ * repeat it for each of a million requested items.
  */
 export const maxErrorMessageLength = 512;
 

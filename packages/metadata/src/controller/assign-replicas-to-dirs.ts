@@ -1,10 +1,10 @@
 /**
- * AssignReplicasToDirs (73): a broker says in which log directory a replica of its is (KIP-858).
+ * AssignReplicasToDirs (73): a broker reports which log directory holds each of its replicas (KIP-858).
  *
- * The rules are those of Kafka's `ReplicationControlManager.handleAssignReplicasToDirs`: a replica in a directory that is
- * not online leaves the ISR, and its leadership moves. On top of that a broker says "lost" of a replica whose log it has
- * found damaged (B3). It will fetch the log again, so it leaves the ELR as well; and it is refused while nobody else could
- * lead, because a damaged log that still gives its sound records is better than none.
+ * As in Kafka's `ReplicationControlManager.handleAssignReplicasToDirs`, a replica in an offline directory leaves the ISR and
+ * loses leadership. In addition, a broker reports a corrupt log as "lost" (B3). It will fetch that log again, so the replica
+ * also leaves the ELR. The report is rejected if no other replica could lead, because a partly readable log is better than
+ * none.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -23,7 +23,7 @@ type Response = AssignReplicasToDirsResponseDraft;
 interface Assignment {
   readonly brokerId: number;
   readonly directoryId: string;
-  /** False for "lost", and for what the broker has not registered or has said to have failed. */
+  /** False for the "lost" id, and for directories that are unregistered or have failed. */
   readonly isOnline: boolean;
 }
 
@@ -73,7 +73,7 @@ function assignOne({ image, decision, topic, partitionIndex }: Place, assignment
   if (isOnline) {
     sometimes('controller: replica has a directory again');
     const formerId = directoryOf(before, brokerId);
-    // From a directory that is gone to another one it comes with nothing; between two that work it was moved, with all it has.
+    // A replica that moves from a failed directory starts empty. A move between healthy directories keeps its data.
     const isEmpty =
       !isReservedDirectory(formerId ?? directoryIds.unassigned) && !isOnlineAt(image.brokers.get(brokerId), formerId);
     const emptyReplicas = isEmpty && formerId !== directoryId ? [brokerId] : [];
@@ -93,10 +93,10 @@ function assignOne({ image, decision, topic, partitionIndex }: Place, assignment
   return ErrorCode.NONE;
 }
 
-/** Whether the broker may lead or come to lead, and nobody else could without losing committed records. */
+/** Whether this replica is the only one that could lead without losing committed records. */
 function isLastHope(image: MetadataImage, before: PartitionRegistration, brokerId: number): boolean {
   const { isr, elr, lastKnownElr } = before;
-  // Then the last known leader is the one that may, and "lost" would keep it from that for ever: nobody could heal it.
+  // Only a last known leader can be elected now. Marking it lost would block that forever, with no replica to repair it from.
   if (isr.length === 0 && elr.length === 0) return lastKnownElr.includes(brokerId);
   if (!isr.includes(brokerId) && !elr.includes(brokerId)) return false;
   const inSync = isr.filter((id) => id !== brokerId);

@@ -1,36 +1,34 @@
 /**
- * How fast replicas may be copied without clients noticing: as fast as Produce stays at the latency that it has without
- * copying.
+ * Adapts the balancer's pace so that copying replicas does not noticeably raise produce latency.
  *
- * The measure is the 99th percentile that brokers report. What it is like in calm times is learned while nothing is copied.
- * When a broker is slower than that by more than a seventh, the pace is halved; while all are as in calm times, it rises again.
- * A copy that begins is slow at first, so that the latency is seen to rise before it has.
+ * Each broker's baseline p99 latency is learned while nothing is being copied. The pace is halved if any broker exceeds its
+ * baseline by 15%, and doubled while all are near it. Copying starts slowly, so that rising latency is detected early.
  */
 
 import type { NodeId } from '@jackdaw/base';
 import type { BrokerReport } from './broker-reports.ts';
 
-/** Slower than in calm times by so much, a broker is disturbed. Clients shall not see a fifth. */
+/** The ratio to the baseline latency above which the pace is halved. The goal is to stay below 1.2. */
 const disturbedRatio = 1.15;
-/** Up to here the pace rises. */
+/** The ratio to the baseline latency below which the pace doubles. */
 const calmRatio = 1.08;
 const firstPace = 1 / 8;
 const slowestPace = 1 / 64;
-/** How much of a new value goes into what is taken for calm. */
+/** The weight of a new sample in the baseline's moving average. */
 const learningShare = 0.2;
-/** While replicas are copied, load may grow for other reasons: what is taken for calm follows, slowly. */
+/** The weight of a slower sample while copying. The baseline still adapts slowly, because load may grow for other reasons. */
 const driftShare = 0.01;
 
 export class BalancePace {
   #pace = firstPace;
   readonly #calmMs = new Map<NodeId, number>();
 
-  /** From {@link slowestPace} to 1, the share of the configured limits that may be used. */
+  /** The fraction of the configured limits that may be used, from {@link slowestPace} to 1. */
   get share(): number {
     return this.#pace;
   }
 
-  /** To be called as often as brokers report. */
+  /** Updates the pace. Call this once per broker reporting interval. */
   update(reports: ReadonlyMap<NodeId, BrokerReport>, isCopying: boolean): void {
     let worst = 0;
     for (const [brokerId, { produceP99Ms }] of reports) {

@@ -1,5 +1,5 @@
 /**
- * What operators, and the controller itself, have said about balancing: the `jackdaw.balance.*` keys as they stand in the image.
+ * Reads and updates the `jackdaw.balance.*` configs, which both operators and the controller set.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -33,14 +33,14 @@ export function idsIn(view: ConfigView, key: typeof fillKey | typeof drainKey): 
   return new Set(view.list(key).map(Number));
 }
 
-/** Adds a broker to one of the lists, for all nodes to see; null when it is there already. */
+/** Returns a record that adds brokers to the list, or null if all are already listed. */
 export function listedRecord(image: MetadataImage, key: typeof fillKey, ids: readonly NodeId[]): ConfigRecord | null {
   const before = overrideOf(image, key);
   const added = ids.filter((id) => !before.includes(id));
   return added.length === 0 ? null : recordOf(key, [...before, ...added]);
 }
 
-/** Takes brokers from one of the lists; null when none of them is there. */
+/** Returns a record that removes brokers from the list, or null if none is listed. */
 export function unlistedRecord(
   image: MetadataImage,
   key: typeof fillKey | typeof drainKey,

@@ -1,10 +1,9 @@
 /**
- * The balancer: the part of the active controller that moves partitions when brokers come, leave or have drifted apart.
+ * The balancer: the part of the active controller that reassigns partitions when brokers join, leave or become imbalanced.
  *
- * It looks when the set of brokers or a setting has changed, and now and then. If there is anything to do it asks the brokers
- * for the sizes of their partitions, has the moves planned, and begins a few at a time; when all are done it plans again, until
- * nothing is left. Its whole state is in the metadata: which brokers are to be filled or drained is configuration, and what is
- * under way stands in the partitions. So a new controller goes on where the last one was.
+ * It checks for work periodically and whenever brokers or settings change. If there is any, it requests partition sizes from
+ * the brokers, plans the moves and starts a few at a time. When they finish it plans again, until the plan is empty. The fill
+ * and drain lists and the ongoing reassignments are all in the metadata, so a new controller resumes where the old one stopped.
  */
 
 import { sometimes, type NodeId } from '@jackdaw/base';
@@ -22,24 +21,24 @@ import { Decision } from './decision.ts';
 import { MovesUnderWay } from './moves-under-way.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
-/** How often it looks for work that no change has announced. */
+/** How often the balancer checks for work when nothing has changed. */
 export const lookIntervalMs = 60_000;
-/** How often it sees whether anything has changed, and while there is work, how often it goes on. */
+/** The tick interval while the balancer is idle. `workIntervalMs` applies while it has work. */
 const restIntervalMs = 1_000;
 const workIntervalMs = 100;
-/** A broker that has not told the sizes of its partitions after so long is not waited for. */
+/** How long to wait for brokers to report their partition sizes. */
 const longestAnswerMs = 10_000;
-/** How often brokers report at most; the pace is looked at as often. */
+/** How often the pace is updated. Brokers report no more often than this. */
 const paceIntervalMs = 2_000;
-/** Of a plan, parts that are made in one go: some milliseconds. */
+/** The number of planning steps per tick, which take a few milliseconds together. */
 const partsAtOnce = 20;
-/** Brokers that are as far apart as racks and disks allow are not filled again and again. */
+/** The backoff after a rebalance for drift, so that an imbalance forced by racks or disks is not retried constantly. */
 const driftPauseMs = 3_600_000;
 
 type Phase =
-  /** Until something changes. */
+  /** Idle until something changes. */
   | { readonly name: 'resting' }
-  /** Brokers were asked for the sizes of their partitions. `isDrift`: only to see whether they have drifted apart. */
+  /** Waiting for partition sizes. `isDrift` means that they are needed only to check for imbalance. */
   | { readonly name: 'asking'; readonly sinceMs: number; readonly isDrift: boolean }
   | { readonly name: 'measuring'; readonly drift: Steps<NodeId[]> }
   | { readonly name: 'planning'; readonly plan: Steps<PlannedMove[]>; readonly filling: ReadonlySet<NodeId> }
@@ -47,7 +46,7 @@ type Phase =
 
 export class Balancer {
   #phase: Phase = { name: 'resting' };
-  /** What is left of the plan. */
+  /** The planned moves that have not started yet. */
   #queue: PlannedMove[] = [];
   readonly #underWay = new MovesUnderWay();
   readonly #pace = new BalancePace();
@@ -57,12 +56,12 @@ export class Balancer {
   #nextPaceMs = 0;
   #noDriftUntilMs = 0;
 
-  /** When it has something to do, in monotonic milliseconds. */
+  /** The monotonic time at which the next tick is due. */
   get dueMs(): number {
     return this.#dueMs;
   }
 
-  /** The share of the configured limits that producers put up with now. */
+  /** The fraction of the configured limits that can be used without hurting produce latency. */
   get pace(): number {
     return this.#pace.share;
   }
@@ -87,7 +86,7 @@ export class Balancer {
     return decision.result(null);
   }
 
-  /** Looks for work when anything has changed that could make some. */
+  /** Checks for work if brokers or settings have changed, or if the periodic check is due. */
   #look(image: MetadataImage, context: ControllerContext, { settings, decision }: Means): void {
     const { nowMs } = context;
     const seen = changesSeen(image, settings);
@@ -141,7 +140,7 @@ export class Balancer {
     decision.events.push({ type: 'brokers-filled', brokerIds: [...filling] });
   }
 
-  /** Brokers with less than the others are filled, as new ones are. */
+  /** Continues the imbalance check, and adds underloaded brokers to the fill list. */
   #measure(
     image: MetadataImage,
     { nowMs }: ControllerContext,
@@ -156,7 +155,7 @@ export class Balancer {
     decision.push(record);
   }
 
-  /** Begins as many of the planned moves as may be under way together; when all are done, it is time for another plan. */
+  /** Starts as many planned moves as the limits allow, and triggers replanning once all have finished. */
   #begin(image: MetadataImage, decision: Decision, settings: BalanceSettings): void {
     const limits = {
       partitions: Math.max(1, Math.floor(settings.maxPartitions * this.#pace.share)),
@@ -171,7 +170,7 @@ export class Balancer {
       this.#underWay.add(move);
     }
     if (this.#queue.length > 0 || this.#underWay.count > 0) return;
-    // The sizes are those from before: what was written since counts, too.
+    // Force a new plan with fresh sizes, because partitions may have grown since the last one.
     this.#seen = '';
   }
 }
@@ -181,7 +180,7 @@ interface Means {
   readonly decision: Decision;
 }
 
-/** What comes out in the end; null while there is more to do. Other requests are answered between two parts of the work. */
+/** Runs a bounded number of steps, so that other requests are not blocked. Returns the result, or null if unfinished. */
 function resultOf<Result>(steps: Steps<Result>): Result | null {
   for (let part = 0; part < partsAtOnce; part++) {
     const step = steps.next();
@@ -190,7 +189,7 @@ function resultOf<Result>(steps: Steps<Result>): Result | null {
   return null;
 }
 
-/** A text that is another one when brokers or settings have changed in a way that matters to a plan. */
+/** Returns a fingerprint of the broker state and settings that affect a plan. */
 function changesSeen(image: MetadataImage, settings: BalanceSettings): string {
   const brokers = [...image.brokers.values()].map(
     ({ brokerId, brokerEpoch, fenced, inControlledShutdown, cordonedLogDirs }) =>
@@ -200,7 +199,7 @@ function changesSeen(image: MetadataImage, settings: BalanceSettings): string {
   return [mode, isPaused, [...fill].join(), [...drain].join(), ...brokers].join(' ');
 }
 
-/** Nobody else has moved the partition since it was planned, and the brokers that get a copy are there. */
+/** Whether a planned move is still valid: the partition still has its replicas, and all target brokers are active. */
 function isStillWanted(image: MetadataImage, move: PlannedMove, replicas: readonly NodeId[]): boolean {
   const isSame = move.before.every((id) => replicas.includes(id));
   return isSame && move.targets.every((id) => image.isActiveBroker(id));

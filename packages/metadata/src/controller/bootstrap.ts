@@ -10,10 +10,10 @@ import { clusterIdConfig, configResourceTypes, type MetadataRecord } from '../re
 import { controllerConfigView } from './effective-config.ts';
 import type { ControllerContext } from './operation.ts';
 
-/** Records for an image that is still empty; none when the cluster exists already. */
+/** Returns the initial records for an empty image, or none if the cluster is already initialized. */
 export function bootstrapRecords(image: MetadataImage, clusterId: string, context: ControllerContext): MetadataRecord[] {
   if (image.clusterId !== null) return [];
-  // As a cluster that 0.1.0 began, before its operator has raised the level.
+  // Simulates a cluster created by 0.1.0 whose feature level has not been raised yet.
   const isVotersFixed = buggify('controller: the voters of a new cluster stay those of the configuration');
   const features: MetadataRecord[] = supportedFeatures
     .filter(({ name, maxSupportedVersion }) => maxSupportedVersion > 0 && !(isVotersFixed && name === kraftVersionFeature))

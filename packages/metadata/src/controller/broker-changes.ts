@@ -1,9 +1,9 @@
 /**
- * What happens to partitions when a broker comes, goes or crashes. Shared by registration, heartbeats, fencing and
- * unregistration (Kafka's `ReplicationControlManager.handleBroker…`).
+ * Updates partitions when a broker starts, stops or crashes. Shared by registration, heartbeats, fencing and unregistration
+ * (Kafka's `ReplicationControlManager.handleBroker…`).
  *
- * Partition changes come before the registration's own record: should the records have to be split over several Raft
- * entries, a half-done decision leaves the broker as it was and is simply taken again.
+ * Partition changes precede the broker's own record. If the records span several Raft entries and only some commit, the
+ * broker's state is unchanged and the operation is simply repeated.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -18,7 +18,7 @@ import type { FencingReason } from './events.ts';
 import { changeAll, changeInParts, changesInDecision, partitionsWhere, type ManyChanges } from './many-partitions.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
-/** Null when `brokerEpoch` is the broker's; the STALE_BROKER_EPOCH error otherwise. */
+/** Returns STALE_BROKER_EPOCH unless `brokerEpoch` is the broker's current epoch. */
 export function checkBrokerEpoch(image: MetadataImage, brokerId: NodeId, brokerEpoch: number): ApiError | null {
   const registered = image.brokers.get(brokerId);
   if (registered === undefined) {
@@ -36,7 +36,7 @@ export function isLeadingAny(image: MetadataImage, brokerId: NodeId): boolean {
   return false;
 }
 
-/** Takes the broker out of every ISR and leadership, then fences it. */
+/** Removes the broker from all ISRs and leaderships, then fences it. */
 export function fenceBroker(
   image: MetadataImage,
   decision: Decision,
@@ -49,8 +49,8 @@ export function fenceBroker(
 }
 
 /**
- * Unfences the broker, and lets it lead what has no leader and may be led by it. Of thousands of partitions these are the first;
- * the active controller owes the rest their leaders, and elects them in its next turns (`electOwedLeaders`).
+ * Unfences the broker and elects leaders for leaderless partitions. If there are many, only the first batch is handled here,
+ * and later ticks handle the rest.
  */
 export function unfenceBroker(image: MetadataImage, decision: Decision, { brokerId, brokerEpoch }: BrokerRegistration): void {
   decision.push(brokerRegistrationChange(brokerId, brokerEpoch, { fenced: -1 }));
@@ -62,13 +62,13 @@ export function unfenceBroker(image: MetadataImage, decision: Decision, { broker
   }
 }
 
-/** Moves every leadership and ISR membership away; the broker stays unfenced until the others have noticed (F12). */
+/** Removes the broker from all ISRs and leaderships. It stays unfenced until the other brokers have applied this (F12). */
 export function beginControlledShutdown(image: MetadataImage, decision: Decision, broker: BrokerRegistration): void {
   noteControlledShutdown(decision, broker);
   removeFromIsrs(image, decision, broker.brokerId);
 }
 
-/** From here on it gets no leadership and joins no ISR. */
+/** Marks the broker as shutting down, so that it cannot become a leader or join an ISR. */
 function noteControlledShutdown(decision: Decision, { brokerId, brokerEpoch, inControlledShutdown }: BrokerRegistration): void {
   if (inControlledShutdown) return;
   sometimes('controller: controlled shutdown began');
@@ -77,8 +77,8 @@ function noteControlledShutdown(decision: Decision, { brokerId, brokerEpoch, inC
 }
 
 /**
- * What a controlled shutdown begins with when the broker has many partitions. It is noted first: their leaders would take a
- * broker that is in sync back into the ISR.
+ * Starts a controlled shutdown in batches, for a broker with many partitions. The broker is marked as shutting down first,
+ * because leaders would otherwise add it back to their ISRs.
  */
 export function* shutDownInParts(
   image: MetadataImage,
@@ -96,8 +96,8 @@ export function* shutDownInParts(
 }
 
 /**
- * A new incarnation registers: its predecessor is gone. When that one did not stop cleanly it may have lost the tail
- * of its logs, so it leaves every ISR and ELR until it has caught up (A18); otherwise it stays eligible.
+ * Updates partitions after a broker's process has ended. After an unclean shutdown its logs may have lost their tails, so it
+ * leaves every ISR and ELR until it catches up (A18). After a clean one it stays eligible.
  */
 export function cleanUpAfterShutdown(
   image: MetadataImage,
@@ -123,14 +123,14 @@ export function changesAfterShutdown(
   };
 }
 
-/** The broker leaves every ISR; whoever may lead takes its leaderships. Below min ISR it stays in the ELR. */
+/** Removes the broker from every ISR and elects new leaders. Where the ISR falls below min ISR, it joins the ELR. */
 function removeFromIsrs(image: MetadataImage, decision: Decision, brokerId: NodeId): void {
   changeAll(image, decision, leavingIsrs(image, brokerId));
 }
 
 export function leavingIsrs(image: MetadataImage, brokerId: NodeId): ManyChanges {
   const isAlive = (id: NodeId): boolean => id !== brokerId && image.isActiveBroker(id);
-  // Without ELR the last ISR is kept, and says who may lead again: there is nothing to change once the leader is gone.
+  // Without ELR, the last ISR member stays in the ISR so that it can lead again. Such a partition needs no further change.
   const isLastKept = !image.isElrEnabled();
   return {
     matches: ({ isr, leader }) => isr.includes(brokerId) && !(isLastKept && isr.length === 1 && leader === noLeader),
@@ -142,8 +142,8 @@ export function leavingIsrs(image: MetadataImage, brokerId: NodeId): ManyChanges
 }
 
 /**
- * Some directories of the broker have failed: its replicas there leave their ISRs, and it keeps the rest. When none
- * remains the broker is fenced, which is decided elsewhere.
+ * Removes the replicas in a broker's failed directories from their ISRs. If all directories have failed, the caller fences the
+ * broker instead.
  */
 export function noteOfflineDirectories(
   image: MetadataImage,
@@ -157,7 +157,7 @@ export function noteOfflineDirectories(
   const livesThere = (registration: PartitionRegistration): boolean =>
     newlyOffline.includes(directoryOf(registration, brokerId) ?? '');
   for (const [topic, partitionId] of partitionsWhere(image, livesThere)) {
-    // As this very decision leaves it: a broker that was unfenced by it may have got leaderships there.
+    // Use the decision's view, because it may just have unfenced the broker and made it a leader.
     const isr = decision.partition(topic.id, partitionId)?.isr ?? [];
     if (isr.includes(brokerId))
       decision.changePartition(topic, partitionId, { isr: isr.filter((id) => id !== brokerId), isAlive });

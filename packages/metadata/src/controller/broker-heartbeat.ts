@@ -1,9 +1,9 @@
 /**
- * BrokerHeartbeat (63): a broker says that it lives, how far it has followed the metadata, and what it wants.
+ * BrokerHeartbeat (63): a broker reports its liveness, its metadata offset and its desired state.
  *
- * States as in Kafka's `BrokerHeartbeatManager`: fenced → unfenced once it has applied its own registration; unfenced →
- * controlled shutdown while it still leads something → shut down now, when its leaderships have moved and every active
- * broker has applied the moves, so that no client is told of the old leader any more (F12).
+ * The states follow Kafka's `BrokerHeartbeatManager`. A broker is unfenced once it has applied its own registration. When it
+ * asks to stop, it stays in controlled shutdown until it leads no partitions and every active broker has applied those changes,
+ * so that clients are no longer directed to it (F12).
  */
 
 import { expectDefined, sometimes } from '@jackdaw/base';
@@ -49,7 +49,7 @@ export function brokerHeartbeat(
     const isChanging = decision.records.length > 0;
     context.heartbeats.noteControlledShutdown(brokerId, isChanging ? context.nextIndex : context.nextIndex - 1);
   }
-  // A broker that was told to stop gives up its session: its successor need not wait for it to run out.
+  // End the session, so that a restarted broker need not wait for it to expire.
   if (next === 'shutdown-now') {
     sometimes('controller: broker let go');
     context.heartbeats.remove(brokerId);
@@ -68,7 +68,7 @@ export function brokerHeartbeat(
   });
 }
 
-/** A broker that stops, or has no disk any more, may have thousands of partitions. */
+/** Moves partitions in batches off a broker that is stopping or being fenced, because there may be thousands. */
 export function* prepareHeartbeat(
   image: MetadataImage,
   request: BrokerHeartbeatRequest,
@@ -95,7 +95,7 @@ function nextState(image: MetadataImage, request: BrokerHeartbeatRequest, { cont
   const wantFence = request.wantFence || hasLostAllDirectories(request, broker);
   if (broker.fenced) {
     if (request.wantShutDown) return 'shutdown-now';
-    // Who began to shut down comes back only as a new incarnation: unfenced it would lead without being active.
+    // A broker that began a controlled shutdown must re-register. If unfenced now, it could lead without being active.
     const mayUnfence = !wantFence && !broker.inControlledShutdown;
     return mayUnfence && request.currentMetadataOffset >= broker.brokerEpoch ? 'unfenced' : 'fenced';
   }
@@ -132,7 +132,7 @@ function changeState(
   }
 }
 
-/** A broker that cannot store anything is as good as fenced, until it registers again with a directory. */
+/** Whether all of the broker's log directories are offline. It then stays fenced until it re-registers with a working one. */
 function hasLostAllDirectories({ offlineLogDirs }: BrokerHeartbeatRequest, { logDirs }: BrokerRegistration): boolean {
   return logDirs.length > 0 && logDirs.every((directory) => offlineLogDirs.includes(directory));
 }
@@ -142,7 +142,7 @@ function fencingReason(request: BrokerHeartbeatRequest, broker: BrokerRegistrati
   return request.wantFence ? 'asked-to' : 'shutdown';
 }
 
-/** The metadata index that every active broker has said to have applied; unbounded when none is active. */
+/** Returns the lowest metadata index applied by any active broker, or `MAX_SAFE_INTEGER` if none is active. */
 function lowestActiveIndex(image: MetadataImage, context: ControllerContext): number {
   let lowest = Number.MAX_SAFE_INTEGER;
   for (const { brokerId } of image.brokers.values()) {

@@ -1,9 +1,9 @@
 /**
- * Who is alive: the active controller's table of broker sessions. Not replicated; a new controller starts a new one
- * and gives every unfenced broker a full session to report.
+ * The active controller's broker sessions. They are not replicated: a new controller gives every unfenced broker a full session
+ * timeout.
  *
- * Monotonic milliseconds only (B19). Kafka keeps the same in `BrokerHeartbeatManager` and `BrokerHeartbeatTracker`;
- * here a broken heartbeat stream may end a session before its time.
+ * All times are monotonic (B19). This corresponds to Kafka's `BrokerHeartbeatManager` and `BrokerHeartbeatTracker`, except that
+ * a broken heartbeat stream can end a session early.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -11,25 +11,25 @@ import type { NodeId, RaftIndex } from '@jackdaw/base';
 
 interface Session {
   readonly brokerEpoch: number;
-  /** When the broker was last heard. */
+  /** The time of the broker's last heartbeat. */
   contactMs: number;
-  /** Highest metadata index that the broker said it has applied; −1 before its first heartbeat. */
+  /** The highest metadata index that the broker has reported as applied, or −1 before its first heartbeat. */
   metadataIndex: RaftIndex;
   /** Index that every active broker must have applied before this one may stop; −1 when it is not shutting down. */
   controlledShutdownIndex: RaftIndex;
-  /** When the session ends because its stream broke; null while it has not. */
+  /** The session's early deadline after its heartbeat stream broke, otherwise null. */
   brokenUntilMs: number | null;
 }
 
 export interface SessionLimits {
-  /** Silence after which a session is over: `broker.session.timeout.ms`. */
+  /** The time without a heartbeat after which a session expires (`broker.session.timeout.ms`). */
   readonly sessionTimeoutMs: number;
-  /** How long after its heartbeat stream broke a broker may still come back: `broker.disconnect.fencing.ms`. */
+  /** How long a broker has to reconnect after its heartbeat stream breaks (`broker.disconnect.fencing.ms`). */
   readonly brokenStreamGraceMs: number;
 }
 
 export class BrokerHeartbeats {
-  /** By broker; one session each, so it is bounded by the number of registered brokers. */
+  /** One session per broker, so the size is bounded by the number of registered brokers. */
   readonly #sessions = new Map<NodeId, Session>();
   readonly #limits: SessionLimits;
 
@@ -37,7 +37,7 @@ export class BrokerHeartbeats {
     this.#limits = limits;
   }
 
-  /** The broker was heard from. A session of another epoch is replaced. */
+  /** Renews the broker's session, replacing any session from a different broker epoch. */
   touch(brokerId: NodeId, brokerEpoch: number, nowMs: number): void {
     const session = this.#sessions.get(brokerId);
     if (session === undefined || session.brokerEpoch !== brokerEpoch) {
@@ -59,7 +59,7 @@ export class BrokerHeartbeats {
     this.#sessions.delete(brokerId);
   }
 
-  /** Whether this incarnation was heard from within the session timeout: then its id is taken (E13). */
+  /** Whether this broker epoch has an unexpired session. If so, no other process may register with its id (E13). */
   hasValidSession(brokerId: NodeId, brokerEpoch: number, nowMs: number): boolean {
     const session = this.#sessions.get(brokerId);
     return session !== undefined && session.brokerEpoch === brokerEpoch && this.#deadline(session) >= nowMs;
@@ -74,7 +74,7 @@ export class BrokerHeartbeats {
     return this.#sessions.get(brokerId)?.metadataIndex ?? -1;
   }
 
-  /** The broker began a controlled shutdown; it ends when every active broker has applied `index`. First call counts. */
+  /** Records the index that every active broker must apply before this broker may stop. Only the first call has an effect. */
   noteControlledShutdown(brokerId: NodeId, index: RaftIndex): void {
     const session = this.#sessions.get(brokerId);
     if (session !== undefined && session.controlledShutdownIndex < 0) session.controlledShutdownIndex = index;
@@ -84,19 +84,19 @@ export class BrokerHeartbeats {
     return this.#sessions.get(brokerId)?.controlledShutdownIndex ?? -1;
   }
 
-  /** The broker's heartbeat stream ended without a goodbye: it keeps a short grace in place of the full session. */
+  /** Shortens the session to a grace period, after the broker's heartbeat stream ended unexpectedly. */
   streamBroken(brokerId: NodeId, nowMs: number): void {
     const session = this.#sessions.get(brokerId);
     if (session !== undefined) session.brokenUntilMs = nowMs + this.#limits.brokenStreamGraceMs;
   }
 
-  /** The broker is known to be gone: its session is over now. */
+  /** Expires the session immediately, because the broker is known to be dead. */
   expire(brokerId: NodeId): void {
     const session = this.#sessions.get(brokerId);
     if (session !== undefined) session.brokenUntilMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Brokers whose session is over, in the order in which they registered. */
+  /** Returns the brokers whose sessions have expired, in order of session creation. */
   staleBrokers(nowMs: number): { brokerId: NodeId; brokerEpoch: number; streamBroken: boolean }[] {
     const stale = [];
     for (const [brokerId, session] of this.#sessions) {
@@ -106,7 +106,7 @@ export class BrokerHeartbeats {
     return stale;
   }
 
-  /** When the next session may end, in monotonic milliseconds; null when there is none. */
+  /** Returns the earliest session deadline in monotonic milliseconds, or null if there are no sessions. */
   nextDeadlineMs(): number | null {
     let earliest: number | null = null;
     for (const session of this.#sessions.values()) {

@@ -1,10 +1,10 @@
 /**
- * BrokerRegistration (62): a broker process introduces itself and gets its broker epoch.
+ * BrokerRegistration (62): registers a broker process and assigns its broker epoch.
  *
- * A new incarnation starts fenced, with the index of its registration's Raft entry as epoch; while another incarnation
- * of the id is alive it is refused (E13). The epoch that it held before a clean stop tells whether its logs are whole
- * (A18, KIP-966), and so does the name of that incarnation, which a broker knows even when it was killed before the answer
- * to its registration came. Anything else counts as a crash. The same incarnation may amend its registration.
+ * A new incarnation starts fenced, and its epoch is the index of its registration entry. It is rejected while another
+ * incarnation with the same id is alive (E13). A broker proves that its logs are intact (A18, KIP-966) by sending its previous
+ * epoch, or its previous incarnation id, which it knows even if it was killed before the registration response arrived.
+ * Anything else counts as a crash. An incarnation may amend its own registration.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -23,7 +23,7 @@ import type { ControllerContext, OperationResult } from './operation.ts';
 
 type Response = BrokerRegistrationResponseDraft;
 
-/** From this version on a request says which epoch its broker had when it stopped cleanly. */
+/** The first API version that carries the broker's epoch from before a clean shutdown. */
 const firstVersionWithPreviousEpoch = 3;
 
 export function brokerRegistration(
@@ -58,14 +58,14 @@ export function brokerRegistration(
     fenced: isAmendment ? existing.fenced : true,
     inControlledShutdown: isAmendment && existing.inControlledShutdown,
     logDirs: request.logDirs,
-    // Until the broker says what is cordoned now: it must not get replicas that it would have to give away again.
+    // Keep directories cordoned until the broker reports otherwise, so that it gets no replicas that would have to move again.
     cordonedLogDirs: existing?.cordonedLogDirs?.filter((directory) => request.logDirs.includes(directory)) ?? null,
   });
   if (existing === null) giveShare(image, decision, request.brokerId);
   return decision.result({ throttleTimeMs: 0, errorCode: 0, brokerEpoch });
 }
 
-/** What its former process has left may be thousands of partitions. */
+/** Cleans up the previous incarnation's partitions in batches, because there may be thousands. */
 export function* prepareRegistration(
   image: MetadataImage,
   request: BrokerRegistrationRequest,
@@ -89,14 +89,14 @@ function checkRegistration(
   );
 }
 
-/** A broker that joins a cluster with data gets its share of it (`balancer.ts`). */
+/** Adds a new broker to the balancer's fill list if the cluster already has topics. */
 function giveShare(image: MetadataImage, decision: Decision, brokerId: number): void {
   const isBalancing = jackdawLevel(image) >= jackdawLevels.elasticAndSecure && balanceSettings(decision.view).mode !== 'off';
   const record = isBalancing && image.topicsById.size > 0 ? listedRecord(image, fillKey, [brokerId]) : null;
   if (record !== null) decision.push(record);
 }
 
-/** Whether the broker has lost nothing that was acknowledged since its last registration. */
+/** Whether the broker still has every record that it acknowledged under its last registration. */
 function isWholeSince(last: BrokerRegistration, request: BrokerRegistrationRequest, { apiVersion }: ControllerContext): boolean {
   if (apiVersion < firstVersionWithPreviousEpoch) return false;
   return last.brokerEpoch === request.previousBrokerEpoch || request.wholeSinceIncarnationIds.includes(last.incarnationId);

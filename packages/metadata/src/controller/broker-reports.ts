@@ -1,30 +1,30 @@
 /**
- * What brokers have told about their load: the active controller's table for the balancer. Not replicated; a new controller asks
- * again.
+ * The load reports that brokers send to the active controller for the balancer. They are not replicated: a new controller
+ * requests them again.
  *
- * Disks and latency come with every heartbeat, the sizes of partitions only when they are asked for: a plan needs them, and
- * there may be tens of thousands.
+ * Every heartbeat carries disk usage and latency. Partition sizes are sent only on request, because there may be tens of
+ * thousands.
  */
 
 import type { NodeId } from '@jackdaw/base';
 import type { BrokerHeartbeatRequest } from '@jackdaw/protocol';
 
 type ReportedSizes = NonNullable<BrokerHeartbeatRequest['partitionSizes']>;
-/** By topic id and partition. */
+/** Sizes in bytes, keyed by topic id and then by partition. */
 export type PartitionSizes = ReadonlyMap<string, ReadonlyMap<number, number>>;
 
 export interface BrokerReport {
   readonly disk: { readonly totalBytes: number; readonly freeBytes: number } | null;
-  /** The 99th percentile of Produce; null while there are too few requests to tell. */
+  /** The p99 produce latency, or null if there are too few samples. */
   readonly produceP99Ms: number | null;
-  /** Null until it has told them. */
+  /** The partition sizes, or null if the broker has not reported them yet. */
   readonly sizes: ReportedSizes | null;
-  /** When it told them. */
+  /** The time at which `sizes` was reported. */
   readonly sizesMs: number;
 }
 
 export class BrokerReports {
-  /** By broker; bounded by the number of registered brokers. */
+  /** One report per broker, so the size is bounded by the number of registered brokers. */
   readonly #reports = new Map<NodeId, BrokerReport>();
   #askedMs = Number.NEGATIVE_INFINITY;
 
@@ -32,7 +32,7 @@ export class BrokerReports {
     return this.#reports;
   }
 
-  /** Notes what a heartbeat says; whether its answer shall ask for the sizes of partitions. */
+  /** Records a heartbeat's report. Returns whether the response should request partition sizes. */
   note(request: BrokerHeartbeatRequest, nowMs: number): boolean {
     const { brokerId, diskTotalBytes, diskFreeBytes, produceP99Ms, partitionSizes } = request;
     const before = this.#reports.get(brokerId);
@@ -51,17 +51,17 @@ export class BrokerReports {
     this.#reports.delete(brokerId);
   }
 
-  /** Every broker is asked for the sizes of its partitions. */
+  /** Requests partition sizes from every broker. */
   ask(nowMs: number): void {
     this.#askedMs = nowMs;
   }
 
-  /** Whether the broker has told them since it was asked last. */
+  /** Whether the broker has reported its partition sizes since they were last requested. */
   hasAnswered(brokerId: NodeId): boolean {
     return (this.#reports.get(brokerId)?.sizesMs ?? Number.NEGATIVE_INFINITY) >= this.#askedMs;
   }
 
-  /** Size of each partition by topic id: that of its largest replica. */
+  /** Returns each partition's size, taken from its largest replica. */
   partitionSizes(): PartitionSizes {
     const sizes = new Map<string, Map<number, number>>();
     for (const report of this.#reports.values()) {

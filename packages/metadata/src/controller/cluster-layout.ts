@@ -1,5 +1,5 @@
 /**
- * The image as the planner of moves sees it: which brokers take replicas, what is where, and how large it is.
+ * Builds the reassignment planner's layout from the metadata image and the brokers' reports.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -36,12 +36,12 @@ export function layoutOf(
     wantedReplicas: (topic) => (isMending ? configuredReplicas(topic, view) : 0),
   });
   if (isMending) return { brokers, topics };
-  // Left alone, as Kafka leaves them.
+  // As in Kafka, leave replicas on unregistered brokers where they are.
   const lost = [...lostBrokers(image)].map((id) => ({ id, rack: null, part: 'closed' as const, disk: null }));
   return { brokers: [...brokers, ...lost], topics };
 }
 
-/** One after the other, as the planner comes to it. */
+/** Converts topics lazily, as the planner consumes them. */
 function* layoutTopics(
   topics: readonly TopicImage[],
   { sizes, wantedReplicas }: { sizes: PartitionSizes; wantedReplicas: (topic: TopicImage) => number },
@@ -56,7 +56,7 @@ function* layoutTopics(
   }
 }
 
-/** Whether a plan could have anything in it. */
+/** A cheap check for whether a plan could contain any moves. */
 export function hasWork(image: MetadataImage, { settings, view }: { settings: BalanceSettings; view: ConfigView }): boolean {
   const { fill, drain } = settings;
   if ([...fill].some((id) => image.brokers.has(id))) return true;

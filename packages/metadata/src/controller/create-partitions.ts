@@ -1,6 +1,6 @@
 /**
- * CreatePartitions (37): more partitions for topics that exist; never fewer. Checks and sentences are Kafka's
- * (`ReplicationControlManager.createPartitions`).
+ * CreatePartitions (37): adds partitions to existing topics. Validation and error messages match Kafka's
+ * `ReplicationControlManager.createPartitions`.
  */
 
 import { sometimes } from '@jackdaw/base';

@@ -1,8 +1,8 @@
 /**
- * CreateTopics (19): names, counts, placements and configurations are checked topic by topic, and what passes is created
- * in one atomic entry. Checks, their order and their sentences are Kafka's (`ReplicationControlManager.createTopics`).
+ * CreateTopics (19): validates each topic and creates the valid ones in one atomic entry. The checks, their order and their
+ * messages match Kafka's `ReplicationControlManager.createTopics`.
  *
- * Who may create or describe a topic is decided by the broker that took the request; here all topics are allowed.
+ * The broker that received the request has already authorized it.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -66,9 +66,9 @@ interface Creation {
   readonly limits: MetadataLimits;
   /** Topics that this request has created so far. */
   readonly created: string[];
-  /** Those of them that can collide by `.` and `_`, by the form in which they do. */
+  /** The new topic names that contain `.` or `_`, keyed by their normalized form, to detect collisions. */
   readonly newNames: Map<string, string>;
-  /** The configuration of those without a word of their own, which are most. */
+  /** The cached config description for topics without overrides, which is the common case. */
   common: DescribedConfigs | null;
 }
 
@@ -141,7 +141,7 @@ function checkConfigs(image: MetadataImage, topic: CreatableTopic): ApiError | n
   return checkTopicConfigs(image, configsOf(topic));
 }
 
-/** The configurations asked for; when a name comes twice the last value counts, as in Kafka. */
+/** Returns the requested configs. As in Kafka, the last value of a repeated name wins. */
 function configsOf(topic: CreatableTopic): Map<string, string> {
   const configs = new Map<string, string>();
   for (const { name, value } of topic.configs) if (value !== null) configs.set(name, value);
@@ -197,7 +197,7 @@ function describedConfigs(decision: Decision, topic: CreatableTopic): DescribedC
   }));
 }
 
-/** Names that come once, in the order of the request, and names that come more often. */
+/** Separates the topics that appear once, in request order, from the duplicated names. */
 function splitDuplicates(topics: readonly CreatableTopic[]): { wanted: CreatableTopic[]; duplicates: ReadonlySet<string> } {
   const seen = new Set<string>();
   const duplicates = new Set<string>();
@@ -208,7 +208,7 @@ function splitDuplicates(topics: readonly CreatableTopic[]): { wanted: Creatable
   return { wanted: topics.filter(({ name }) => !duplicates.has(name)), duplicates };
 }
 
-/** An upper bound: topics that turn out to be wrong are counted too. */
+/** Returns the number of partitions requested for a topic, without validating it. */
 export function partitionCountOf({ assignments, numPartitions }: CreatableTopic, view: ConfigView): number {
   if (assignments.length > 0) return assignments.length;
   return numPartitions === -1 ? view.number('num.partitions') : Math.max(numPartitions, 0);

@@ -1,8 +1,8 @@
 /**
- * A decision in the making: the records and events of one operation, and the partitions as those records leave them.
+ * Accumulates the records and events of one controller operation, and tracks the resulting partition state.
  *
- * An operation may change a partition twice (a broker is fenced and a directory of it fails); the second change must
- * build on the first, which the image does not know yet. Every change of a partition passes through `changePartition`.
+ * An operation may change a partition twice, for example when a broker is fenced and one of its directories fails. The second
+ * change must build on the first, which is not in the image yet, so all partition changes go through `changePartition`.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -24,7 +24,7 @@ import type { ControllerEvent } from './events.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 import { buildPartitionChange, type ElectionPolicy, type PartitionChangeInput } from './partition-change.ts';
 
-/** What a partition shall become; the rest is read from the image. */
+/** The desired state of a partition. Omitted fields keep their current values. */
 export type WantedPartition = Partial<
   Pick<
     PartitionChangeInput,
@@ -39,7 +39,7 @@ export type WantedPartition = Partial<
     | 'directories'
   >
 > & {
-  /** By default as the topic is configured: unclean where it allows that, otherwise online (A23). */
+  /** Defaults to `unclean` if the topic allows unclean elections, otherwise `online` (A23). */
   readonly election?: ElectionPolicy;
   /** Whether a broker counts as alive; by default, whether it is active in the image. */
   readonly isAlive?: (brokerId: NodeId) => boolean;
@@ -51,7 +51,7 @@ export class Decision {
   readonly view: ConfigView;
   readonly #image: MetadataImage;
   readonly #context: ControllerContext;
-  /** By topic id and partition; only those that this decision has changed. */
+  /** The partitions changed by this decision, keyed by topic id and partition. */
   readonly #changed = new Map<string, PartitionRegistration>();
   readonly #electionConfigs = new Map<string, ElectionConfig>();
 
@@ -61,7 +61,7 @@ export class Decision {
     this.view = controllerConfigView(image, context);
   }
 
-  /** Of `jackdaw.version`: what the other brokers understand. */
+  /** The cluster's `jackdaw.version` feature level. */
   get level(): number {
     return jackdawLevel(this.#image);
   }
@@ -88,7 +88,7 @@ export class Decision {
     return config;
   }
 
-  /** Adds the record that brings the partition to `wanted`; the registration after it, or null when nothing changes. */
+  /** Adds a record that applies the desired state. Returns the new registration, or null if nothing changes. */
   changePartition(topic: TopicImage, partitionId: number, wanted: WantedPartition): PartitionRegistration | null {
     const before = this.partition(topic.id, partitionId);
     if (before === null) return null;
@@ -98,8 +98,8 @@ export class Decision {
       topicId: topic.id,
       partitionId,
       registration: before,
-      // By the directory that this very change gives it: a replica that gets one again may lead from now on, and nothing
-      // else may happen for a long time that would let it (Kafka waits for the next broker to be unfenced).
+      // Use the directory assigned by this change, so that the replica can lead immediately. Otherwise nothing might trigger an
+      // election for a long time (Kafka waits until the next broker is unfenced).
       mayLead: (id: NodeId) => isAlive(id) && this.#isOnline(id, wanted.directories?.get(id) ?? directoryOf(before, id)),
     };
     const { crashElections, nowMs } = this.#context;
@@ -159,7 +159,7 @@ export class Decision {
   }
 }
 
-/** The directory for a new replica: the broker's only one, else for the broker to choose. */
+/** Returns the directory for a new replica: the broker's only one, or "unassigned" to let the broker choose. */
 export function defaultDirectory(image: MetadataImage, brokerId: NodeId): string {
   const logDirs = image.brokers.get(brokerId)?.logDirs ?? [];
   const [only, ...others] = logDirs;

@@ -1,9 +1,9 @@
 /**
- * CreateDelegationToken (38), RenewDelegationToken (39), ExpireDelegationToken (40): short-lived secrets with which the
- * workers of a program log in as the user who has asked for them (KIP-48).
+ * CreateDelegationToken (38), RenewDelegationToken (39) and ExpireDelegationToken (40). Delegation tokens are short-lived
+ * secrets with which an application's workers authenticate as the token's owner (KIP-48).
  *
- * A token's secret is the HMAC of its id under `delegation.token.secret.key`, which all nodes have: it is never stored. Tokens
- * that are over go away by themselves (`DelegationTokenControlManager`).
+ * A token's secret is never stored: it is the HMAC of its id under `delegation.token.secret.key`, which all nodes share.
+ * Expired tokens are removed automatically (`DelegationTokenControlManager`).
  */
 
 import {
@@ -101,7 +101,7 @@ export function failedChangeOfToken({ errorCode }: ApiError): RenewDelegationTok
   return { throttleTimeMs: 0, errorCode, expiryTimestampMs: noTime };
 }
 
-/** What the controller does unasked: tokens that are over are removed. */
+/** A periodic task that removes expired tokens. */
 export function removeExpiredTokens(image: MetadataImage, context: ControllerContext): OperationResult<null> {
   const nowMs = context.settings.credentials?.wallMs() ?? 0;
   const over = [...image.access.tokens.values()].filter((token) => isOver(token, nowMs));
@@ -133,7 +133,7 @@ function findToken(
   return 'DELEGATION_TOKEN_NOT_FOUND';
 }
 
-/** Takes the same time wherever they differ: this is a secret. */
+/** Compares in constant time, because the values are secret. */
 function isEqual(a: Uint8Array, b: Uint8Array): boolean {
   let difference = a.length ^ b.length;
   for (const [i, byte] of a.entries()) difference |= byte ^ (b[i] ?? 0);

@@ -1,6 +1,6 @@
 /**
- * DeleteTopics (20): by name, or from version 6 by name or id. Checks, their order and sentences are those of Kafka's
- * `ControllerApis.deleteTopics`; authorisation is the broker's.
+ * DeleteTopics (20): deletes topics by name or, from version 6, by id. The checks, their order and their messages match Kafka's
+ * `ControllerApis.deleteTopics`. The broker has already authorized the request.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -13,7 +13,7 @@ import type { ControllerContext, OperationResult } from './operation.ts';
 type Response = DeleteTopicsResponseDraft;
 type TopicResult = Response['responses'][number];
 
-/** From this version on TOPIC_DELETION_DISABLED is known to clients. */
+/** The first API version whose clients understand TOPIC_DELETION_DISABLED. */
 const firstVersionWithDisabledError = 3;
 
 export function deleteTopics(
@@ -30,7 +30,7 @@ export function deleteTopics(
     return decision.result(failedDeleteTopics(error, request));
   }
   const { names, ids, responses } = readTargets(request);
-  /** Topic id to name, of everything that will be deleted. */
+  /** The topics to delete, as a map from id to name. */
   const deleted = new Map<string, string>();
   for (const topicId of ids) {
     const topic = image.topicsById.get(topicId);
@@ -64,7 +64,7 @@ export function failedDeleteTopics(error: ApiError, request: DeleteTopicsRequest
   return { throttleTimeMs: 0, responses: [...request.topics.map((topic) => ({ ...topic, ...error })), ...named] };
 }
 
-/** Names and ids that were given once, and the answers for what was given wrongly or twice. */
+/** Returns the unique topic names and ids, and error responses for invalid or duplicate entries. */
 function readTargets(request: DeleteTopicsRequest): { names: Set<string>; ids: Set<string>; responses: TopicResult[] } {
   const responses: TopicResult[] = [];
   const invalid = (name: string | null, topicId: string, message: string): void => {

@@ -1,8 +1,8 @@
 /**
- * Which operation answers which Kafka API: the table behind `ActiveController.handle`.
+ * Maps each Kafka API to its controller operation, for `ActiveController.handle`.
  *
- * `isAtomic` operations must fit one Raft entry or are refused; the records of the others may be split, for each of
- * their prefixes leaves the cluster in a good state.
+ * An `isAtomic` operation is rejected unless it fits in one Raft entry. Other operations may be split, because every prefix of
+ * their records leaves the cluster in a valid state.
  */
 
 import {
@@ -69,11 +69,11 @@ import { failedUpdateFeatures, updateFeatures } from './update-features.ts';
 export interface Operation {
   readonly isAtomic: boolean;
   readonly decide: (image: MetadataImage, body: unknown, context: ControllerContext) => OperationResult<unknown>;
-  /** The response that says the whole request failed. */
+  /** Builds the response for a request that failed as a whole. */
   readonly refuse: (error: ApiError, body: unknown) => unknown;
-  /** Of changes that may be thousands: all but the last, to be made before `decide` in parts. */
+  /** For operations that may change thousands of partitions: yields all batches but the last, before `decide` runs. */
   readonly prepare?: (image: MetadataImage, body: unknown, context: ControllerContext) => Iterable<OperationResult<null>>;
-  /** Of requests that may name thousands of things. */
+  /** Splits a request that may name thousands of topics or partitions. */
   readonly division?: Division<unknown, unknown>;
 }
 
@@ -116,7 +116,7 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
   [ApiKey.AssignReplicasToDirs, divisible<AssignReplicasToDirsRequest>(assignReplicasToDirs, failedAssignReplicasToDirs)],
 ]);
 
-/** Keys of the APIs that the active controller answers. */
+/** The API keys that the active controller handles. */
 export const controllerApiKeys: ReadonlySet<number> = new Set(operationByKey.keys());
 
 type Decide<Request> = (image: MetadataImage, request: Request, context: ControllerContext) => OperationResult<unknown>;
@@ -126,7 +126,7 @@ function atomic<Request>(decide: Decide<Request>, refuse: Refuse<Request>): Oper
   return { ...divisible(decide, refuse), isAtomic: true };
 }
 
-/** Its records are those of a younger release: until the cluster's level allows them, the request is refused. */
+/** Wraps an operation that writes newer record types, rejecting it until the cluster's feature level allows them. */
 function leveled<Request>(decide: Decide<Request>, refuse: Refuse<Request>): Operation {
   const operation = atomic(decide, refuse);
   const text = `This needs the feature level ${jackdawVersionFeature} ${jackdawLevels.elasticAndSecure}.`;
@@ -139,7 +139,7 @@ function leveled<Request>(decide: Decide<Request>, refuse: Refuse<Request>): Ope
   };
 }
 
-/** The one place where a body gets the type that its key promises. */
+/** Creates a non-atomic operation. This is where a request body is cast to its API's type. */
 function divisible<Request>(decide: Decide<Request>, refuse: Refuse<Request>): Operation {
   return {
     isAtomic: false,

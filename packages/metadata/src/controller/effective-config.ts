@@ -1,8 +1,8 @@
 /**
- * Configurations as the controller's decisions see them: topic override, then this controller's dynamic override, the
- * cluster-wide one, the static value, the default (Kafka's `ConfigurationControlManager.getTopicConfig`).
+ * Resolves configs for controller operations. The precedence is: topic override, this controller's dynamic override,
+ * cluster-wide default, static value, built-in default (Kafka's `ConfigurationControlManager.getTopicConfig`).
  *
- * Made for one decision; the image does not change while it is used.
+ * A view is valid for one decision, during which the image does not change.
  */
 
 import { ConfigView } from '../config/config-view.ts';
@@ -25,7 +25,7 @@ export function controllerConfigView(
   return view;
 }
 
-/** What elections need to know of a topic. */
+/** The topic configs that affect leader elections. */
 export interface ElectionConfig {
   /** `min.insync.replicas` as configured: a partition may have fewer replicas (`effectiveMinIsr`). */
   readonly minIsr: number;

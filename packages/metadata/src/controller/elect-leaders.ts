@@ -1,8 +1,8 @@
 /**
- * ElectLeaders (43): an operator asks for the preferred leaders back, or for any leader at all (KIP-460).
+ * ElectLeaders (43): triggers preferred (type 0) or unclean (type 1) leader elections (KIP-460).
  *
- * Type 0 is "preferred", 1 "unclean": the operator takes the risk of losing committed records, whatever the topic's
- * configuration says. Without a list of partitions every partition is meant, and those with nothing to do are left out.
+ * An unclean election may lose committed records and ignores the topic's config. A request without a partition list covers all
+ * partitions, and its response omits those that needed no election.
  */
 
 import { sometimes } from '@jackdaw/base';

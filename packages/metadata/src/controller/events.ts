@@ -1,5 +1,5 @@
 /**
- * Happenings that an operator wants to see, as data: the driver logs and counts them once the records are committed.
+ * Controller events of interest to operators. The driver logs and counts them once their records are committed.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -27,20 +27,20 @@ export type ControllerEvent =
   | {
       readonly type: 'balance-planned';
       readonly partitionCount: number;
-      /** Replicas that are copied to other brokers. */
+      /** The number of replicas to be copied to other brokers. */
       readonly copyCount: number;
       readonly copiedBytes: number;
     }
-  /** The brokers have their share of replicas and leaderships. */
+  /** The listed brokers now have their fair share of replicas and leaders. */
   | { readonly type: 'brokers-filled'; readonly brokerIds: readonly NodeId[] }
   | { readonly type: 'topic-deleted'; readonly topicId: string; readonly topicName: string }
   | (PartitionName & {
       readonly type: 'leader-elected';
-      /** −1: the partition is offline. */
+      /** The new leader, or −1 if the partition is offline. */
       readonly leader: NodeId;
       readonly previousLeader: NodeId;
       readonly leaderEpoch: number;
-      /** Committed records may be lost; counted and logged apart (A23). */
+      /** Whether committed records may have been lost. Unclean elections are logged and counted separately (A23). */
       readonly unclean: boolean;
       /** Set for an unclean election of a partition's only replica, unless it gets a new directory. It discards nothing. */
       readonly onlyReplica?: true;

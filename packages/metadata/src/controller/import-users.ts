@@ -1,8 +1,8 @@
 /**
- * ImportUsers (Jackdaw's own): users of another cluster become users of this one, with the keys that were stored there.
+ * ImportUsers (Jackdaw-specific): imports SCRAM users from another cluster, using their stored keys.
  *
- * A user is taken whole or not at all. One that is replaced also loses the mechanisms that the request does not name: else its
- * former password would still open. Asked again, it changes nothing.
+ * Each user is imported atomically. Replacing a user also deletes the mechanisms that the request omits, so that the old
+ * password stops working. The operation is idempotent.
  */
 
 import { userImportOutcomes, type ImportUsersRequest, type ImportUsersResponseDraft } from '@jackdaw/protocol';
@@ -16,11 +16,11 @@ import type { OperationResult } from './operation.ts';
 type User = ImportUsersRequest['users'][number];
 type Credential = User['credentials'][number];
 
-/** In one request: their records must fit an entry of the quorum's log. */
+/** The limit per request, so that the records fit in one Raft entry. */
 const maxUsers = 1_000;
-/** Kafka's tools make salts of about 26 bytes. */
+/** A generous limit: Kafka's tools generate salts of about 26 bytes. */
 const maxSaltBytes = 256;
-/** Keys are as long as a digest of the mechanism's hash. */
+/** The key length for each mechanism, which is the digest size of its hash. */
 const keyBytes: ReadonlyMap<number, number> = new Map([
   [scramMechanisms['SCRAM-SHA-256'], 32],
   [scramMechanisms['SCRAM-SHA-512'], 64],
@@ -51,7 +51,7 @@ export function failedImportUsers(error: ApiError): ImportUsersResponseDraft {
   return { throttleTimeMs: 0, ...error, results: [] };
 }
 
-/** Whether the user logs in with these credentials, and with no others. */
+/** Whether the user exists with exactly these credentials. */
 export function hasImportedUser({ access }: MetadataImage, { name, credentials }: User): boolean {
   const known = access.users.get(name);
   if (known?.size !== credentials.length) return false;

@@ -1,6 +1,6 @@
 /**
- * Requests that name thousands of topics, as several requests for some of them: each is decided on, committed and applied by all
- * brokers by itself, and others are answered in between. A topic is created whole, with all its partitions, as in Kafka.
+ * Splits requests that name thousands of topics into smaller ones. Each is committed and applied separately, so other requests
+ * can run in between. As in Kafka, a topic is always created atomically with all its partitions.
  */
 
 import {
@@ -22,13 +22,13 @@ import { maxChangesAtOnce, partitionsWhere } from './many-partitions.ts';
 import { maxPartitionsPerRequest } from './new-partitions.ts';
 
 export interface Division<Request, Response> {
-  /** Requests that ask for the same together; the request itself when it is small. */
+  /** Splits the request into equivalent smaller requests. A small request is returned unchanged. */
   readonly divide: (image: MetadataImage, request: Request, view: () => ConfigView) => readonly Request[];
-  /** The answer to `request`, from those to its parts. */
+  /** Merges the partial responses into the response to the original request. */
   readonly join: (responses: readonly Response[], request: Request) => Response;
 }
 
-/** Topics that are created or deleted together, each with few partitions. */
+/** The maximum number of small topics that are created or deleted in one step. */
 const maxTopicsAtOnce = 50;
 
 export const creationInParts: Division<CreateTopicsRequest, CreateTopicsResponseDraft> = {
@@ -36,9 +36,9 @@ export const creationInParts: Division<CreateTopicsRequest, CreateTopicsResponse
     const settings = view();
     const countOf = (topic: CreateTopicsRequest['topics'][number]): number => partitionCountOf(topic, settings);
     const total = request.topics.reduce((sum, topic) => sum + countOf(topic), 0);
-    // Too many are refused together.
+    // Do not split a request that exceeds the partition limit, so that it is rejected as a whole.
     if (total > maxPartitionsPerRequest) return [request];
-    // Names that are the same, or nearly, are wrong together.
+    // Keep duplicate and colliding names in the same part, so that the conflict is detected.
     const keyOf = ({ name }: { name: string }): string => unifyCollisionChars(name).toLowerCase();
     return inParts(request.topics, { keyOf, weightOf: countOf, maxWeight: maxTopicsAtOnce }).map((topics) => ({
       ...request,
@@ -75,7 +75,7 @@ export const electionInParts: Division<ElectLeadersRequest, ElectLeadersResponse
     const parts = inParts(asked, { ...measures, maxWeight: maxChangesAtOnce });
     return parts.map((topicPartitions) => ({ ...request, topicPartitions }));
   },
-  // Where all partitions are meant, those are left out that had the right leader already.
+  // A request for all partitions omits those that needed no election.
   join: (responses, { topicPartitions }) => {
     const isTold = ({ errorCode }: { errorCode: number }): boolean =>
       topicPartitions !== null || errorCode !== ErrorCode.ELECTION_NOT_NEEDED;
@@ -93,11 +93,11 @@ type NamedPartitions = NonNullable<ElectLeadersRequest['topicPartitions']>[numbe
 interface Measures<Item> {
   readonly keyOf: (item: Item) => string;
   readonly weightOf: (item: Item) => number;
-  /** Of a part: it is full when it has reached that. */
+  /** The total weight at which a part is full. */
   readonly maxWeight: number;
 }
 
-/** In their order, but for those whose key comes more than once: they begin the first part. Few items are one part. */
+/** Splits items into parts, in order. Items with duplicate keys all go into the first part. */
 function inParts<Item>(items: readonly Item[], { keyOf, weightOf, maxWeight }: Measures<Item>): Item[][] {
   if (items.reduce((sum, item) => sum + weightOf(item), 0) <= maxWeight) return [[...items]];
   const repeated = repeatedOf(items.map(keyOf));
@@ -113,7 +113,7 @@ function inParts<Item>(items: readonly Item[], { keyOf, weightOf, maxWeight }: M
   return parts;
 }
 
-/** For each key whether it comes more than once. */
+/** Returns, for each key, whether it occurs more than once. */
 function repeatedOf(keys: readonly string[]): boolean[] {
   const seen = new Set<string>();
   const repeated = new Set<string>();

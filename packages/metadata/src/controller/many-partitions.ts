@@ -1,8 +1,9 @@
 /**
- * Changes of thousands of partitions, as when a broker comes or goes: in several decisions, so that nobody waits for the whole.
+ * Splits changes to thousands of partitions, such as when a broker starts or stops, into batches that do not block other
+ * requests.
  *
- * Each partition is changed as it would be by one decision for all, and each part leaves the cluster in a good state. The last
- * part is left to the operation: it belongs to the record that says why, such as that the broker is fenced.
+ * The result is the same as with a single decision, and every batch leaves the cluster in a valid state. The calling operation
+ * makes the last batch itself, together with its own record, such as the one that fences the broker.
  */
 
 import { buggify, sometimes } from '@jackdaw/base';
@@ -12,25 +13,25 @@ import type { PartitionRegistration } from '../partition-registration.ts';
 import { Decision } from './decision.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
-/** Partitions that one decision changes when there are many: for some milliseconds of work, here and on every broker. */
+/** The number of partitions changed per batch. A batch takes a few milliseconds on the controller and on each broker. */
 export const maxChangesAtOnce = 100;
 
 type FoundPartition = readonly [topic: TopicImage, partitionId: number, before: PartitionRegistration];
 
 export interface ManyChanges {
-  /** Whether there is something to change in a partition that is registered so. */
+  /** Whether a partition needs the change. */
   readonly matches: (registration: PartitionRegistration) => boolean;
   readonly change: (decision: Decision, partition: FoundPartition) => void;
 }
 
-/** All of them, as a part of `decision`. */
+/** Applies the change to every matching partition within one decision. */
 export function changeAll(image: MetadataImage, decision: Decision, { matches, change }: ManyChanges): void {
   for (const partition of partitionsWhere(image, matches)) change(decision, partition);
 }
 
 /**
- * All but the last, a part at a time. Whoever takes the next part has the one before in the image; others may have changed it,
- * too, for it is walked through while it changes.
+ * Yields every batch but the last. The caller must apply each batch to the image before taking the next. Other operations may
+ * change the image in between, so each partition is rechecked.
  */
 export function* changeInParts(
   image: MetadataImage,
@@ -54,12 +55,12 @@ export function* changeInParts(
   }
 }
 
-/** As many partitions as one decision changes now. */
+/** Returns the batch size, which the simulator sometimes reduces to 1. */
 export function changesInDecision(): number {
   return buggify('controller: few changes in a decision') ? 1 : maxChangesAtOnce;
 }
 
-/** Every partition of the image that `matches`, in the order of creation. */
+/** Yields every matching partition, in creation order. */
 export function* partitionsWhere(
   image: MetadataImage,
   matches: (registration: PartitionRegistration) => boolean,

@@ -1,8 +1,7 @@
 /**
- * The moves that are under way, whoever has begun them: how many the balancer may add depends on all of them.
+ * Tracks all ongoing reassignments, including manual ones, because they all count toward the balancer's limits.
  *
- * A move whose new replica is on a broker that is down does not count: it goes on when the broker is back, and nothing waits
- * for it.
+ * A reassignment whose target broker is down is stalled and does not count. It resumes when the broker returns.
  */
 
 import { sometimes, type NodeId } from '@jackdaw/base';
@@ -17,21 +16,21 @@ interface UnderWay {
   readonly topicId: string;
   readonly partitionId: number;
   readonly copiedBytes: number;
-  /** The balancer has begun it: it also brings the leadership where it belongs. */
+  /** Whether the balancer started this reassignment. If so, it also elects the preferred leader afterward. */
   readonly isOwn: boolean;
   isStalled: boolean;
 }
 
 export class MovesUnderWay {
-  /** By topic id and partition; bounded by the partitions of the cluster. */
+  /** Keyed by topic id and partition, so the size is bounded by the number of partitions. */
   readonly #moves = new Map<string, UnderWay>();
 
-  /** Without those that wait for a broker. */
+  /** The number of ongoing reassignments that are not stalled. */
   get count(): number {
     return [...this.#moves.values()].filter(({ isStalled }) => !isStalled).length;
   }
 
-  /** Looks through all partitions for moves that others have begun, or a former controller. */
+  /** Scans all partitions for reassignments started by an operator or a previous controller. */
   find(image: MetadataImage, sizes: PartitionSizes): void {
     for (const [{ id: topicId }, partitionId, registration] of partitionsWhere(image, isReassigning)) {
       const key = `${topicId}:${partitionId}`;
@@ -53,7 +52,7 @@ export class MovesUnderWay {
     return active.length < limits.partitions && copiedBytes + sizeBytes * targets.length <= limits.bytes;
   }
 
-  /** Forgets those that are complete; where the balancer has moved the preferred leader, it leads from now on. */
+  /** Removes completed reassignments, and elects the preferred leader for those that the balancer started. */
   settle(image: MetadataImage, decision: Decision): void {
     const isLeaderMoved = decision.view.boolean('auto.leader.rebalance.enable');
     for (const [key, move] of this.#moves) {

@@ -1,8 +1,8 @@
 /**
- * Partitions that come into being, for CreateTopics and CreatePartitions: placed by the controller, or by the client
- * under the rules of Kafka's `validateManualPartitionAssignment`.
+ * Assigns replicas to new partitions for CreateTopics and CreatePartitions. Manual assignments are validated as in Kafka's
+ * `validateManualPartitionAssignment`.
  *
- * The ISR of a new partition is those of its replicas that are alive; its leader the first of them, epochs start at 0.
+ * A new partition's ISR consists of its live replicas, the first of which leads. Its epochs start at 0.
  */
 
 import type { NodeId } from '@jackdaw/base';
@@ -28,7 +28,7 @@ export interface PlacementContext extends ControllerContext {
   readonly view: ConfigView;
 }
 
-/** Replicas for new partitions, chosen by the controller. */
+/** Chooses the replicas for new partitions automatically. */
 export function placePartitions(image: MetadataImage, spec: PlacementSpec, context: PlacementContext): Assignments {
   const unable = (reason: string): Assignments => ({
     ok: false,
@@ -44,8 +44,8 @@ export function placePartitions(image: MetadataImage, spec: PlacementSpec, conte
 }
 
 /**
- * What is wrong with replicas that a client chose, or null. `replicationFactor` is that of the partitions before, null
- * when there is none; `partitionId` is named in the error when nobody could lead it.
+ * Returns the validation error for a manual assignment, or null. `replicationFactor` is that of the preceding partitions, if
+ * any. `partitionId` is used only in error messages.
  */
 export function checkManualAssignment(
   image: MetadataImage,
@@ -100,7 +100,7 @@ export function newPartitionRecord(
   });
 }
 
-/** Every registered broker that is not stopping or drained and has a log directory that takes new replicas. */
+/** Returns the brokers that can receive new replicas: those not stopping, draining or fully cordoned. */
 function usableBrokers(image: MetadataImage, context: PlacementContext): UsableBroker[] {
   const drained = idsIn(context.view, drainKey);
   return [...image.brokers.values()].filter((broker) => !drained.has(broker.brokerId) && takesNewReplicas(broker, context));
@@ -108,11 +108,11 @@ function usableBrokers(image: MetadataImage, context: PlacementContext): UsableB
 
 export function takesNewReplicas(broker: BrokerRegistration, context: ControllerContext): boolean {
   const isStopping = broker.inControlledShutdown || context.heartbeats.controlledShutdownIndexOf(broker.brokerId) >= 0;
-  // One that has stopped is fenced, and will be back like any other that is.
+  // A broker that has finished shutting down is treated like any other fenced broker.
   return (broker.fenced || !isStopping) && hasOpenDirectory(broker);
 }
 
-/** Whether it takes new replicas: not all of its log directories are cordoned (KIP-1066). */
+/** Whether at least one of the broker's log directories is not cordoned (KIP-1066). */
 function hasOpenDirectory({ logDirs, cordonedLogDirs }: BrokerRegistration): boolean {
   return cordonedLogDirs === null || logDirs.length === 0 || logDirs.some((directory) => !cordonedLogDirs.includes(directory));
 }

@@ -1,8 +1,8 @@
 /**
- * The shape of a controller operation: `(image, request, context) → {records, response, events}`.
+ * The types of a controller operation: `(image, request, context) → {records, response, events}`.
  *
- * An operation only reads the image and decides; the records change it, when they are replayed. Everything that is not
- * a function of the image (time, randomness, liveness, the controller's own settings) comes in through the context.
+ * An operation never modifies the image; replaying its records does. All other inputs (time, randomness, broker liveness,
+ * settings) come from the context.
  */
 
 import type { NodeId, Prng, RaftIndex } from '@jackdaw/base';
@@ -14,29 +14,26 @@ import type { BrokerReports } from './broker-reports.ts';
 import type { CrashElections } from './crash-elections.ts';
 import type { ControllerEvent } from './events.ts';
 
-/** What the active controller was started with. */
+/** The active controller's startup settings. */
 export interface ControllerSettings {
-  /**
-   * Broker configurations that were set by flags, environment or file, valid and without defaults: the lowest layer
-   * below dynamic broker, cluster-wide and topic overrides, which are in the image.
-   */
+  /** The validated broker configs set by flags, environment or file. Dynamic overrides in the image take precedence. */
   readonly staticConfig: ConfigMap;
   /** The controller's memory, from which the default limits on metadata are derived. Without it they are infinite. */
   readonly memoryLimitBytes?: number;
-  /** On the disk, directories of topics whose names differ by case only would be one. Default: no. */
+  /** Whether the file system is case-insensitive, so that topic names differing only in case collide. Defaults to false. */
   readonly ignoresCase?: boolean;
-  /** Of a cluster that this controller is the first to lead: users that it was formatted with. */
+  /** The users to create if this controller bootstraps a new cluster, as given when the node was formatted. */
   readonly firstRecords?: readonly AccessRecord[];
-  /** Absent where nobody has users or tokens: in tests. */
+  /** Omitted in tests that need no users or tokens. */
   readonly credentials?: CredentialMeans;
 }
 
-/** What an operation on users and tokens needs of the world outside: cryptography and the time of day. */
+/** The cryptography and wall clock needed by operations on users and tokens. */
 export interface CredentialMeans {
   readonly wallMs: () => number;
-  /** What a SCRAM login is checked against, from the salted password (RFC 5802). */
+  /** Derives the stored key and server key from a salted password (RFC 5802). */
   readonly scramKeys: (mechanism: number, saltedPassword: Uint8Array) => { storedKey: Uint8Array; serverKey: Uint8Array };
-  /** The secret of a delegation token; null without `delegation.token.secret.key`. */
+  /** Computes a delegation token's HMAC. Null if `delegation.token.secret.key` is not set. */
   readonly tokenHmac: ((tokenId: string) => Uint8Array) | null;
 }
 
@@ -44,36 +41,36 @@ export interface ControllerContext {
   /** Monotonic milliseconds. */
   readonly nowMs: number;
   readonly prng: Prng;
-  /** A fresh random uuid in Kafka's text form. */
+  /** Generates a random UUID in Kafka's string format. */
   readonly newUuid: () => string;
   readonly settings: ControllerSettings;
   readonly heartbeats: BrokerHeartbeats;
-  /** What brokers have told about their load. */
+  /** The brokers' load reports. */
   readonly reports: BrokerReports;
   readonly crashElections: CrashElections;
   readonly controllerId: NodeId;
   /** Index that the Raft entry with this operation's records will have; it becomes a new broker's epoch. */
   readonly nextIndex: RaftIndex;
-  /** Version of the request; operations without one take the newest. */
+  /** The request's API version. Operations without a request use the newest. */
   readonly apiVersion: number;
-  /** On whose behalf a broker asks, as `User:alice`; empty where that is nobody's but its own. */
+  /** The principal of a forwarded request, such as `User:alice`. Empty for a broker's own requests. */
   readonly principal: string;
 }
 
 export interface OperationResult<Response> {
-  /** To be committed as one entry before the response leaves; empty when nothing changes. */
+  /** The records to commit before the response is sent. Empty if nothing changes. */
   readonly records: readonly MetadataRecord[];
   readonly response: Response;
   readonly events: readonly ControllerEvent[];
 }
 
-/** What `ActiveController.handle` takes: a request of the Kafka protocol, decoded, and what the moment adds to it. */
+/** The input of `ActiveController.handle`: a decoded Kafka request, the current time and the next Raft index. */
 export interface ControllerRequest {
   readonly apiKey: number;
   readonly apiVersion: number;
-  /** On whose behalf, as `User:alice`; by default nobody's. */
+  /** The principal of a forwarded request, such as `User:alice`. */
   readonly principal?: string;
-  /** The decoded request body that belongs to the key. */
+  /** The decoded request body, whose type depends on `apiKey`. */
   readonly body: unknown;
   /** Monotonic milliseconds. */
   readonly nowMs: number;
@@ -81,23 +78,23 @@ export interface ControllerRequest {
   readonly nextIndex: RaftIndex;
 }
 
-/** What the driver does with a decision. */
+/** The result of a controller step, for the driver to propose. */
 export interface ControllerDecision {
   /**
-   * Payloads of Raft entries to propose at once, in this order, from `nextIndex` on. Empty: nothing changes and the
-   * response may leave as soon as everything proposed before is committed.
+   * The Raft entry payloads to propose immediately, in order, starting at `nextIndex`. If empty, the response may be sent once
+   * all earlier proposals are committed.
    */
   readonly entries: readonly Uint8Array[];
   /** The records in all entries together, for logs and tests. */
   readonly records: readonly MetadataRecord[];
   /** To be logged and counted when the last entry is committed. */
   readonly events: readonly ControllerEvent[];
-  /** More is due at once, when others have had their turn. */
+  /** Set if more work is due. The driver should yield to other requests and then tick again. */
   readonly isPart?: boolean;
 }
 
-/** A decision that answers a request: the response leaves when the last entry is committed. */
+/** A decision with a response, which is sent once the last entry is committed. */
 export interface ControllerReply extends ControllerDecision {
-  /** The response body that belongs to the request's key. */
+  /** The response body, whose type depends on the request's API key. */
   readonly response: unknown;
 }

@@ -1,11 +1,10 @@
 /**
- * The one place that decides who leads a partition and who is in its ISR and ELR: registration + target → one change
- * record, or null when nothing changes. No clock, no I/O; every operation that touches a partition goes through it.
+ * Computes a partition's leader, ISR and ELR. It is a pure function from the current registration and a target state to a
+ * change record, or null if nothing changes. Every partition change goes through it.
  *
- * The rules are those of Kafka 4.4's `PartitionChangeBuilder` (KIP-704, KIP-841, KIP-966 with the last known leader).
- * The leader epoch rises when the record names a leader: on every leader change, also to "none", and when replicas are
- * taken away; not on a mere ISR shrink (KAFKA-15021). A leader that restarts was fenced in between, so it led to a
- * change of leader and never comes back in its old epoch (A9).
+ * The rules follow Kafka 4.4's `PartitionChangeBuilder` (KIP-704, KIP-841, and KIP-966 with the last known leader). The leader
+ * epoch is bumped on every leader change, including to "none", and when replicas are removed, but not on an ISR shrink alone
+ * (KAFKA-15021). A restarting leader is fenced in between, so it never resumes its old epoch (A9).
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -21,9 +20,9 @@ import {
 } from '../records.ts';
 
 /**
- * `preferred`: the first replica if it can lead, otherwise as `online`. `online`: keep the leader while it can lead,
- * otherwise any member of the ISR, or of the ELR when the ISR is empty. `unclean`: as `online`, but rather any live
- * replica than none, which may lose committed records.
+ * `online`: keep the leader if possible, otherwise elect an ISR member, or an ELR member if the ISR is empty. `preferred`: try
+ * the first replica, then as `online`. `unclean`: as `online`, but fall back to any live replica, which may lose committed
+ * records.
  */
 export type ElectionPolicy = 'online' | 'preferred' | 'unclean';
 
@@ -31,45 +30,45 @@ export interface PartitionChangeInput {
   readonly topicId: string;
   readonly partitionId: number;
   readonly registration: PartitionRegistration;
-  /** The broker is alive and the directory of its replica online. */
+  /** Whether the broker is alive and its replica's directory is online. */
   readonly mayLead: (brokerId: NodeId) => boolean;
-  /** The broker has registered without the directory of its replica: the disk was replaced, and with it went the records. */
+  /** Whether the broker registered without its replica's directory, which means that the disk and its records are gone. */
   readonly hasLostDirectory?: (brokerId: NodeId) => boolean;
   /**
    * Called when no in-sync replica is left to take over. Returns the candidate, a replica with a longer log, or `noLeader` while
    * the logs are being compared (A30).
    */
   readonly compareLogs?: (candidate: NodeId, isEligible: boolean) => NodeId;
-  /** `min.insync.replicas` of the topic: below it, members that leave the ISR stay eligible. */
+  /** The topic's `min.insync.replicas`. Replicas that leave an ISR of fewer members join the ELR. */
   readonly minIsr: number;
   readonly elrEnabled: boolean;
   readonly election?: ElectionPolicy;
-  /** What is wanted; what is absent stays as it is registered. */
+  /** The target ISR. This and the following fields keep their current values if omitted. */
   readonly isr?: readonly NodeId[];
   readonly replicas?: readonly NodeId[];
   readonly removingReplicas?: readonly NodeId[];
   readonly addingReplicas?: readonly NodeId[];
   readonly originalReplicas?: readonly NodeId[];
   readonly leaderRecoveryState?: LeaderRecoveryState;
-  /** Brokers that stopped without flushing: not eligible, whatever they were before. */
+  /** Brokers that shut down uncleanly, and so lose their eligibility. */
   readonly uncleanShutdownReplicas?: readonly NodeId[];
-  /** Brokers whose replica begins again on an empty disk. */
+  /** Brokers whose replica is starting over on an empty disk. */
   readonly emptyReplicas?: readonly NodeId[];
-  /** Log directories by broker that differ from the registered ones. */
+  /** New log directory assignments, by broker. */
   readonly directories?: ReadonlyMap<NodeId, string>;
-  /** Directory of a replica that is new on a broker. */
+  /** Returns the directory for a newly added replica. */
   readonly defaultDirectory?: (brokerId: NodeId) => string;
 }
 
 export interface PartitionChangeResult {
   readonly record: PartitionChangeRecord;
-  /** The new leader may lack committed records (A23). */
+  /** Whether the new leader may lack committed records (A23). */
   readonly uncleanElection: boolean;
   /** The candidate that was passed over for a replica with a longer log. */
   readonly shorterReplica?: NodeId;
 }
 
-/** What the partition shall look like; the steps below refine it one after the other. */
+/** The partition's target state, which each step refines. */
 interface Target {
   isr: readonly NodeId[];
   replicas: readonly NodeId[];
@@ -106,10 +105,10 @@ export function buildPartitionChange(input: PartitionChangeInput): PartitionChan
 }
 
 /**
- * Replicas, ISR and the two lists once all new replicas are in sync (KIP-455): until then nothing is taken away.
+ * Completes a reassignment by removing the old replicas, once all new replicas are in sync (KIP-455).
  *
- * What is left must be enough (A24): no fewer replicas in sync than `min.insync.replicas` wants, nor than there would be without
- * the move. So a move goes on while a replica that stays is down, and does not cost the partition a copy.
+ * The remaining ISR must be at least as large as `min.insync.replicas` and as the ISR without the reassignment (A24). So the
+ * reassignment stays open while a retained replica is down, and never reduces redundancy.
  */
 function completeReassignment(target: Target, minIsr: number): void {
   if (target.removing.length === 0 && target.adding.length === 0) return;
@@ -125,7 +124,7 @@ function completeReassignment(target: Target, minIsr: number): void {
   target.adding = [];
 }
 
-/** KIP-966: while the ISR is below min ISR, whoever was in it or eligible stays eligible, unless it lost its tail. */
+/** While the ISR is below min ISR, former ISR and ELR members stay eligible unless they shut down uncleanly (KIP-966). */
 function updateElr(target: Target, input: PartitionChangeInput): void {
   if (!input.elrEnabled || target.isr.length >= minIsrOf(target, input)) {
     target.elr = [];
@@ -151,7 +150,7 @@ function elect(target: Target, input: PartitionChangeInput): void {
   else if (before.leader === noLeader) sometimes('controller: partition has a leader again');
   target.leader = elected.leader;
   if (elected.unclean) {
-    // The others may hold records that the new leader does not: only it counts as in sync, and nobody as eligible.
+    // Other replicas may have diverged from the new leader, so none of them is in sync or eligible.
     sometimes('controller: unclean election');
     target.uncleanElection = true;
     target.isr = [elected.leader];
@@ -159,7 +158,7 @@ function elect(target: Target, input: PartitionChangeInput): void {
   } else if (target.elr.includes(elected.leader) || target.shorterReplica !== undefined) {
     sometimes('controller: leader elected from the eligible replicas');
     target.isr = [elected.leader];
-    // A leader that may commit records on its own leaves the other replicas behind at once.
+    // With a min ISR of 1 the leader can commit alone, so the other replicas stop being eligible immediately.
     target.elr = minIsrOf(target, input) > 1 ? target.elr.filter((id) => id !== elected.leader) : [];
   }
 }
@@ -199,9 +198,9 @@ function electLeader(target: Target, input: PartitionChangeInput): Election {
 }
 
 /**
- * When nobody is eligible any more, the last leader may lead again: it has what anybody may have. Where its disk was replaced
- * it has nothing, and the turn is with those who were eligible until they crashed. Until one of these can be told from the
- * other, and while it is away, there is no leader: whoever else led would lose more.
+ * Falls back to the last known leader when the ISR and ELR are empty, because it has the most complete log. If its disk was
+ * replaced, the replicas that were eligible until they crashed come next. While a candidate is down and may still have its
+ * data, no leader is elected, because any other choice could lose more.
  */
 function electableLastKnownLeader(target: Target, input: PartitionChangeInput): NodeId | null {
   if (!input.elrEnabled || target.elr.length > 0 || target.isr.length > 0) return null;
@@ -215,7 +214,7 @@ function electableLastKnownLeader(target: Target, input: PartitionChangeInput): 
   return null;
 }
 
-/** Without those who begin again from nothing; unless that leaves none: then nothing is left, and it may begin again. */
+/** Filters out replicas that are starting over empty. If all of them are, there is no data left to lose, so all are kept. */
 function withRecords(known: readonly NodeId[], { emptyReplicas = [] }: PartitionChangeInput): readonly NodeId[] {
   const others = known.filter((id) => !emptyReplicas.includes(id));
   return others.length > 0 ? others : known;
@@ -223,7 +222,7 @@ function withRecords(known: readonly NodeId[], { emptyReplicas = [] }: Partition
 
 function recordOf(target: Target, input: PartitionChangeInput): PartitionChangeRecord {
   const { registration: before } = input;
-  // Without ELR the last ISR is kept although its members are down: it says who may lead again.
+  // Without ELR, the last ISR is kept even if its members are down, because it determines which replica may lead again.
   const isrChanges = (target.isr.length > 0 || input.elrEnabled) && !sameList(target.isr, before.isr);
   return partitionChange(input.topicId, input.partitionId, {
     isr: isrChanges ? target.isr : null,
@@ -254,8 +253,9 @@ function directoriesOf(target: Target, input: PartitionChangeInput): readonly st
 }
 
 /**
- * Who may have what is committed though neither ISR nor ELR say so, in the order in which they may lead: the last leader, then
- * who left the ELR because it crashed. Kept while there is no leader, or too few in sync; forgotten when there is one again.
+ * Computes the last known ELR: replicas outside the ISR and ELR that may have all committed records. In election order, these
+ * are the last leader, then replicas that lost eligibility by crashing. The list is cleared once a leaderless partition gets a
+ * leader or the ISR reaches min ISR.
  */
 function lastKnownElrOf(target: Target, input: PartitionChangeInput): readonly NodeId[] | null {
   const { registration: before, uncleanShutdownReplicas: unclean = [] } = input;
@@ -266,7 +266,7 @@ function lastKnownElrOf(target: Target, input: PartitionChangeInput): readonly N
   const losesLeader = target.leader === noLeader && before.leader !== noLeader;
   const known = new Set([...(losesLeader ? [before.leader] : []), ...before.lastKnownElr, ...wasEligible]);
   const isOut = (id: NodeId): boolean => target.replicas.includes(id) && !target.isr.includes(id);
-  // A leader that goes with a move that is called off has no replica any more.
+  // A leader that is removed by a canceled reassignment is no longer a replica.
   const isLostLeader = (id: NodeId): boolean => losesLeader && id === before.leader && target.replicas.includes(id);
   const wanted = withRecords([...known], input).filter((id) => isOut(id) || isLostLeader(id));
   return changed(wanted, before.lastKnownElr);

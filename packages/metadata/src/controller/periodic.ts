@@ -1,6 +1,6 @@
 /**
- * What the active controller does unasked: fence brokers that fell silent, bring leaderships back to the preferred
- * replicas, and elect uncleanly where a topic allows it and nothing better is left.
+ * The active controller's periodic tasks: fencing brokers with expired sessions, preferred leader elections, and unclean
+ * elections for topics that allow them.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -13,12 +13,12 @@ import { Decision } from './decision.ts';
 import { changeAll, changeInParts, maxChangesAtOnce, partitionsWhere, type ManyChanges } from './many-partitions.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
-/** Elections that one round makes at most, so that neither clients nor other requests have to wait for all of them. */
+/** Limits the elections per round, so that other requests are not blocked. */
 export const maxElectionsPerRound = maxChangesAtOnce;
 
 /**
- * Fences the brokers whose session is over, one after the other, so that the effects of the first are in the image before the
- * next is looked at. One with many partitions loses them in parts, and the last part fences it.
+ * Fences brokers with expired sessions one at a time, so that each sees the effects of the previous one. A broker with many
+ * partitions is handled in batches, and the last batch fences it.
  */
 export function* fenceStaleBrokers(image: MetadataImage, context: ControllerContext): Generator<OperationResult<null>, void> {
   for (;;) {
@@ -34,7 +34,7 @@ export function* fenceStaleBrokers(image: MetadataImage, context: ControllerCont
     if (streamBroken) sometimes('controller: broker fenced because its stream broke');
     else sometimes('controller: broker fenced because its session ended');
     for (const part of changeInParts(image, context, leavingIsrs(image, brokerId))) {
-      // Another process may have registered under its id, which has done all this.
+      // A new incarnation may have registered in the meantime, which already made these changes.
       if (current() === null) break;
       yield part;
     }
@@ -47,8 +47,8 @@ export function* fenceStaleBrokers(image: MetadataImage, context: ControllerCont
 }
 
 /**
- * Leaders for partitions that have none although somebody could lead: a controller before this one had come to a part of them
- * only when it was lost.
+ * Elects leaders for leaderless partitions that have a live replica. This also finishes elections that a previous controller
+ * left incomplete.
  */
 export function* electOwedLeaders(image: MetadataImage, context: ControllerContext): Generator<OperationResult<null>, void> {
   const owed: ManyChanges = {
@@ -68,7 +68,7 @@ export function* electOwedLeaders(image: MetadataImage, context: ControllerConte
 /** Moves leaderships to the preferred replicas that can take them (`auto.leader.rebalance.enable`). */
 export function balanceLeaders(image: MetadataImage, context: ControllerContext): OperationResult<null> {
   const decision = new Decision(image, context);
-  // After the end of a broker thousands have another leader, and nothing can be done about it until it is back.
+  // Skip partitions whose preferred replica is unavailable. There may be thousands after a broker stops.
   const mayChange = (registration: PartitionRegistration): boolean => {
     if (hasPreferredLeader(registration)) return false;
     const { leader, replicas, isr, elr } = registration;

@@ -1,9 +1,9 @@
 /**
- * Where the replicas of new partitions go: Kafka's `StripedReplicaPlacer`.
+ * Replica placement for new partitions, following Kafka's `StripedReplicaPlacer`.
  *
- * Racks take turns, and within a rack its brokers do, both from a random start that moves by one for each partition.
- * Fenced brokers are used only when a rack has no other left, and never for the first replica, which will lead. After
- * as many partitions as there are unfenced brokers everything is shuffled, so that pairs do not repeat.
+ * Racks, and the brokers within each rack, are used round-robin from a random offset that advances with each partition. A
+ * fenced broker is used only if its rack has no other left, and never as the first replica. The order is reshuffled after as
+ * many partitions as there are unfenced brokers, so that the same replica sets do not repeat.
  */
 
 import type { NodeId, Prng } from '@jackdaw/base';
@@ -21,7 +21,7 @@ export interface PlacementSpec {
 
 export type Placement =
   | { readonly ok: true; readonly assignments: readonly (readonly NodeId[])[] }
-  /** Kafka's sentence that belongs to INVALID_REPLICATION_FACTOR. */
+  /** `reason` is Kafka's message for INVALID_REPLICATION_FACTOR. */
   | { readonly ok: false; readonly reason: string };
 
 export function placeReplicas(spec: PlacementSpec, brokers: Iterable<UsableBroker>, prng: Prng): Placement {
@@ -44,7 +44,7 @@ export function placeReplicas(spec: PlacementSpec, brokers: Iterable<UsableBroke
   return { ok: true, assignments };
 }
 
-/** Brokers that take turns. In each round every one is given out once; a new round starts one further. */
+/** A round-robin list of brokers. Each round returns every broker once and starts one position after the previous round. */
 class BrokerRing {
   #brokers: NodeId[] = [];
   #taken = 0;
@@ -102,7 +102,7 @@ class RackList {
       this.totalCount++;
       if (!fenced) this.unfencedCount++;
     }
-    // The order must not depend on who registered first, for a seed to reproduce a run. No rack sorts first.
+    // Sort by rack name, with null first, so that placement does not depend on registration order and a seed is reproducible.
     const sorted = [...byName].toSorted(([a], [b]) => (a === b ? 0 : a === null || (b !== null && a < b) ? -1 : 1));
     this.#racks = sorted.map(([, rack]) => rack);
     for (const rack of this.#racks) {
@@ -114,13 +114,13 @@ class RackList {
 
   /** The replicas of the next partition; the caller has checked that there are enough brokers. */
   place(replicationFactor: number): NodeId[] {
-    // A single unfenced broker has nothing to shuffle with, and starting its round again would give it out never again.
+    // Do not shuffle with a single unfenced broker: resetting the round would leave it marked as taken forever.
     if (this.#round === this.unfencedCount && this.unfencedCount > 1) this.#shuffle();
     if (this.#start >= this.#racks.length) this.#start = 0;
     const first = this.#placeFirst();
     const replicas = [first.brokerId];
     let rackIndex = this.#start;
-    // The rack that gave the leader is passed over once, so that replicas spread over racks.
+    // Skip the leader's rack once, so that replicas spread across racks.
     let passOver: number | null = first.rackIndex;
     while (replicas.length < replicationFactor) {
       if (rackIndex === passOver) {

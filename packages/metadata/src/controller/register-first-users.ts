@@ -1,7 +1,7 @@
 /**
- * RegisterFirstUsers (Jackdaw's own): the users in a broker's configuration become users of the cluster, once.
+ * RegisterFirstUsers (Jackdaw-specific): imports the bootstrap users from a broker's configuration.
  *
- * A name that the cluster knows stays as it is, with all its passwords. Asked again, it changes nothing.
+ * Existing users are left unchanged, so the operation is idempotent.
  */
 
 import type { RegisterFirstUsersRequest, RegisterFirstUsersResponseDraft } from '@jackdaw/protocol';

@@ -1,6 +1,6 @@
 /**
- * UnregisterBroker (64): an operator says that a broker will not come back. It leaves every ISR and the table of
- * brokers; its replicas stay assigned to it until they are reassigned, as in Kafka.
+ * UnregisterBroker (64): permanently removes a broker's registration and takes it out of every ISR. As in Kafka, its replicas
+ * stay assigned to it until they are reassigned.
  */
 
 import type { UnregisterBrokerRequest, UnregisterBrokerResponseDraft } from '@jackdaw/protocol';

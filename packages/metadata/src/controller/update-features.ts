@@ -1,8 +1,8 @@
 /**
- * UpdateFeatures (57): an operator raises or lowers the levels of features, all of a request or none (KIP-584, KIP-778).
+ * UpdateFeatures (57): atomically upgrades or downgrades feature levels (KIP-584, KIP-778).
  *
- * A level is taken when every registered broker, fenced ones too, can run it. Controllers that are no brokers are asked before
- * (controller-service.ts). Rules and sentences are those of Kafka's `FeatureControlManager`.
+ * A level is accepted only if every registered broker supports it, including fenced ones. Dedicated controllers are checked
+ * beforehand (controller-service.ts). Rules and messages match Kafka's `FeatureControlManager`.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -30,7 +30,7 @@ type FeatureUpdate = Pick<UpdateFeaturesRequest['featureUpdates'][number], 'feat
 const upgrade = 1;
 const safeDowngrade = 2;
 const unsafeDowngrade = 3;
-/** Of listeners where users log in: SASL_PLAINTEXT and SASL_SSL. */
+/** The security protocol ids of SASL_PLAINTEXT and SASL_SSL. */
 const saslProtocols: ReadonlySet<number> = new Set([2, 3]);
 
 export function updateFeatures(
@@ -62,8 +62,9 @@ export function failedUpdateFeatures(error: ApiError, request: UpdateFeaturesReq
 }
 
 /**
- * Below `guarded` each broker lets in the users of its own configuration. With this level those of all brokers that run become
- * users of the cluster. Where nobody logs in, there are no first users yet: the cluster may get some when it is secured.
+ * Whether this upgrade closes the import of bootstrap users. Below the `guarded` level, each broker authenticates the users in
+ * its own config; on upgrade, those of all running brokers are imported. A cluster without SASL listeners can still import
+ * users when it is secured later.
  */
 function endsOwnUsers(image: MetadataImage, level: number): boolean {
   if (jackdawLevel(image) >= jackdawLevels.guarded || level < jackdawLevels.guarded) return false;
@@ -72,7 +73,7 @@ function endsOwnUsers(image: MetadataImage, level: number): boolean {
   });
 }
 
-/** Kafka's error for a level that cannot be. */
+/** Builds Kafka's error for an invalid feature level. */
 export function invalidUpdate(feature: string, level: number, reason: string): ApiError {
   return apiError('INVALID_UPDATE_VERSION', `Invalid update version ${level} for feature ${feature}. ${reason}`);
 }
@@ -81,7 +82,7 @@ function apiErrorOf({ errorCode }: ApiError, errorMessage: string): ApiError {
   return { errorCode, errorMessage };
 }
 
-/** Versions 0 and 1 of the response have an outcome for each feature. */
+/** Builds the per-feature results that response versions 0 and 1 require. */
 function resultsOf({ featureUpdates }: UpdateFeaturesRequest, error: ApiError): Response['results'] {
   return featureUpdates.map(({ feature }) => ({ feature, ...error }));
 }

@@ -1,14 +1,14 @@
 /**
- * The feature levels that a cluster works with, as clients are told of them.
+ * The cluster's finalized feature levels, as reported to clients.
  *
- * Levels 30 to 33 of `metadata.version` do not differ in any record that Jackdaw writes. Some clusters have no level of it in
- * their metadata: theirs is the highest that all registered brokers can run.
+ * Levels 30 to 33 of `metadata.version` do not differ in any record that Jackdaw writes. If a cluster has no recorded level,
+ * the highest one that all registered brokers support is reported.
  */
 import { metadataVersionFeature, supportedFeatures } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { BrokerFeature } from '../records.ts';
 
-/** Levels by name, none of them 0. */
+/** Returns the level of each enabled feature, by name. */
 export function finalizedFeatures(image: MetadataImage): ReadonlyMap<string, number> {
   const recorded = [...image.features].filter(([, level]) => level > 0);
   if (image.features.has(metadataVersionFeature)) return new Map(recorded);

@@ -1,6 +1,6 @@
 /**
- * The image as API handlers show it: brokers that clients may connect to and partitions as a Metadata response tells them
- * (Kafka's `KRaftMetadataCache`). Pure reads.
+ * Read-only views of the image for API handlers: broker addresses and partition states, as in a Metadata response (Kafka's
+ * `KRaftMetadataCache`).
  */
 
 import type { LeaderEpoch, NodeId } from '@jackdaw/base';
@@ -40,18 +40,18 @@ export function aliveBrokers(image: MetadataImage, listenerName: string): Broker
 }
 
 /**
- * Connections that come over the links between brokers have no listener: such a client reaches every broker by its id. No
- * configuration can name a listener like this.
+ * The pseudo-listener for connections tunneled over inter-broker links, on which brokers are addressed by id. It is not a legal
+ * listener name, so it cannot clash with a configured one.
  */
 export const linkListenerName = '(link)';
 const linkHostPrefix = 'broker-';
 
-/** The broker that an address on a link stands for; null for any other address. */
+/** Returns the broker id encoded in a link host name, or null for any other host. */
 export function brokerOfLink(host: string): NodeId | null {
   return host.startsWith(linkHostPrefix) ? Number(host.slice(linkHostPrefix.length)) : null;
 }
 
-/** Where the broker listens under that name, fenced or not; null when it does not. */
+/** Returns the broker's address on the listener, even if it is fenced, or null if it has no such listener. */
 export function addressOf(broker: BrokerRegistration, listenerName: string): BrokerAddress | null {
   if (listenerName === linkListenerName) {
     return { brokerId: broker.brokerId, host: `${linkHostPrefix}${broker.brokerId}`, port: 1, rack: broker.rack };
@@ -62,7 +62,7 @@ export function addressOf(broker: BrokerRegistration, listenerName: string): Bro
     : { brokerId: broker.brokerId, host: endpoint.host, port: endpoint.port, rack: broker.rack };
 }
 
-/** What a client that asked on `listenerName` is told of the partition. */
+/** Returns the partition's state as seen by a client connected to `listenerName`. */
 export function partitionStatus(
   image: MetadataImage,
   registration: PartitionRegistration,
@@ -85,7 +85,7 @@ export function isReplicaOffline(
   return !isDirectoryOnline(broker, directoryOf(registration, brokerId));
 }
 
-/** Whether the broker has said of no failure of the directory; ids that name no directory count as online. */
+/** Whether the directory is not known to have failed. Unassigned and migrating directories count as online. */
 export function isDirectoryOnline(broker: BrokerRegistration, directory: string | null): boolean {
   if (directory === directoryIds.lost) return false;
   if (directory === null || directory === directoryIds.unassigned || directory === directoryIds.migrating) return true;

@@ -1,41 +1,40 @@
 /**
- * Whether brokers can be stopped one at a time without clients that notice: what a rolling restart has to wait for.
+ * Determines whether a broker can be stopped without affecting clients, which a rolling restart must wait for.
  *
- * A broker may stop when every partition that it holds keeps `min.insync.replicas` of its replicas in sync. Partitions with one
- * replica, or with a minimum as large as their number of replicas, cannot be spared by any order of restarts: they do not count,
- * and are named.
+ * A broker may stop if each of its partitions would keep `min.insync.replicas` in sync. Partitions with no more replicas than
+ * that minimum are interrupted by any restart, so they are reported but do not block it.
  */
 import type { NodeId } from '@jackdaw/base';
 
 export interface SyncedPartition {
-  /** Without those that a move is only bringing. */
+  /** The number of replicas, excluding those being added by a reassignment. */
   readonly replicaCount: number;
   readonly isr: readonly NodeId[];
-  /** What counts for this partition, at most as many as it has replicas. */
+  /** The effective min ISR, capped at the replica count. */
   readonly minIsr: number;
 }
 
-/** `atRisk`: too few replicas would be in sync. `interrupted`: by each restart of a broker that has it. */
+/** `atRisk`: a restart now would take the ISR below min ISR. `interrupted`: restarting any replica always does. */
 export type RestartVerdict = 'spared' | 'atRisk' | 'interrupted';
 
-/** `mayStop` tells the brokers that somebody may stop now, one of them. */
+/** Classifies how a partition is affected if any one of the brokers selected by `mayStop` is stopped. */
 export function restartVerdict({ replicaCount, isr, minIsr }: SyncedPartition, mayStop: (id: NodeId) => boolean): RestartVerdict {
   if (replicaCount <= minIsr) return 'interrupted';
   return isr.length <= minIsr && isr.some(mayStop) ? 'atRisk' : 'spared';
 }
 
-/** Whether one of the voters that run may stop: the others must still be a majority. One or two voters can never spare one. */
+/** Whether a majority remains if one running voter stops. This is never true with one or two voters. */
 export function hasVoterToSpare({ voters, running }: { readonly voters: number; readonly running: number }): boolean {
   return 2 * (running - 1) > voters;
 }
 
-/** The smallest quorum that goes on without any one of its voters. */
+/** The smallest quorum size that tolerates the loss of one voter. */
 export const votersThatSpareOne = 3;
 
-/** So many partitions are named in a sentence. */
+/** The maximum number of partitions listed in a message. */
 export const namedPartitions = 5;
 
-/** The first of them, and how many there are more. */
+/** Formats the first few names, followed by a count of the rest. */
 export function someNames(names: readonly string[], count = names.length): string {
   const more = count > namedPartitions ? ` and ${count - namedPartitions} more` : '';
   return `${names.slice(0, namedPartitions).join(', ')}${more}`;
