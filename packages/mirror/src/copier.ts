@@ -1,6 +1,6 @@
 /**
- * Copies the partitions of one mirror that this broker leads. It fetches from each broker of the source, one request at a time,
- * and appends what comes.
+ * Mirrors the partitions that this broker leads for one mirror. It keeps at most one fetch in flight per source broker, and
+ * appends the fetched batches.
  */
 import { assert, grouped, Slices, type Timer } from '@jackdaw/base';
 import {
@@ -22,7 +22,7 @@ export interface CopierOptions {
   readonly mirror: string;
   readonly host: MirrorHost;
   readonly connect: Connect;
-  /** Null: no limit. */
+  /** Returns the throttle rate, or null if there is none. */
   readonly bytesPerSecond: () => number | null;
   readonly isPaused: () => boolean;
   readonly onCopied: (bytes: number) => void;
@@ -31,22 +31,25 @@ export interface CopierOptions {
 const maxWaitMs = 500;
 const maxBytes = 16 * 1024 * 1024;
 const maxPartitionBytes = 2 * 1024 * 1024;
-/** In one request. More take turns, each for a shorter time: an answer about all of them would hold up the event loop. */
+/**
+ * The maximum number of partitions per fetch, so that a response does not block the event loop. Larger sets are fetched in
+ * rotation, with a shorter max wait.
+ */
 const maxPartitions = 1_000;
 const minWaitMs = 100;
-/** In one request for metadata, for the same reason. */
+/** The maximum number of topics per Metadata request, so that a response does not block the event loop. */
 const maxTopics = 500;
-/** Asked for at least, however low the limit is. */
+/** The minimum fetch size, even with a very low throttle. */
 const minBytesAtOnce = 64 * 1024;
-/** After a source or a partition has failed. */
+/** The backoff after the source cluster or a partition has failed. */
 const retryMs = 1_000;
-/** After an error that passes, such as a change of the leader. */
+/** The backoff after a transient error, such as a leader change. */
 const errorPauseMs = 100;
-/** A copy that has stopped tries again after this time: somebody may have removed the cause. */
+/** How often a failed partition is retried, in case an operator has fixed the cause. */
 const recheckMs = 30_000;
-/** The source is asked for ends of logs so long: other partitions of the broker wait meanwhile. */
+/** The timeout for ListOffsets at the source. It is short, because the broker's other partitions wait meanwhile. */
 const offsetsDeadlineMs = 5_000;
-/** A source that has not answered for so long may have got another log meanwhile. */
+/** After this long without a response, the source's log may have changed, so the last batch is compared again. */
 const trustedMs = 10_000;
 const lane = 'mirror';
 
@@ -58,12 +61,12 @@ export class Copier {
   #cluster: Cluster | null = null;
   readonly #limit: ReadLimit;
   #isRunning = false;
-  /** Ends the wait for something to do. */
+  /** Wakes up the main loop while it is idle. */
   #wake: (() => void) | null = null;
-  /** Something has happened since the last look at what is to be done. */
+  /** Whether a wakeup arrived since the main loop last checked for work. */
   #isWoken = false;
   #recheck: Timer | null = null;
-  /** The walk over all copies that may have to end; `again`: something has changed since it began. */
+  /** The state of the scan for partitions whose mirroring must end. `again` means that it must be repeated. */
   #endingWalk: 'none' | 'running' | 'again' = 'none';
 
   constructor(options: CopierOptions) {
@@ -81,7 +84,7 @@ export class Copier {
     this.#copies.delete(partition);
   }
 
-  /** The way in which copies are to end has changed, or a setting of the mirror. */
+  /** Called when the mirror's config or a topic's mirror state has changed. */
   onChange(): void {
     this.#endSome();
     this.#onSomething();
@@ -126,7 +129,7 @@ export class Copier {
     this.#isRunning = false;
   }
 
-  /** Also when the source does not answer: it may be gone for good. */
+  /** Starts a scan for partitions whose mirroring must end. It does not depend on the source, which may be permanently down. */
   #endSome(): void {
     if (this.#endingWalk === 'none') void this.#walkEnding();
     else this.#endingWalk = 'again';
@@ -154,7 +157,7 @@ export class Copier {
     return new Slices('mirror', this.#options.host.platform);
   }
 
-  /** Ends a copy that is not to wait for the source, or whose end an earlier leader has begun. */
+  /** Ends mirroring if the partition is being promoted immediately, or if a previous leader had started to end it. */
   async #maybeEnd(copy: PartitionCopy): Promise<void> {
     const { partition } = copy;
     try {
@@ -175,7 +178,7 @@ export class Copier {
     return this.#cluster;
   }
 
-  /** Begins a request to each broker that has something and is not being asked. Returns when to look again at the latest. */
+  /** Starts a fetch from each idle source broker that leads a fetchable partition. Returns the delay until the next check. */
   async #fetchFromAll(cluster: Cluster): Promise<number> {
     const limitMs = this.#limit.delayMs;
     if (limitMs > 0) return Math.min(limitMs, retryMs);
@@ -197,7 +200,7 @@ export class Copier {
       if (leader === null || this.#busyNodes.has(leader)) continue;
       const ofLeader = byLeader.get(leader) ?? new Map<string, PartitionCopy>();
       byLeader.set(leader, ofLeader);
-      // Two topics here may copy the same one: they take turns.
+      // Two local topics may mirror the same source topic. They are fetched in turn.
       const source = partitionKey(copy.partition.sourceTopic, copy.partition.partition);
       if (!ofLeader.has(source)) ofLeader.set(source, copy);
     }
@@ -208,7 +211,7 @@ export class Copier {
     return nextMs;
   }
 
-  /** A topic that is gone at the source keeps what was copied of it. */
+  /** Fetches missing source metadata. If a topic was deleted at the source, mirroring stops and the local data is kept. */
   async #learnTopics(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
     const unknown = new Set(
       copies.map(({ partition }) => partition.sourceTopic).filter((name) => cluster.cachedTopic(name) === undefined),
@@ -268,7 +271,7 @@ export class Copier {
       const failed = await this.#take(response, copyOf);
       for (const [copy, code] of failed) await this.#onError(cluster, copy, code);
       await this.#askEnds(cluster, prepared);
-      // A broker that has nothing is to wait before it says so.
+      // Back off if the source returned an empty response without waiting, to avoid a busy loop.
       const hasNothing = response.responses.every((topic) =>
         topic.partitions.every(({ records }) => (records ?? []).length === 0),
       );
@@ -289,7 +292,7 @@ export class Copier {
     }
   }
 
-  /** Those of which something is to be fetched, now that the ends of their logs are known. */
+  /** Reads the local log ends, and returns the partitions that still need fetching. */
   async #prepared(copies: readonly PartitionCopy[]): Promise<PartitionCopy[]> {
     const prepared: PartitionCopy[] = [];
     const slices = this.#slices();
@@ -306,7 +309,7 @@ export class Copier {
     return prepared;
   }
 
-  /** Appends what has come. Returns those that the broker did not answer for, with its error codes. */
+  /** Appends the fetched batches. Returns the partitions that failed, with their error codes. */
   async #take(response: FetchResponse, copyOf: FindCopy): Promise<Map<PartitionCopy, number>> {
     const failed = new Map<PartitionCopy, number>();
     const slices = this.#slices();
@@ -322,7 +325,7 @@ export class Copier {
           const taken = copy.take(part);
           if ('retry' in taken) failed.set(copy, taken.retry);
           else if (taken.bytes > 0) this.#options.onCopied(taken.bytes);
-          // What is there already, again and again, would be asked for without a pause.
+          // The response had only batches that are already in the log. Back off to avoid a busy loop.
           else if (bytes > 0) copy.pausedUntilMs = this.#nowMs() + errorPauseMs;
         } catch (error) {
           this.#onFailedAppend(copy, error);
@@ -335,7 +338,10 @@ export class Copier {
     return failed;
   }
 
-  /** A request names so many, and a broker fills its answer in that order: nobody is to be the last one for ever. */
+  /**
+   * Moves partitions to the end of the fetch order. Requests and responses are limited in size, so a fixed order would starve
+   * the last ones.
+   */
   #letOthersGoFirst(copies: readonly PartitionCopy[]): void {
     for (const copy of copies) {
       if (!this.#has(copy)) continue;
@@ -370,10 +376,7 @@ export class Copier {
     }
   }
 
-  /**
-   * Ends the copies that wait for the last record, where the source confirms that there is no other. Stops those of which it has
-   * lost the end.
-   */
+  /** Gets the source's end offsets, to finish partitions that have caught up and to stop those whose source has lost records. */
   async #askEnds(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
     const mayEnd = (copy: PartitionCopy): boolean =>
       copy.seemsComplete && copy.partition.end === 'when complete' && !copy.awaitsTransaction(this.#nowMs());
@@ -410,7 +413,7 @@ export class Copier {
     if (!copy.partition.isLed || !this.#has(copy)) return;
     if (error instanceof UnfitBatchError) this.#stop(copy, error.message);
     else if (error instanceof CorruptRecordError) {
-      // Damaged on the way, or at the source: they are fetched again.
+      // The batch may have been corrupted in transit, so fetch it again.
       copy.pausedUntilMs = this.#nowMs() + retryMs;
       if (copy.onDamaged()) this.#stop(copy, `the source sends damaged records: ${error.message}`);
       else this.#say(`${nameOf(copy)}: ${error.message}`);
@@ -440,7 +443,7 @@ export class Copier {
     this.#wake?.();
   }
 
-  /** Resolves when a request has ended, a partition has room again or a setting has changed, and after a while anyway. */
+  /** Waits until a fetch completes, a partition becomes fetchable, the config changes, or `waitMs` has passed. */
   async #whenDue(waitMs: number): Promise<void> {
     await new Promise<void>((resolve) => {
       const timer = this.#options.host.platform.scheduler.setTimer(waitMs, resolve);
@@ -474,13 +477,13 @@ function requestOf(cluster: Cluster, copies: readonly PartitionCopy[], partition
   }));
   const names = new Map(topics.map(({ topic, topicId }) => [topicId, topic]));
   const byKey = new Map(copies.map((copy) => [partitionKey(copy.partition.sourceTopic, copy.partition.partition), copy]));
-  // Newer brokers name topics by their ids only.
+  // Newer Fetch versions identify topics only by ID.
   const copyOf: FindCopy = ({ topic, topicId }, partition) =>
     byKey.get(partitionKey(topic === '' ? (names.get(topicId) ?? '') : topic, partition));
   return { topics, hasIds: topics.every(({ topicId }) => topicId !== zeroUuid), copyOf };
 }
 
-/** Why a topic cannot be copied now; null: it can, or that will pass. */
+/** Describes a permanent metadata error for the topic. Returns null if there is no error or it is retriable. */
 function obstacleOf({ errorCode }: TopicMetadata): string | null {
   switch (errorCode) {
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:

@@ -1,5 +1,5 @@
 /**
- * A mirror as its settings say: where its source is, and what is copied.
+ * Parses a mirror's config: how to connect to the source cluster, and what to copy.
  */
 import { Cluster, type ClientOptions, type ClientPlatform } from '@jackdaw/client';
 import { clientSecurity } from '@jackdaw/client/security';
@@ -7,13 +7,13 @@ import type { Selection } from './names.ts';
 
 export interface MirrorDefinition {
   readonly name: string;
-  /** Kafka's client properties among the settings. */
+  /** The mirror's configs, from which the Kafka client properties are read. */
   readonly properties: ReadonlyMap<string, string>;
   readonly topics: Selection;
   readonly groups: Selection;
   readonly prefix: string;
   readonly isPaused: boolean;
-  /** Null: no limit. */
+  /** The throttle rate, or null if there is none. */
   readonly bytesPerSecond: number | null;
   readonly refreshMs: number;
   readonly copiesOffsets: boolean;
@@ -21,7 +21,7 @@ export interface MirrorDefinition {
   readonly copiesQuotas: boolean;
 }
 
-/** `textOf` gives the value of a setting, or its default; '' for none. */
+/** Builds the definition. `textOf` returns a config's value or default, or '' if it has neither. */
 export function definitionOf(
   name: string,
   { overrides, textOf }: { readonly overrides: ReadonlyMap<string, string>; readonly textOf: (key: string) => string },
@@ -47,7 +47,7 @@ export function definitionOf(
   };
 }
 
-/** Rejects with the client's errors, or a ClientSecurityError that names the setting. */
+/** Connects to the source cluster. Rejects with a client error, or with a ClientSecurityError that names the invalid config. */
 export async function connectTo({ name, properties }: MirrorDefinition, platform: ClientPlatform): Promise<Cluster> {
   return Cluster.connect(sourceOptions(name, properties, platform));
 }
@@ -56,7 +56,7 @@ export function sourceOptions(name: string, properties: ReadonlyMap<string, stri
   return {
     bootstrapServers: properties.get('bootstrap.servers') ?? '',
     clientId: `jackdaw-mirror-${name}`,
-    // A broker of the source that hangs holds up no more than this.
+    // Limit how long an unresponsive source broker can stall the mirror.
     requestTimeoutMs: 15_000,
     deadlineMs: 20_000,
     ...clientSecurity(properties),

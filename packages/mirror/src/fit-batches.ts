@@ -1,8 +1,8 @@
 /**
- * Fits the batches of a source to the end of a log: the same batches, at the same offsets.
+ * Prepares fetched batches for appending to the local log at their original offsets.
  *
- * Only the leader epoch is replaced, by that of the partition here; it is not part of a batch's checksum. Where compaction at the
- * source has left a gap, an empty batch fills it, because our logs have no holes.
+ * Only the leader epoch is rewritten, which is not covered by the checksum. Gaps left by compaction at the source are filled
+ * with empty batches, because local logs must be contiguous.
  */
 import {
   batchBaseOffset,
@@ -21,20 +21,20 @@ export interface LogEnd {
   readonly leaderEpoch: number;
 }
 
-/** The distance between the offsets of one batch is stored in 31 bits. */
+/** A batch's last offset delta is a signed 32-bit integer. */
 const maxOffsetsInBatch = 0x7fff_ffff;
-/** Offsets that a source may leave out at once: a million records a second for half a year. Beyond it, its numbers are wrong. */
+/** The largest plausible offset gap: half a year at a million records per second. A larger gap indicates a faulty source. */
 const maxGapOffsets = 2 ** 44;
 const currentMagic = 2;
 
-/** A batch that begins in the log and ends behind it, one of a format that is not copied, or offsets that cannot be. */
+/** A batch that cannot be appended: it overlaps the log end, has an unsupported format, or has implausible offsets. */
 export class UnfitBatchError extends Error {
   override readonly name = 'UnfitBatchError';
 }
 
 /**
- * The batches to append, in order; none when the log has them all. A last batch that is cut off is left out.
- * Changes the epochs in `fetched`. Throws CorruptRecordError, and UnfitBatchError.
+ * Returns the batches that are not in the log yet, in order, without a trailing partial batch. Rewrites the leader epochs in
+ * `fetched` in place. Throws CorruptRecordError or UnfitBatchError.
  */
 export function fitBatches(fetched: Uint8Array, { endOffset, leaderEpoch }: LogEnd): Uint8Array[] {
   const fitted: Uint8Array[] = [];
@@ -75,7 +75,7 @@ export function fitBatches(fetched: Uint8Array, { endOffset, leaderEpoch }: LogE
   return fitted;
 }
 
-/** Batches without records, up to an offset. Throws UnfitBatchError. */
+/** Creates empty batches that fill the log up to `until`. Throws UnfitBatchError if the gap is implausibly large. */
 export function emptyBatches({ endOffset, leaderEpoch }: LogEnd, until: number): Uint8Array[] {
   if (!(until - endOffset <= maxGapOffsets))
     throw new UnfitBatchError(`the source goes on at offset ${until} after ${endOffset - 1}`);

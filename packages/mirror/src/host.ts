@@ -1,53 +1,59 @@
 /**
- * What a mirror needs of the broker on which it runs. The broker implements this; nothing here knows how.
+ * The interfaces that a broker implements to run mirrors.
  */
 import type { ClientPlatform, Cluster } from '@jackdaw/client';
 
-/** A partition of a copied topic, while this broker leads it in one epoch. */
+/** A partition of a mirrored topic that this broker leads. An instance is valid for one leader epoch. */
 export interface CopiedPartition {
-  /** Here; the topic may have another name at the source. */
+  /** The local topic name, which may differ from `sourceTopic`. */
   readonly topic: string;
   readonly partition: number;
   readonly sourceTopic: string;
-  /** Tells a topic from a later one with the same name. '' where the source has no ids. */
+  /** The source's topic ID, used to detect a recreated topic. Empty if the source does not have topic IDs. */
   readonly sourceTopicId: string;
   readonly leaderEpoch: number;
-  /** False for good once the leadership is over: nothing may be appended then. */
+  /** Becomes false permanently when the leadership ends. Nothing may be appended afterwards. */
   readonly isLed: boolean;
-  /** Enough replicas are in sync, and this broker is in the cluster. */
+  /** True if the ISR is large enough and this broker is not fenced. */
   readonly mayAppend: boolean;
-  /** How the copy is to end; null: it goes on. */
+  /** When mirroring should end, or null if it should continue. */
   readonly end: 'when complete' | 'now' | null;
-  /** Compaction at the source may have rewritten what was copied. */
+  /** Whether the topic is compacted, in which case the source may have rewritten batches that were already copied. */
   readonly isCompacted: boolean;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly highWatermark: number;
-  /** The last batch of the log; null when it has none. */
+  /** Reads the last batch of the log, or returns null if the log is empty. */
   lastBatch(): Promise<Uint8Array | null>;
   /**
-   * Appends batches that continue the log, with their offsets. Throws CorruptRecordError where a checksum is wrong, and what else
-   * the log throws.
+   * Appends batches at their existing offsets, which must continue the log. Throws CorruptRecordError for an invalid checksum,
+   * and propagates storage errors.
    */
   append(batches: Uint8Array): void;
-  /** Calls back when everything below `endOffset` is replicated, or when this broker no longer leads the partition. */
+  /** Invokes the callback once all records below `endOffset` are replicated, or when this broker loses leadership. */
   whenReplicated(endOffset: number, callback: () => void): void;
-  /** Deletes what the source has deleted, up to the high watermark. */
+  /** Advances the log start offset to match the source's, but not beyond the high watermark. */
   deleteBefore(offset: number): void;
-  /** Ends the copy: aborts open transactions, and has the log forget the source's producers, whose ids can occur here, too. */
+  /**
+   * Ends mirroring: aborts open transactions and clears the source's producer state, because producer IDs may be reused in this
+   * cluster.
+   */
   finish(): void;
-  /** This leader or a former one has begun to finish: nothing of the source may follow. Known after `lastBatch`. */
+  /**
+   * True once this leader or a previous one has called `finish`, after which nothing may be copied. Valid only after
+   * `lastBatch` has resolved.
+   */
   readonly isEnding: boolean;
-  /** All replicas in sync know that the copy has ended. */
+  /** True once the end of mirroring is replicated to the ISR. */
   readonly isFinished: boolean;
 }
 
 export interface MirrorHost {
-  /** Time, and connections to the source. */
+  /** Provides the clock, timers and connections to the source cluster. */
   readonly platform: ClientPlatform;
-  /** Called each time, also for the same problem: the host keeps its log short. */
+  /** Reports a problem. It is called for every occurrence, so the host must suppress repeats in its log. */
   onProblem(problem: { readonly mirror: string; readonly text: string }): void;
 }
 
-/** Connects to the source. Rejects with the client's errors, or with one that names the wrong setting. */
+/** Connects to the source cluster. Rejects with a client error, or with an error that names the invalid config. */
 export type Connect = () => Promise<Cluster>;

@@ -1,6 +1,6 @@
 /**
- * Copies topics from another cluster, at the same offsets. `Copier` copies records into the partitions that this broker leads
- * (`host.ts`). `MetadataCopier` copies everything else, on one broker of the cluster (`target.ts`).
+ * Mirrors topics from another cluster, preserving offsets. `Copier` copies records into the partitions that this broker leads
+ * (see `host.ts`). `MetadataCopier` copies everything else and runs on one broker per mirror (see `target.ts`).
  */
 export { Copier, type CopierOptions } from './copier.ts';
 export { connectTo, definitionOf, sourceOptions, type MirrorDefinition } from './definition.ts';

@@ -1,7 +1,9 @@
 /**
- * Copies what a source has besides records: topics with their partitions and settings, committed offsets, rights and quotas. It
- * also opens topics whose copy has ended. One broker does this for each mirror. Every round starts from the state of the two
- * clusters, so another broker can take over at any time.
+ * Synchronizes a mirror's metadata: topics, partition counts, configs, committed offsets, ACLs and quotas. It also makes topics
+ * writable once their mirroring has ended.
+ *
+ * One broker does this for each mirror. Every round starts from the current state of both clusters, so another broker can take
+ * over at any time.
  */
 import {
   describeConfigs,
@@ -28,11 +30,14 @@ export interface MetadataCopierOptions {
   readonly target: TargetCluster;
 }
 
-/** What makes a topic a mirrored one. Without these settings it is like any other. */
+/** The configs that mark a topic as mirrored. Removing them makes it a normal topic. */
 const ofMirror = ['mirror.name', 'mirror.source.topic', 'mirror.source.topic.id', 'mirror.topic.state'] as const;
-/** Between two looks at copies that are ending: an operator waits for them. */
+/** The polling interval during a promotion. It is short, because an operator is waiting. */
 const endingMs = 200;
-/** Each has about 40 settings: an answer about more would hold up the event loop. */
+/**
+ * The maximum number of topics per DescribeConfigs request. Each has about 40 configs, and a larger response would block the
+ * event loop.
+ */
 const maxTopicsAtOnce = 100;
 
 export class MetadataCopier {
@@ -50,7 +55,7 @@ export class MetadataCopier {
     void this.#endCopies();
   }
 
-  /** An operator has changed the mirror or one of its topics: looks at once. */
+  /** Starts a round immediately, after an operator has changed the mirror or one of its topics. */
   onChange(): void {
     this.#interrupt.abort();
     this.#endingChanged.abort();
@@ -79,7 +84,7 @@ export class MetadataCopier {
     }
   }
 
-  /** In a loop of its own: if the source is gone, the other one waits for it. */
+  /** Completes promotions. This is a separate loop, because the main loop blocks while the source is unreachable. */
   async #endCopies(): Promise<void> {
     while (!this.#isClosed) {
       this.#endingChanged = new AbortController();
@@ -89,7 +94,7 @@ export class MetadataCopier {
     }
   }
 
-  /** Both loops use one connection. */
+  /** Returns the source connection that both loops share, reconnecting if necessary. */
   async #connected(): Promise<Cluster> {
     const before = this.#connecting;
     const known = await before?.catch(() => undefined);
@@ -100,7 +105,7 @@ export class MetadataCopier {
     return cluster;
   }
 
-  /** What one of these cannot do holds up none of the others. */
+  /** Runs one synchronization round. A failing step does not prevent the others. */
   async #copyAll(definition: MirrorDefinition): Promise<void> {
     const cluster = await this.#connected();
     const { target } = this.#options;
@@ -153,14 +158,14 @@ export class MetadataCopier {
     const { target } = this.#options;
     const here = target.topic(name);
     const sourceId = here?.settings.get('mirror.source.topic.id') ?? '';
-    // Another topic with the same name: the copies of its partitions have stopped, and report it.
+    // If the source topic was recreated, its partitions have already stopped mirroring and report the error.
     if (here === null || (sourceId !== '' && topic.topicId !== sourceId)) return;
     if (topic.partitions.length > here.partitions) await target.addPartitions(name, topic.partitions.length);
     const changes = settingChanges(here.settings, settings);
     if (changes.size > 0) await target.changeTopic(name, changes);
   }
 
-  /** Where the copy of all partitions has ended, copies the committed offsets once more and opens the topic to clients. */
+  /** Makes topics writable once all their partitions have finished mirroring. Returns true if any promotion was in progress. */
   async #endSome(definition: MirrorDefinition): Promise<boolean> {
     const { target } = this.#options;
     const stateOf = (name: string): string => target.topic(name)?.settings.get('mirror.topic.state') ?? 'mirroring';
@@ -172,14 +177,14 @@ export class MetadataCopier {
         const partitions = progress.get(name) ?? [];
         return partitions.length === target.topic(name)?.partitions && partitions.every(({ isFinished }) => isFinished);
       });
-      // Nobody waits for the source, which may be gone: the offsets of the last round count.
+      // An immediate promotion must not depend on the source, so it keeps the offsets from the last round.
       await this.#open(
         definition,
         finished.filter((name) => stateOf(name) === 'promoting'),
       );
       const complete = finished.filter((name) => stateOf(name) === 'finishing');
       if (complete.length === 0) return;
-      // Once more, now that nothing is missing.
+      // Copy the committed offsets one last time, now that all records are here.
       if (definition.copiesOffsets) await this.#offsets.copyAll(await this.#connected(), definition, { isLast: true });
       await this.#open(definition, complete);
     });

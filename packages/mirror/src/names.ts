@@ -1,5 +1,5 @@
 /**
- * Which topics and groups a mirror copies: names, in which `*` stands for any text.
+ * Selects the topics and groups to mirror by name patterns, in which `*` is a wildcard.
  */
 
 export interface Selection {
@@ -11,7 +11,7 @@ export function isSelected(name: string, { included, excluded }: Selection): boo
   return included.some((pattern) => matches(pattern, name)) && !excluded.some((pattern) => matches(pattern, name));
 }
 
-/** Takes no more time than the product of the two lengths, whatever the pattern. */
+/** Matches a wildcard pattern without backtracking, so the time is at most the product of the two lengths. */
 function matches(pattern: string, name: string): boolean {
   const parts = pattern.split('*');
   const first = parts[0] ?? '';

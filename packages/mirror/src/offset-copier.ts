@@ -1,6 +1,6 @@
 /**
- * Copies the committed offsets of consumer groups, one round after the other: a slow one must not put back what a later one has
- * brought.
+ * Copies the committed offsets of consumer groups. Rounds run sequentially, so that a slow round cannot overwrite newer
+ * offsets.
  */
 import { grouped } from '@jackdaw/base';
 import { fetchOffsets, isRetriable, listGroups, TimeoutError, type Cluster } from '@jackdaw/client';
@@ -9,15 +9,15 @@ import type { MirrorHost } from './host.ts';
 import { isSelected } from './names.ts';
 import type { OffsetHere, TargetCluster } from './target.ts';
 
-/** Offsets of a group without members expire here; they are committed again so often, although the source has no others. */
+/** Unchanged offsets are recommitted at this interval, because the offsets of an empty group would otherwise expire. */
 const repeatMs = 3_600_000;
 
-/** Groups that the source does not answer for before a round is given up: it may answer for none. */
+/** A round is abandoned after this many groups fail with retriable errors, since the source is probably down. */
 const maxFailures = 3;
 
 interface CopyOptions {
   readonly mirror: string;
-  /** Name at the source → names here. */
+  /** Maps each source topic to the local topics that mirror it. */
   readonly names: ReadonlyMap<string, readonly string[]>;
   readonly isLast: boolean;
 }
@@ -30,7 +30,7 @@ interface Committed {
 export class OffsetCopier {
   readonly #host: MirrorHost;
   readonly #target: TargetCluster;
-  /** What was committed here for each group: nothing is written when nothing has changed. */
+  /** The offsets last committed for each group, used to skip unchanged commits. */
   readonly #committed = new Map<string, Committed>();
   #round: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -44,7 +44,10 @@ export class OffsetCopier {
     this.#isClosed = true;
   }
 
-  /** The last round rejects when a group could not be copied and may be later; others leave that to the next one. */
+  /**
+   * Runs a round after the previous one. With `isLast`, any retriable failure rejects the promise, because no later round will
+   * retry it.
+   */
   copyAll(cluster: Cluster, definition: MirrorDefinition, { isLast = false } = {}): Promise<void> {
     const round = this.#round.then(() => this.#copyAll(cluster, definition, isLast));
     this.#round = round.catch(() => undefined);
@@ -55,7 +58,7 @@ export class OffsetCopier {
     const say = (text: string): void => this.#host.onProblem({ mirror: definition.name, text });
     const names = this.#namesHere(definition);
     if (names.size === 0) return;
-    // Half of the groups are better than none, but for the last time.
+    // A partial list of groups is acceptable, except in the final round.
     const groups = await listGroups(
       cluster,
       isLast ? {} : { onSilent: (id) => say(`broker ${id} of the source does not name its groups`) },
@@ -81,7 +84,7 @@ export class OffsetCopier {
 
   async #copy(cluster: Cluster, groupId: string, { mirror, names, isLast }: CopyOptions): Promise<void> {
     const committed = await fetchOffsets(cluster, groupId);
-    // A topic that was given to clients meanwhile has their offsets from then on.
+    // A topic that was promoted in the meantime now has its own consumers' offsets, which must not be overwritten.
     const isCopy = (topic: string): boolean => this.#target.topic(topic)?.settings.get('mirror.name') === mirror;
     const offsets: OffsetHere[] = committed.flatMap(({ topic, partition, offset, metadata }) =>
       (names.get(topic) ?? []).filter(isCopy).map((here) => ({ topic: here, partition, offset, metadata })),
@@ -95,7 +98,7 @@ export class OffsetCopier {
     else this.#committed.delete(groupId);
   }
 
-  /** Name at the source → names here. */
+  /** Maps each source topic to the local topics that mirror it. */
   #namesHere({ name }: MirrorDefinition): Map<string, string[]> {
     return grouped(
       this.#target.topicsOf(name),

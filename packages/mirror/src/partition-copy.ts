@@ -1,9 +1,10 @@
 /**
- * The progress of copying one partition, and what each answer of the source means for it.
+ * The mirroring state of one partition, and the handling of its fetch responses.
  *
- * The copy must not continue a log that has changed at the source. So it compares the last batch of the two logs: at first, after
- * each interruption, and where a new leader has written what comes next. With each fetch it sends the epoch of the last batch, as
- * followers do (KIP-595); Kafka before 2.7 ignores that. If the logs differ, the copy stops. It never truncates by itself.
+ * Mirroring must stop if the source's log has diverged from what was copied. To detect that, the last local batch is compared
+ * with the source's at startup, after every interruption, and when the source's leader epoch changes. Each fetch also carries
+ * the last fetched epoch, as a follower's does (KIP-595), but Kafka before 2.7 ignores it. The local log is never truncated
+ * automatically.
  */
 import {
   batchBaseOffset,
@@ -25,59 +26,65 @@ import type { CopiedPartition } from './host.ts';
 export type FetchedPart = FetchResponse['responses'][number]['partitions'][number];
 
 export interface CopyProgress {
-  /** The end of the source's log; −1 until it has said. */
+  /** The source's high watermark, or −1 before the first response. */
   readonly sourceEnd: number;
-  /** Of the newest record that was copied; −1 while there is none. */
+  /** The latest timestamp among the copied records, or −1 if there are none. */
   readonly timestamp: number;
-  /** Why the copy does not go on by itself; null: it does. */
+  /** The error that stopped mirroring, or null. */
   readonly problem: string | null;
   readonly isFinished: boolean;
 }
 
-/** Bytes that may be appended and not yet replicated; beyond that the partition waits. */
+/** Fetching pauses while this many appended bytes are not yet replicated. */
 const maxUnreplicatedBytes = 4 * 1024 * 1024;
-/** What is damaged once may be so on its way. */
+/** Mirroring stops after this many consecutive corrupt responses. A single one may have been corrupted in transit. */
 const maxDamages = 3;
-/** A new leader at the source learns within so many answers how much is committed. */
+/**
+ * After this many responses that end before the last local batch, ListOffsets is used to check for data loss. A new source
+ * leader may briefly report a stale high watermark.
+ */
 const maxEmptyEnds = 2;
-/** Longer than Kafka needs by default to replace a coordinator that has died, which then writes the markers. */
+/**
+ * How long a promotion waits for an open transaction. This exceeds the time that Kafka needs by default to replace a failed
+ * coordinator, which then writes the markers.
+ */
 const markerPatienceMs = 15_000;
 
 export class PartitionCopy {
   readonly partition: CopiedPartition;
   isFetching = false;
-  /** Not fetched before, on the monotonic clock. */
+  /** The monotonic time before which the partition must not be fetched. */
   pausedUntilMs = 0;
-  /** When the source last sent something or said that there is nothing. */
+  /** The time of the last successful fetch response. */
   answeredMs = Number.NEGATIVE_INFINITY;
   #sourceEnd = -1;
   #timestamp = -1;
   #problem: string | null = null;
-  /** Of the last batch that was fetched; −1 until there is one. */
+  /** The source's leader epoch in the last fetched batch, or −1 before the first one. */
   #sourceEpoch = -1;
-  /** Of the leader because of which the logs were last compared. */
+  /** The source leader epoch that triggered the last comparison. */
   #comparedFor = -1;
-  /** Answers in a row without the last batch here, from a source that knows of no record there. */
+  /** The number of consecutive responses whose high watermark did not cover the last local batch. */
   #emptyEnds = 0;
-  /** The last batch here, until it was compared with the source's; null afterwards, and when there is none. */
+  /** The last local batch while it awaits comparison with the source's, otherwise null. */
   #toCompare: Uint8Array | null = null;
-  /** Where the source begins, if it has said so because this log ends before. */
+  /** The source's log start offset, learned after an OFFSET_OUT_OF_RANGE error. */
   #sourceStart = 0;
   #ready: Promise<void> | null = null;
   #unreplicatedBytes = 0;
-  /** Answers in a row that were damaged. */
+  /** The number of consecutive corrupt responses. */
   #damages = 0;
   /**
-   * The last answer had nothing more. A new leader may say so before it knows of all that is committed: only the end that it
-   * gives by ListOffsets is certain (KIP-207).
+   * True if the last response indicated that the copy has caught up. This must be confirmed with ListOffsets, because a new
+   * leader's high watermark may be stale (KIP-207).
    */
   seemsComplete = false;
   #hasOpenTransaction = false;
-  /** When a promotion first waited for one. */
+  /** When a promotion started to wait for an open transaction. */
   #awaitedSinceMs: number | null = null;
   readonly #onRoom: () => void;
 
-  /** `onRoom`: it may be fetched again. */
+  /** `onRoom` is called when replication has caught up enough for fetching to resume. */
   constructor(partition: CopiedPartition, onRoom: () => void) {
     this.partition = partition;
     this.#onRoom = onRoom;
@@ -92,14 +99,15 @@ export class PartitionCopy {
     };
   }
 
-  /** Whether it is to be fetched now. */
+  /** Whether the partition can be fetched now. */
   get isDue(): boolean {
     const isBusy = this.isFetching || this.#unreplicatedBytes >= maxUnreplicatedBytes;
     return !isBusy && this.#problem === null && this.partition.mayAppend && !this.partition.isEnding;
   }
 
   /**
-   * Whether a promotion is to wait a little longer for a transaction: its commit may be accepted, and its marker not written yet.
+   * Whether a promotion should keep waiting for an open transaction, whose commit may have been accepted before its marker is
+   * written.
    */
   awaitsTransaction(nowMs: number): boolean {
     if (!this.#hasOpenTransaction) return false;
@@ -107,12 +115,14 @@ export class PartitionCopy {
     return nowMs - this.#awaitedSinceMs < markerPatienceMs;
   }
 
-  /** The source may have another log than before: the last batches are compared again. */
+  /** Forces the last batch to be compared again, because the source's log may have changed. */
   doubt(): void {
     this.#ready = null;
   }
 
-  /** Reads the end of the log, once: nothing is known before of what leaders in earlier epochs have done. */
+  /**
+   * Reads the end of the local log, which previous leaders may have written. The result is cached until the next revalidation.
+   */
   prepare(): Promise<void> {
     this.#ready ??= this.#readEnd().catch((error: unknown) => {
       this.#ready = null;
@@ -127,17 +137,17 @@ export class PartitionCopy {
     if (last !== null) this.#timestamp = Math.max(this.#timestamp, batchMaxTimestamp(last, 0));
   }
 
-  /** From where to fetch, and what the source is to compare; after `prepare`. */
+  /** The fetch offset and last fetched epoch for the next request. Valid after `prepare`. */
   get position(): { readonly fetchOffset: number; readonly lastFetchedEpoch: number } {
     const { logEndOffset } = this.partition;
     const fetchOffset = this.#toCompare === null ? Math.max(logEndOffset, this.#sourceStart) : logEndOffset - 1;
     return { fetchOffset, lastFetchedEpoch: this.#sourceEpoch };
   }
 
-  /** Appends what the source has sent. Returns the number of bytes, or the source's error code. */
+  /** Appends the fetched records. Returns the number of bytes appended, or the source's error code. */
   take(part: FetchedPart): { readonly bytes: number } | { readonly retry: number } {
     this.seemsComplete = false;
-    // These records are fetched again once they may be appended.
+    // Discard the response. The records are fetched again once appends are allowed.
     if (!this.partition.mayAppend || this.partition.isEnding) return { bytes: 0 };
     switch (part.errorCode) {
       case ErrorCode.NONE:
@@ -156,8 +166,8 @@ export class PartitionCopy {
   }
 
   /**
-   * The source's log does not have the offset that was asked for. If it starts after the end of this log, the records in between
-   * are lost, and empty batches take their place.
+   * Handles OFFSET_OUT_OF_RANGE. If the source's log starts after the local log end, the records in between are lost, and empty
+   * batches fill the gap.
    */
   onOutOfRange(sourceStart: number): void {
     const { partition } = this;
@@ -167,7 +177,7 @@ export class PartitionCopy {
       this.#problem = `the source no longer has offset ${endOffset - 1}, which was copied`;
       return;
     }
-    // Its first batch may begin before that: what lies between is filled when it is known.
+    // The source's first batch may start below its log start offset, so the gap is filled only once that batch arrives.
     const from = Math.max(endOffset, this.#sourceStart);
     this.#sourceStart = sourceStart;
     this.#toCompare = null;
@@ -175,7 +185,7 @@ export class PartitionCopy {
     if (endOffset > logStartOffset) this.lostOffsets += Math.max(0, sourceStart - from);
   }
 
-  /** The source may have lost the end of this log. Only ListOffsets tells for certain (KIP-207). */
+  /** True if the source may have lost records that were copied. Only ListOffsets can confirm that (KIP-207). */
   get mayLackRecords(): boolean {
     return this.#emptyEnds >= maxEmptyEnds;
   }
@@ -185,15 +195,15 @@ export class PartitionCopy {
     if (offset < this.partition.logEndOffset) this.#problem = lostFrom(offset);
   }
 
-  /** Offsets that the source deleted before they were copied. */
+  /** The number of offsets that the source deleted before they were copied. */
   lostOffsets = 0;
 
-  /** Tried again after a while: what was wrong may have been put right. The source has to answer the same question again. */
+  /** Clears the error, so that the next fetch checks whether it persists. */
   retry(): void {
     this.#problem = null;
   }
 
-  /** Whether the source sends the same damage again and again. */
+  /** Counts a corrupt response. Returns true if the corruption is persistent. */
   onDamaged(): boolean {
     this.#damages++;
     return this.#damages >= maxDamages;
@@ -205,7 +215,7 @@ export class PartitionCopy {
 
   #takeRecords(part: FetchedPart): number {
     const { partition } = this;
-    // Less than was copied, sometimes: a new leader learns only later how much is committed.
+    // This can be below the local log end, because a new leader's high watermark may be stale.
     this.#sourceEnd = part.highWatermark;
     const { divergingEpoch, highWatermark, lastStableOffset, records } = part;
     this.#hasOpenTransaction = lastStableOffset >= 0 && lastStableOffset < highWatermark;
@@ -215,12 +225,12 @@ export class PartitionCopy {
     }
     const bytes = records ?? new Uint8Array(0);
     if (!this.#hasSameEnd(bytes, highWatermark)) return 0;
-    // What is appended gets the epoch here.
+    // Read the source's epoch first, because appending overwrites it with the local one.
     let sourceEpoch = this.#sourceEpoch;
     for (const position of eachBatch(bytes)) sourceEpoch = batchLeaderEpoch(bytes, position);
     let appended = 0;
     const { leaderEpoch } = partition;
-    // Nothing is left there: the next record comes behind the gap.
+    // The source has deleted all its records. Fill the gap up to its log start offset.
     if (bytes.length === 0 && highWatermark === this.#sourceStart) {
       for (const batch of emptyBatches({ endOffset: partition.logEndOffset, leaderEpoch }, highWatermark)) this.#append(batch);
     }
@@ -230,22 +240,22 @@ export class PartitionCopy {
     }
     this.#sourceEpoch = sourceEpoch;
     this.#damages = 0;
-    // A log cannot start behind its end: such an answer deletes nothing.
+    // Ignore a log start offset beyond the high watermark, so that a faulty response cannot delete data.
     const isStart = part.logStartOffset <= highWatermark && part.logStartOffset > partition.logStartOffset;
     if (isStart) partition.deleteBefore(part.logStartOffset);
-    // What is to be deleted may have to be replicated first.
+    // The local log start offset can lag, because records must be replicated before they can be deleted.
     const hasSameStart = !isStart || partition.logStartOffset >= part.logStartOffset;
     this.seemsComplete = partition.logEndOffset === highWatermark && bytes.length === 0 && hasSameStart;
     return appended;
   }
 
-  /** Whether the source's log still goes on from the end of this one. */
+  /** Checks that the source's log has not diverged from the local log. Returns false if the response must not be appended. */
   #hasSameEnd(bytes: Uint8Array, highWatermark: number): boolean {
     const own = this.#toCompare;
     if (own === null) return !this.#isByNewLeader(bytes);
     const lastOffset = batchLastOffset(own, 0);
     const position = firstThatReaches(bytes, lastOffset);
-    // Without the batch in the answer, another answer has to bring it.
+    // The response does not contain the batch to compare, so wait for another one.
     if (position < 0) {
       this.#emptyEnds = highWatermark <= lastOffset ? this.#emptyEnds + 1 : 0;
       return false;
@@ -259,7 +269,9 @@ export class PartitionCopy {
     return isSame;
   }
 
-  /** Then it may have lost the end of this log before it wrote that: the last batches are compared once more. */
+  /**
+   * Detects a new source leader, which may have lost records that were already copied. If so, the last batch is compared again.
+   */
   #isByNewLeader(bytes: Uint8Array): boolean {
     const next = firstThatReaches(bytes, this.partition.logEndOffset);
     if (next < 0 || this.#sourceEpoch < 0) return false;
@@ -289,13 +301,13 @@ function lostFrom(offset: number): string {
   return `the source has lost records from offset ${offset} on, which were copied`;
 }
 
-/** Position of the first batch that ends at this offset or later; −1: there is none. */
+/** Returns the position of the first batch whose last offset is at least `offset`, or −1. */
 function firstThatReaches(bytes: Uint8Array, offset: number): number {
   for (const position of eachBatch(bytes)) if (batchLastOffset(bytes, position) >= offset) return position;
   return -1;
 }
 
-/** Whether compaction can have made the batch there of what was copied. It takes records away, and whole batches. */
+/** Whether the source's batch could be the local batch after compaction, which removes records and whole batches. */
 function mayBeCompacted(there: Uint8Array, own: Uint8Array): boolean {
   if (batchCrc(there, 0) === batchCrc(own, 0)) return true;
   const records = batchRecordsCount(there, 0);

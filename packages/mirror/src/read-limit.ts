@@ -1,6 +1,6 @@
 /**
- * How much a mirror may read in a second. What was read is paid off as time passes, at the limit that holds then: a higher one
- * counts at once.
+ * Throttles a mirror's fetches. Fetched bytes become a debt that is paid off at the current rate, so a rate change takes effect
+ * immediately.
  */
 import type { Clock } from '@jackdaw/base';
 
@@ -10,14 +10,14 @@ export class ReadLimit {
   #owedBytes = 0;
   #paidMs: number;
 
-  /** Null: no limit. */
+  /** `bytesPerSecond` returns null if there is no limit. */
   constructor(clock: Clock, bytesPerSecond: () => number | null) {
     this.#clock = clock;
     this.#bytesPerSecond = bytesPerSecond;
     this.#paidMs = clock.monotonicMs();
   }
 
-  /** How long nothing may be read. */
+  /** How long to wait before the next fetch. */
   get delayMs(): number {
     const limit = this.#pay();
     return limit === null ? 0 : Math.ceil((this.#owedBytes / limit) * 1_000);

@@ -1,19 +1,19 @@
 /**
- * The cluster into which a mirror copies, as `MetadataCopier` needs it. Every change can be made twice without harm: for a
- * moment, two brokers may do this for the same mirror.
+ * The local cluster as seen by `MetadataCopier`. All changes are idempotent, because two brokers may briefly run the same
+ * mirror.
  */
 import type { Acl, EntityQuotas } from '@jackdaw/client';
 
 export interface TargetTopic {
   readonly partitions: number;
-  /** What is set on the topic itself. */
+  /** The topic's config overrides. */
   readonly settings: ReadonlyMap<string, string>;
 }
 
 export interface NewMirroredTopic {
   readonly name: string;
   readonly partitions: number;
-  /** As many as at the source. The cluster makes more if its default is higher, and fewer if it lacks brokers. */
+  /** The source's replication factor. It is raised to the cluster's default and capped at the number of brokers. */
   readonly replicas: number;
   readonly settings: ReadonlyMap<string, string>;
 }
@@ -31,23 +31,23 @@ export interface PartitionProgress {
   readonly logEndOffset: number;
 }
 
-/** Changes that fail reject with an error that gives the reason. */
+/** Operations on the local cluster. A failed change rejects with a descriptive error. */
 export interface TargetCluster {
-  /** Null: there is none. */
+  /** Returns null if the topic does not exist. */
   topic(name: string): TargetTopic | null;
-  /** Names of the topics that this mirror copies. */
+  /** Returns the names of the mirror's local topics. */
   topicsOf(mirror: string): string[];
-  /** Whether a topic here can have this setting. */
+  /** Whether this cluster accepts the topic config and value. */
   isSetting(name: string, value: string): boolean;
   createTopics(topics: readonly NewMirroredTopic[]): Promise<void>;
   addPartitions(topic: string, count: number): Promise<void>;
-  /** Null takes a setting away. */
+  /** Alters a topic's configs. A null value deletes the config. */
   changeTopic(topic: string, changes: ReadonlyMap<string, string | null>): Promise<void>;
-  /** Lets the mirror leave out topics from now on. False: it leaves out as many as it can already. */
+  /** Adds topics to the mirror's `topics.exclude`. Returns false if the list is full. */
   exclude(mirror: string, topics: readonly string[]): Promise<boolean>;
-  /** False: the group has members here, or is of another kind, and keeps its own offsets. */
+  /** Commits offsets for a group. Returns false without committing if the group has local members or is of another type. */
   commitOffsets(groupId: string, offsets: readonly OffsetHere[]): Promise<boolean>;
-  /** Of all partitions of these topics, wherever they are led; those of a broker that does not answer are missing. */
+  /** Collects the progress of the topics' partitions from their leaders. Partitions of unresponsive brokers are omitted. */
   progressOf(topics: readonly string[]): Promise<ReadonlyMap<string, readonly PartitionProgress[]>>;
   addAcls(acls: readonly Acl[]): Promise<void>;
   setQuotas(quotas: readonly EntityQuotas[]): Promise<void>;

@@ -1,6 +1,6 @@
 /**
- * Which settings a topic takes over from its source: what is set there, and what its records were written under. How many
- * replicas must be in sync, how leaders are elected, and how fast replicas are copied is this cluster's own business.
+ * Selects the topic configs to copy from the source. Configs for the minimum ISR, leader election and replication throttles are
+ * not copied, because they depend on the cluster.
  */
 import type { ConfigEntry } from '@jackdaw/client';
 
@@ -11,7 +11,7 @@ const own = new RegExp(
   ].join('|'),
 );
 
-/** Also where they come from the source's brokers: here they would have another default. */
+/** Configs that are copied even if the source topic inherits them from its brokers, because the local default may differ. */
 const always: ReadonlySet<string> = new Set([
   ...['cleanup.policy', 'max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms'],
 ]);
@@ -28,7 +28,7 @@ export function settingsToCopy(
   return settings;
 }
 
-/** What has to change for a topic to have these settings; its own business stays as it is. */
+/** Returns the changes that give a topic the desired configs. Cluster-specific configs are left alone. */
 export function settingChanges(
   before: ReadonlyMap<string, string>,
   wanted: ReadonlyMap<string, string>,

@@ -1,4 +1,4 @@
-/** What a source may answer, and what a copy makes of it: broken ones cost nothing, and no copy ends before it has everything. */
+/** Tests the copier with unusual and faulty source responses, and that mirroring does not finish early. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
@@ -42,7 +42,7 @@ test('nothing of the source follows once the end of a copy is written, however l
     isOver: false,
     answer: ({ fetchOffset }: { fetchOffset: number }) => {
       if (fetchOffset === 0) return { highWatermark: 1, records: batchOf(0) };
-      // A producer that was forgotten writes on.
+      // A producer keeps writing to the source.
       return source.isOver ? { highWatermark: 9, records: batchOf(fetchOffset, 8) } : { highWatermark: 1 };
     },
   };
@@ -79,7 +79,7 @@ test('a source that answers nonsense is asked seldom, and the copy says what is 
       const { copier, seen } = copyFrom(context, { source: { answer }, partitions: [partition] });
       const problemNow = (): string | null => copier.progressOf(partition)?.problem ?? null;
       await until(`case ${i}`, () => seen.requests >= 1 && (problem === null || problemNow() !== null));
-      // So long, a source that is asked without a pause would get hundreds of requests.
+      // Without a backoff, the source would get hundreds of requests in this time.
       await sleep(300);
       assert.ok(seen.requests <= most, `case ${i}: ${seen.requests} requests`);
       const told = problemNow();

@@ -1,4 +1,4 @@
-/** A source of one broker and a partition that is copied, both in memory: they answer whatever a test wants. */
+/** An in-memory source broker and mirrored partition whose responses are controlled by the test. */
 import type { Cluster } from '@jackdaw/client';
 import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, type FetchResponse } from '@jackdaw/protocol';
 import { systemClientPlatform } from '@jackdaw/client';
@@ -21,7 +21,7 @@ export class FakePartition implements CopiedPartition {
   isCompacted = false;
   logStartOffset = 0;
   logEndOffset = 0;
-  /** What replicas have; null: all at once. */
+  /** The replicated offset, or null if replication is instantaneous. */
   replicated: number | null = null;
   finishes = 0;
   readonly batches: Uint8Array[] = [];
@@ -62,14 +62,14 @@ export class FakePartition implements CopiedPartition {
 }
 
 export interface FakeSource {
-  /** What a fetch is answered; a source that has nothing new waits first. */
+  /** Returns the fetch response for a partition. */
   answer: (asked: { readonly partition: number; readonly fetchOffset: number }) => Partial<Part>;
-  /** Of ListOffsets, which knows for certain. */
+  /** The offsets that ListOffsets returns. */
   offsets?: { earliest: number; latest: number };
   topicError?: number;
 }
 
-/** Copies `partitions` until the test is over. */
+/** Mirrors `partitions` from the source until the test ends. */
 export function copyFrom(
   context: { after: (clean: () => void) => void },
   { source, partitions }: { source: FakeSource; partitions: readonly FakePartition[] },

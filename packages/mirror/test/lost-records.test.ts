@@ -1,6 +1,6 @@
 /**
- * A source whose leader was elected uncleanly has lost records that were copied. Whatever it writes instead, the copy stops there
- * and says so, with the records that it has.
+ * Tests a source that has lost copied records in an unclean election. Mirroring must stop with an error and keep its data,
+ * regardless of what the source writes next.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -21,11 +21,11 @@ const written = (baseOffset: number, { text = 'x', leaderEpoch = 7, producerId =
     ...(producerId >= 0 && { producerEpoch: 0, baseSequence: baseOffset }),
   });
 
-/** A broker with this log. One before Kafka 2.7 does not look at the epoch that a fetch brings. */
+/** Creates a source with the given log. Without `comparesEpochs`, it ignores the last fetched epoch, like Kafka before 2.7. */
 function sourceOf(log: readonly Uint8Array[], { comparesEpochs = false } = {}) {
   const source = {
     log,
-    /** Offset and epoch from which a log without epochs of its own would differ: what a newer broker says. */
+    /** The diverging epoch that the source returns if it compares epochs. */
     diverging: null as { epoch: number; endOffset: number } | null,
     get offsets() {
       return { earliest: 0, latest: source.end };
@@ -53,7 +53,7 @@ async function until(what: string, isTrue: () => boolean): Promise<void> {
 
 const before = [written(0), written(2), written(4)];
 
-/** Copies six records, has the source lose the last four, and returns what the copy says. */
+/** Copies six records, makes the source lose the last four, and returns the resulting error. */
 async function problemAfter(
   context: TestContext,
   {

@@ -1,4 +1,4 @@
-/** The parts of a mirror that decide: which names are meant, which batches continue a log, which settings are copied. */
+/** Tests the mirror's pure functions: name patterns, fitting batches to the log, and selecting configs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch, eachBatch, encodeBatch, isValidCrc } from '@jackdaw/protocol';

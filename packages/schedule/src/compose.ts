@@ -1,5 +1,6 @@
 /**
- * The batch that goes to a target: always the same for the same note and records, also when another leader makes it.
+ * Builds the batches that are delivered to target topics. The result depends only on the round and its records, so a new leader
+ * rebuilds an identical batch.
  */
 import { utf8Encode, type Offset } from '@jackdaw/base';
 import {
@@ -15,7 +16,7 @@ import type { RoundNote, Shipment } from './notes.ts';
 import { attemptHeader, attemptOf, scheduleHeaders } from './plan-record.ts';
 import type { StoredRecord } from './stored-record.ts';
 
-/** The partition where records waited. */
+/** The schedule or retry partition in which the records were stored. */
 export interface DeadLetterOrigin {
   readonly topic: string;
   readonly partition: number;
@@ -25,7 +26,7 @@ export interface DeadLetterOrigin {
 export interface ComposedFrom {
   readonly records: ReadonlyMap<Offset, StoredRecord>;
   readonly origin: DeadLetterOrigin;
-  /** Of a batch, as the target takes it. */
+  /** The maximum batch size that the target topic accepts. */
   readonly maxBytes: number;
   readonly codecs: Codecs;
 }
@@ -41,9 +42,9 @@ export function compose(
   };
   const batch = encode(true, codecNone);
   if (batch.length <= from.maxBytes) return batch;
-  // It may have come compressed, and fits only so.
+  // The records may have been produced compressed, and may fit only if they are compressed again.
   const packed = encode(true, codecGzip);
-  // Of a dead letter that no topic takes, it is at least known that it is there.
+  // If a dead letter is still too large, omit its content, so that at least the failure is recorded.
   return packed.length <= from.maxBytes || reasons === undefined ? packed : encode(false, codecGzip);
 }
 
@@ -63,7 +64,7 @@ function recordFor(
     : { key: null, value: null, timestamp, headers: why };
 }
 
-/** At most, with room for the batch around it. */
+/** Returns an upper bound for a record's encoded size, including the batch overhead. */
 export function sizeOf({ key, value, headers = [] }: Pick<RecordToWrite, 'key' | 'value' | 'headers'>): number {
   const fixedBytes = 120;
   const ofHeaders = headers.reduce((sum, header) => sum + 3 * header.key.length + (header.value?.length ?? 0) + 10, 0);
@@ -76,7 +77,7 @@ function headersOf(headers: readonly RecordHeader[], { isRetry }: DeadLetterOrig
   return [...kept, { key: attemptHeader, value: utf8Encode(String(attemptOf(headers) + 1)) }];
 }
 
-/** As Kafka names them for share groups (KIP-1191); there is no group here. */
+/** Returns the dead-letter headers that Kafka defines for share groups (KIP-1191), except for the group. */
 function deadLetterHeaders(
   { offset, message, attempts }: { readonly offset: Offset; readonly message: string; readonly attempts: number },
   { topic, partition, isRetry }: DeadLetterOrigin,

@@ -1,6 +1,6 @@
 /**
- * Records that a topic keeps until they are due, and then sends to another: one partition of a schedule topic as a state machine.
- * The only entrance of the package; the leader of the partition drives it with its log, and sends what it says.
+ * Scheduled delivery: the state machine for one partition of a schedule or retry topic. The partition leader feeds it the log
+ * and performs the deliveries that it requests.
  */
 export { compose, sizeOf, type DeadLetterOrigin } from './compose.ts';
 export {

@@ -1,20 +1,20 @@
 /** Estimated memory of pending records on the leader of their partition, in bytes. */
 import type { PlannedRecord } from './notes.ts';
 
-/** Sixteen bytes in arrays that grow by half. */
+/** A pending record takes 16 bytes in arrays that grow by 50%, so about 20 on average. */
 export const recordBytes = 20;
-/** A record of an open transaction is an object until the transaction commits. */
+/** A record in an open transaction is stored as an object until the transaction commits. */
 export const stagedRecordBytes = 150;
-/** An entry in a set or map of offsets. */
+/** The size of an entry in a set or map of offsets. */
 export const offsetEntryBytes = 40;
 export const routeBytes = 2_000;
 
-/** A `deliver-id` has an entry in two maps. */
+/** Returns the memory for a `deliver-id`, which has an entry in two maps. */
 export function idBytes(id: string | null): number {
   return id === null ? 0 : 100 + id.length;
 }
 
-/** What a batch adds. Cancellations add nothing, unless they have to wait for their transaction. */
+/** Returns the memory that a batch adds. Cancellations take none, unless they are held until their transaction commits. */
 export function plannedBytes(records: readonly PlannedRecord[], isTransactional: boolean): number {
   let bytes = 0;
   for (const { dueMs, id } of records) {

@@ -1,72 +1,73 @@
 /**
- * What the broker writes beside the records of a schedule topic: control batches, which no client can write and no consumer sees.
+ * Notes are the control batches in which the broker stores the state of a schedule partition. Clients can neither write nor
+ * read them.
  *
- * Before each batch of a client stands who wrote it and when each record is due. Before records go to their target stands which,
- * and with which sequence numbers of an idempotent producer. A leader that takes over and finds no end of that sends the very
- * same again: the target's leader knows the batch by its numbers if it is there.
+ * Each client batch is preceded by a note with its writer and the due time of each record. Each delivery is preceded by a note
+ * with the records and the idempotent producer's sequence numbers. If a new leader finds a delivery without an outcome, it
+ * resends the identical batch, which the target's leader deduplicates.
  */
 import { utf8Decode, utf8Encode, type Offset } from '@jackdaw/base';
 import { batchHeaderBytes, batchProducerId, batchRecordsCount, encodeBatch, RecordCursor } from '@jackdaw/protocol';
 
-/** For whom a record is delivered, and where that client was: access control lists can name both. */
+/** The principal and host of the client that produced a record. Its delivery is authorized against their ACLs. */
 export interface Writer {
   readonly principal: string;
   readonly host: string;
 }
 
 export interface PlannedRecord {
-  /** −1: the record only cancels what has its id. */
+  /** The due time, or −1 if the record only cancels the pending record with the same ID. */
   readonly dueMs: number;
-  /** Empty: it goes to the dead letters. */
+  /** The target topic, or '' for the dead-letter topic. */
   readonly target: string;
   readonly id: string | null;
 }
 
-/** About the batch that follows: its records in order, or some of them with more in the next note. */
+/** Describes the records of the client batch that follows. A large batch needs several consecutive notes. */
 export interface WrittenNote {
   readonly kind: 'written';
-  /** Of that batch: a note whose batch was refused stands before another one. */
+  /** The batch's checksum. If the batch was rejected, its note is followed by an unrelated batch, which this detects. */
   readonly crc: number;
   readonly writer: Writer;
   readonly records: readonly PlannedRecord[];
 }
 
-/** In the log: a leader that takes over reads millions of them. */
+/** The compact form of a WrittenNote in the log. A new leader may have to read millions of them. */
 interface StoredWrittenNote extends Omit<WrittenNote, 'records'> {
   readonly targets: readonly string[];
-  /** Of each record. */
+  /** The due time of each record. */
   readonly dueMs: readonly number[];
-  /** Index of each record's target; absent where there is one for all. */
+  /** Each record's index into `targets`. Omitted if all records have the same target. */
   readonly to?: readonly number[];
-  /** With the record's index. */
+  /** Pairs of record index and `deliver-id`. */
   readonly ids: readonly (readonly [number, string])[];
 }
 
-/** Records with one writer and one target. */
+/** Identifies a route: the records that have the same writer and target. */
 export interface RouteName {
-  /** In notes of release 0.3.0, dead letters have a writer with an empty principal. */
+  /** In notes written by release 0.3.0, dead letters have a writer with an empty principal. */
   readonly writer: Writer;
-  /** Empty: the dead letters of the partition. */
+  /** The target topic, or '' for the dead-letter topic. */
   readonly target: string;
 }
 
-/** One batch in one partition. */
+/** One batch of a delivery round, for one partition of the target topic. */
 export interface Shipment {
   readonly partition: number;
   readonly baseSequence: number;
   readonly offsets: readonly Offset[];
-  /** Why each is a dead letter. */
+  /** For dead letters, the reason why each record could not be delivered. */
   readonly reasons?: readonly string[];
 }
 
-/** These are on their way from now on. */
+/** Records the start of a delivery round, before its batches are sent. */
 export interface RoundNote {
   readonly kind: 'round';
   readonly route: RouteName;
   readonly topic: string;
   readonly topicId: string;
   readonly producerId: number;
-  /** Timestamp of the new records. */
+  /** The timestamp of the delivered records. */
   readonly atMs: number;
   readonly shipments: readonly Shipment[];
 }
@@ -74,11 +75,11 @@ export interface RoundNote {
 export interface Refusal {
   readonly offsets: readonly Offset[];
   readonly reason: string;
-  /** False: the same records may be taken under other numbers. */
+  /** False if the records can be retried with new sequence numbers. */
   readonly isFinal: boolean;
 }
 
-/** The round of that route is over: its records are there, but for these. */
+/** Records the end of a route's delivery round. All records were delivered except the rejected ones. */
 export interface SettledNote {
   readonly kind: 'settled';
   readonly route: RouteName;
@@ -86,7 +87,7 @@ export interface SettledNote {
   readonly refusals: readonly Refusal[];
 }
 
-/** These cannot be sent at all. */
+/** Records that cannot be delivered and become dead letters. */
 export interface FailedNote {
   readonly kind: 'failed';
   readonly route: RouteName;
@@ -95,21 +96,21 @@ export interface FailedNote {
   readonly reason: string;
 }
 
-/** Somebody has deleted these before they were due. */
+/** Records that were deleted from the log before they were due. */
 export interface DroppedNote {
   readonly kind: 'dropped';
   readonly route: RouteName;
   readonly offsets: readonly Offset[];
 }
 
-/** An operator wants these to be delivered now. They wait. */
+/** Pending records that an operator has asked to deliver now. */
 export interface HastenedNote {
   readonly kind: 'hastened';
   readonly atMs: number;
   readonly offsets: readonly Offset[];
 }
 
-/** An operator does not want these to be delivered. They wait. */
+/** Pending records that an operator has cancelled. */
 export interface CancelledNote {
   readonly kind: 'cancelled';
   readonly atMs: number;
@@ -118,10 +119,10 @@ export interface CancelledNote {
 
 export type ScheduleNote = WrittenNote | RoundNote | SettledNote | FailedNote | DroppedNote | HastenedNote | CancelledNote;
 
-/** Kafka's own types of control records are small numbers. */
+/** The control record type of notes. It is far above Kafka's own types, to avoid collisions. */
 const noteType = 0x4a53;
 const keyBytes = 4;
-/** A control batch is read whole when a log is opened, so it stays far below a megabyte. */
+/** Limits a note to well under a megabyte, because control batches are read in full when a log is opened. */
 const recordsPerNote = 500;
 
 export function encodeNotes(notes: readonly ScheduleNote[], timestamp: number): Uint8Array {
@@ -140,7 +141,7 @@ export function encodeNotes(notes: readonly ScheduleNote[], timestamp: number): 
   return bytes;
 }
 
-/** What stands before a batch. */
+/** Encodes the notes that precede a client batch. */
 export function encodeWritten(written: Omit<WrittenNote, 'kind'>, timestamp: number): Uint8Array {
   const notes: WrittenNote[] = [];
   for (let from = 0; from < written.records.length; from += recordsPerNote) {
@@ -149,7 +150,7 @@ export function encodeWritten(written: Omit<WrittenNote, 'kind'>, timestamp: num
   return encodeNotes(notes, timestamp);
 }
 
-/** What an operator has decided about records that wait. */
+/** Encodes an operator's request to deliver or cancel pending records. */
 export function encodeDecision(kind: 'hastened' | 'cancelled', offsets: readonly Offset[], atMs: number): Uint8Array {
   const notes: ScheduleNote[] = [];
   for (let from = 0; from < offsets.length; from += recordsPerNote) {
@@ -158,12 +159,12 @@ export function encodeDecision(kind: 'hastened' | 'cancelled', offsets: readonly
   return encodeNotes(notes, atMs);
 }
 
-/** How many offsets that takes. */
+/** Returns the number of notes, and therefore offsets, that precede a batch with this many records. */
 export function notesBefore(recordsCount: number): number {
   return Math.ceil(recordsCount / recordsPerNote);
 }
 
-/** Null: a control batch of another kind. Throws for what no broker has written. */
+/** Decodes a note. Returns null for other control batches, and throws if the note is malformed. */
 export function readNote(batch: Uint8Array): ScheduleNote | null {
   if (batchProducerId(batch, 0) >= 0 || batchRecordsCount(batch, 0) !== 1) return null;
   const cursor = new RecordCursor(batch, batchHeaderBytes);

@@ -1,5 +1,5 @@
 /**
- * When which records are due, with 16 bytes each. The earliest comes first, and of those the lowest offset.
+ * A min-heap of pending records, ordered by due time and then by offset. Each record takes 16 bytes.
  */
 import type { Offset } from '@jackdaw/base';
 
@@ -46,7 +46,7 @@ export class PendingHeap {
     return first;
   }
 
-  /** Of those that are not `gone`. */
+  /** Returns the lowest offset that is not in `gone`, or Infinity. */
   lowestOffset(gone: ReadonlySet<Offset>): Offset {
     let lowest = Infinity;
     for (let index = 0; index < this.#size; index++) {
@@ -56,7 +56,7 @@ export class PendingHeap {
     return lowest;
   }
 
-  /** From the first on. The heap must not change meanwhile. */
+  /** Iterates over the records in delivery order. The heap must not be modified during the iteration. */
   *inOrder(): Generator<PendingRecord> {
     const next = new PendingHeap();
     const indexes = new Map<Offset, number>();
@@ -76,21 +76,21 @@ export class PendingHeap {
     }
   }
 
-  /** Those of `offsets` that are here. */
+  /** Returns the subset of `offsets` that is in the heap. */
   among(offsets: ReadonlySet<Offset>): Offset[] {
     return Array.from(this.#placesOf(offsets), (index) => this.#offsets[index] as number);
   }
 
-  /** Those of `offsets` that are due later are due at `dueMs`. */
+  /** Moves the due time of the given records forward to `dueMs`, unless they are due earlier. */
   hasten(offsets: ReadonlySet<Offset>, dueMs: number): void {
     for (const index of this.#placesOf(offsets)) {
       const record = this.#at(index);
-      // What rises changes places only with what was looked at.
+      // Sifting up only moves entries that were already visited, so the iteration stays valid.
       if (record.dueMs > dueMs) this.#rise(index, { dueMs, offset: record.offset });
     }
   }
 
-  /** Without those that `isGone` says. */
+  /** Returns a new heap without the records for which `isGone` is true. */
   filter(isGone: (offset: Offset) => boolean): PendingHeap {
     const kept = new PendingHeap();
     for (let index = 0; index < this.#size; index++) {
@@ -100,7 +100,7 @@ export class PendingHeap {
     return kept;
   }
 
-  /** The record takes the place at `index`, or one above it. */
+  /** Places the record at index `from` and sifts it up. */
   #rise(from: number, { dueMs, offset }: PendingRecord): void {
     let index = from;
     while (index > 0) {
@@ -121,7 +121,7 @@ export class PendingHeap {
     }
     for (let index = 0; index < this.#size; index++) {
       const offset = this.#offsets[index] as number;
-      // Of millions, most are told apart without a look into the set.
+      // The range check avoids a set lookup for most records.
       if (offset >= lowest && offset <= highest && offsets.has(offset)) yield index;
     }
   }

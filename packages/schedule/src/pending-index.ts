@@ -1,11 +1,11 @@
 /**
- * The records that wait on one route, in a heap for each range of offsets. No step touches all of ten million: a heap that grows
- * copies one range, and a record that is named by its offset is looked for in one.
+ * The pending records of one route, in a separate heap for each range of offsets. This bounds the cost of every operation even
+ * with millions of records, because growing a heap or searching for an offset touches only one range.
  */
 import type { Offset } from '@jackdaw/base';
 import { PendingHeap, type PendingRecord } from './pending-heap.ts';
 
-/** Walking so many records takes about a millisecond. */
+/** The size of a range. Scanning this many records takes about a millisecond. */
 export const offsetsPerRange = 1 << 15;
 
 export function rangeOf(offset: Offset): number {
@@ -13,9 +13,9 @@ export function rangeOf(offset: Offset): number {
 }
 
 export class PendingIndex {
-  /** None is empty. The one that was swept longest ago comes first. */
+  /** The non-empty heaps by range, least recently swept first. */
   readonly #ranges = new Map<number, PendingHeap>();
-  /** The first record of each range, and some that once were. */
+  /** The earliest record of each range. It may also contain stale entries, which are removed lazily. */
   #firsts = new PendingHeap();
   #size = 0;
 
@@ -53,7 +53,7 @@ export class PendingIndex {
     return first;
   }
 
-  /** Of those that are not `gone`. */
+  /** Returns the lowest offset that is not in `gone`, or Infinity. */
   lowestOffset(gone: ReadonlySet<Offset>): Offset {
     for (const [, heap] of [...this.#ranges].toSorted(([one], [other]) => one - other)) {
       const lowest = heap.lowestOffset(gone);
@@ -62,7 +62,7 @@ export class PendingIndex {
     return Infinity;
   }
 
-  /** From the first on. Nothing must change meanwhile. */
+  /** Iterates over the records in delivery order. The index must not be modified during the iteration. */
   *inOrder(): Generator<PendingRecord> {
     const next = this.#currentFirsts();
     const walks = new Map<number, Generator<PendingRecord>>();
@@ -79,12 +79,12 @@ export class PendingIndex {
     }
   }
 
-  /** Those of `offsets` that are here. */
+  /** Returns the subset of `offsets` that is in the index. */
   among(offsets: ReadonlySet<Offset>): Offset[] {
     return [...byRange(offsets)].flatMap(([range, some]) => this.#ranges.get(range)?.among(some) ?? []);
   }
 
-  /** Those of `offsets` that are due later are due at `dueMs`. */
+  /** Moves the due time of the given records forward to `dueMs`, unless they are due earlier. */
   hasten(offsets: ReadonlySet<Offset>, dueMs: number): void {
     for (const [range, some] of byRange(offsets)) {
       const heap = this.#ranges.get(range);
@@ -94,7 +94,10 @@ export class PendingIndex {
     }
   }
 
-  /** Removes what `isGone` says from a share of the ranges, between 0 and 1. The next call goes on with the others. */
+  /**
+   * Removes the records for which `isGone` is true from a fraction (0 to 1) of the ranges. The next call continues with the
+   * other ranges.
+   */
   sweep(share: number, isGone: (offset: Offset) => boolean): void {
     const ranges = [...this.#ranges.keys()];
     for (const range of ranges.slice(0, Math.ceil(share * ranges.length))) this.sweepRange(range, isGone);

@@ -1,21 +1,21 @@
 /**
- * When a record of a schedule topic is due, and where it goes: from its headers, or from the settings of a topic for retries.
+ * Determines a record's due time and target: from its headers in a schedule topic, and from the topic config in a retry topic.
  */
 import { durationMs, utf8Decode } from '@jackdaw/base';
 import type { DecodedRecord, RecordHeader } from '@jackdaw/protocol';
 import type { PlannedRecord } from './notes.ts';
 import { parseTimestamp } from './timestamp.ts';
 
-/** Of one topic. */
+/** The scheduling config of a topic. */
 export type ScheduleSettings =
   | { readonly kind: 'schedule'; readonly deadLetterTopic: string }
-  /** Each record goes back to `to` after the next delay. */
+  /** A retry topic redelivers each record to `to` after the delay for its attempt. */
   | { readonly kind: 'retry'; readonly to: string; readonly delaysMs: readonly number[]; readonly deadLetterTopic: string };
 
-/** A text says what is wrong with the record. */
+/** The delivery plan, or an error message if the record is invalid. */
 export type SchedulePlan = PlannedRecord | string;
 
-/** How often a record was tried again; the broker sets it, and consumers hand it on. */
+/** The header with a record's retry count. The broker sets it, and consumers pass it on when they retry the record. */
 export const attemptHeader = 'retry-attempt';
 export const scheduleHeaders: ReadonlySet<string> = new Set(['deliver-at', 'deliver-after', 'deliver-to', 'deliver-id']);
 
@@ -23,9 +23,9 @@ export const scheduleHeaders: ReadonlySet<string> = new Set(['deliver-at', 'deli
 export const maxScheduleHeaderBytes = 1_024;
 const maxIdLength = 200;
 const maxTextLength = 300;
-/** Later than that is a mistake of units. */
+/** A due time more than ten years ahead is almost certainly in the wrong unit. */
 const maxAheadMs = 3_660 * 86_400_000;
-/** Milliseconds since 1970 have more digits, for a long time now. */
+/** A smaller `deliver-at` value is before 1974 and was probably given in seconds. */
 const minMillis = 100_000_000_000;
 
 type GivenRecord = Pick<DecodedRecord, 'value' | 'headers'>;

@@ -1,9 +1,9 @@
 /**
- * One partition of a schedule topic: what waits in it, what is on its way, and what is to be done next.
+ * The state of one schedule partition: its pending records, its deliveries in flight, and the next work to do.
  *
- * Only the log changes what is known: its leader hands in every batch below the high watermark, its own notes too, and so does
- * the leader after it, who then knows the same. Records with one writer and one target form a route, and a route has one round
- * of records on its way at most: a target that takes nothing holds up nobody else.
+ * The state is derived entirely from the log. The leader replays every batch below the high watermark, including its own notes,
+ * so a new leader arrives at the same state. Records with the same writer and target form a route. Each route has at most one
+ * delivery round in flight, so an unavailable target does not block other routes.
  */
 import type { Offset } from '@jackdaw/base';
 import {
@@ -35,27 +35,27 @@ import type { PendingRecord } from './pending-heap.ts';
 import { offsetsPerRange, PendingIndex, rangeOf } from './pending-index.ts';
 import { partOfText, SplitMap } from './split-map.ts';
 
-/** Records with one writer and one target. */
+/** The records that have the same writer and target. */
 export interface Route {
   readonly name: RouteName;
-  /** On its way, perhaps there already. */
+  /** The delivery round in flight, which the target may already have received. */
   readonly round: RoundNote | null;
 }
 
 export type Work =
-  /** Send the round of the route, and append a `settled` note. */
+  /** The caller must send the round and then append a `settled` note. */
   | { readonly kind: 'send'; readonly route: Route; readonly round: RoundNote }
-  /** Append a note (`round`, `failed`, `dropped`) about some of these records or all, or `release` the route. */
+  /** The caller must append a `round`, `failed` or `dropped` note for some or all of these records, or `release` the route. */
   | { readonly kind: 'begin'; readonly route: Route; readonly offsets: readonly Offset[]; readonly reasons: readonly string[] };
 
 export interface WaitingRecord extends PendingRecord {
-  /** Empty: the dead letters. */
+  /** The target topic, or '' for the dead-letter topic. */
   readonly target: string;
   readonly id: string | null;
 }
 
 export interface SchedulePartitionOptions {
-  /** Of records that begin their way; what is due at once goes as steadily as this. */
+  /** The maximum delivery rate, which smooths out records that become due at the same time. */
   readonly recordsPerSecond: number;
   readonly recordsPerRound: number;
 }
@@ -63,11 +63,11 @@ export interface SchedulePartitionOptions {
 interface OpenRoute extends Route {
   round: RoundNote | null;
   readonly heap: PendingIndex;
-  /** Taken out of the heap for a round whose note is not in the log yet. */
+  /** Records removed from the heap for a round whose note is not in the log yet. */
   taken: readonly PendingRecord[];
-  /** Refused together; each part goes by itself. */
+  /** Groups of records to resend after a rejection. Each group gets its own round. */
   readonly again: (readonly Offset[])[];
-  /** Somebody is at it, until a note says more or it is released. */
+  /** True from when work is handed out for this route until its note is replayed or the route is released. */
   isBusy: boolean;
   notBeforeMs: number;
 }
@@ -78,32 +78,32 @@ interface Entry {
   readonly writer: Writer;
 }
 
-/** No route is released for longer: a pause that seems so began before the clock was put back (B19). */
+/** The longest backoff for a route. One that appears longer must have started before the clock was set back (B19). */
 const longestPauseMs = 5_000;
 const retriedOut = 'The record was retried as often as jackdaw.retry.delays says.';
-/** Until a letter that its topic refuses is tried again. */
+/** The backoff before a rejected dead letter is retried. */
 const letterPauseMs = 60_000;
-/** After so many records that were replaced or dropped, a range of offsets is swept. */
+/** A sweep runs each time that this many records have been replaced or cancelled. */
 const discardsPerSweep = offsetsPerRange / 4;
 
 export class SchedulePartition {
   readonly #options: SchedulePartitionOptions;
   readonly #routes = new Map<string, OpenRoute>();
-  /** Where the last record went, as long as that route is there. */
+  /** Caches the route of the most recently added record. */
   #recent: { readonly name: RouteName; readonly route: OpenRoute } | null = null;
-  /** Notes about the batch that comes next. */
+  /** The notes that describe the next client batch. */
   #written: { readonly notes: WrittenNote[]; endOffset: Offset } = { notes: [], endOffset: -1 };
-  /** Of transactions that are open. */
+  /** The records of open transactions, by producer ID. */
   readonly #staged = new Map<number, Entry[]>();
   readonly #stagedBytes = new Map<number, number>();
-  /** Only records with a `deliver-id` are in these. */
+  /** Indexes the pending records that have a `deliver-id`. */
   readonly #byId = new SplitMap<string, Offset>(partOfText);
   readonly #idOf = new SplitMap<Offset, string>(rangeOf);
-  /** Replaced or delivered, and still in a heap; those at its top are removed at once. */
+  /** Offsets that are no longer pending but are still in a heap. They are removed when they reach the top, or by a sweep. */
   readonly #gone = new Set<Offset>();
-  /** Gone before this leader has read so in the log. */
+  /** Offsets that this leader has cancelled, but whose note it has not replayed yet. */
   readonly #cancelled = new Set<Offset>();
-  /** Of those that cannot be delivered, when it is not that they were retried too often. */
+  /** The failure reason for each dead letter, unless it has simply exhausted its retries. */
   readonly #reasons = new Map<Offset, string>();
   #idBytes = 0;
   #discardsSinceSweep = 0;
@@ -113,14 +113,17 @@ export class SchedulePartition {
     this.#options = options;
   }
 
-  /** Records that wait, without those that are on their way. */
+  /** The number of pending records, excluding those in flight. */
   get waiting(): number {
     let count = -this.#gone.size;
     for (const { heap, taken } of this.#routes.values()) count += heap.size + taken.length;
     return Math.max(0, count);
   }
 
-  /** Estimated memory by writer, who may appear several times. Ids and marks are split evenly among the records. */
+  /**
+   * Yields the estimated memory per writer; a writer may appear several times. The memory for IDs and tombstones is split
+   * evenly among the records.
+   */
   *sizes(): Generator<readonly [writer: Writer, bytes: number]> {
     const sharedBytes = this.#idBytes + offsetEntryBytes * (this.#gone.size + this.#reasons.size);
     const bytesPerRecord = recordBytes + sharedBytes / Math.max(1, this.waiting + this.#gone.size);
@@ -132,7 +135,7 @@ export class SchedulePartition {
     }
   }
 
-  /** When the first was due that is not delivered; Infinity: none waits. */
+  /** The due time of the earliest undelivered record, or Infinity if there is none. */
   get earliestDueMs(): number {
     let earliest = Infinity;
     for (const { round, heap, taken } of this.#routes.values()) {
@@ -141,7 +144,7 @@ export class SchedulePartition {
     return earliest;
   }
 
-  /** Whole batches in the order of the log; those before `fromOffset` are known. */
+  /** Applies complete batches in log order, skipping those before `fromOffset`. */
   replay(chunk: Uint8Array, fromOffset: Offset): void {
     for (const position of eachBatch(chunk)) {
       if (batchBaseOffset(chunk, position) < fromOffset) continue;
@@ -152,7 +155,7 @@ export class SchedulePartition {
     }
   }
 
-  /** What can begin now; null: nothing before `wakeAtMs`, or before the log says more. */
+  /** Returns the next work to do, or null if there is none before `wakeAtMs` or the next replayed batch. */
   next(nowMs: number): Work | null {
     const best = this.#mostUrgent(nowMs);
     if (best === null) return null;
@@ -180,7 +183,7 @@ export class SchedulePartition {
     return best;
   }
 
-  /** Infinity: only the log can bring something. */
+  /** Returns when `next` should be called again, or Infinity if only a new batch can create work. */
   wakeAtMs(nowMs: number): number {
     let earliest = Infinity;
     for (const route of this.#routes.values()) earliest = Math.min(earliest, readyAtMs(route));
@@ -188,7 +191,7 @@ export class SchedulePartition {
     return nowMs + Math.max(1, ((1 - this.#allowance.records) * 1_000) / this.#options.recordsPerSecond);
   }
 
-  /** Nothing came of the work: it is given out again from `notBeforeMs` on. */
+  /** Returns a route whose work could not be done. It is retried at `notBeforeMs`. */
   release({ name }: Route, notBeforeMs: number): void {
     const route = this.#routes.get(keyOf(name));
     if (route === undefined) return;
@@ -196,7 +199,7 @@ export class SchedulePartition {
     this.#free(route);
   }
 
-  /** The next that are due, without those that are on their way. */
+  /** Returns the next pending records in due order, excluding those in flight. */
   soonest(limit: number): WaitingRecord[] {
     let found: WaitingRecord[] = [];
     let latestMs = Infinity;
@@ -215,7 +218,7 @@ export class SchedulePartition {
     return found.toSorted(bySchedule).slice(0, limit);
   }
 
-  /** Which of these wait, and which are on their way; of the others nothing is known any more. */
+  /** Returns whether each offset is pending or in flight. Offsets that are neither are omitted. */
   find(offsets: ReadonlySet<Offset>): ReadonlyMap<Offset, 'waiting' | 'leaving'> {
     const found = new Map<Offset, 'waiting' | 'leaving'>();
     for (const { heap, taken, again, round } of this.#routes.values()) {
@@ -228,7 +231,10 @@ export class SchedulePartition {
     return found;
   }
 
-  /** The log has a `cancelled` note about these, which wait: none of them may leave before it is read. */
+  /**
+   * Cancels pending records as soon as their `cancelled` note is appended, so that they are not delivered before it is
+   * replayed.
+   */
   cancel(offsets: readonly Offset[]): void {
     for (const offset of offsets) {
       this.#discard(offset);
@@ -236,7 +242,7 @@ export class SchedulePartition {
     }
   }
 
-  /** The first record that is still needed; Infinity: none is. */
+  /** Returns the lowest offset that is still needed, or Infinity if there is none. */
   firstNeeded(): Offset {
     let lowest = Infinity;
     const note = (offsets: Iterable<Offset>): void => {
@@ -251,14 +257,14 @@ export class SchedulePartition {
     return lowest;
   }
 
-  // What the log says ---------------------------------------------------------------------------------------------
+  // Log replay ----------------------------------------------------------------------------------------------------
 
   #onData(batch: Uint8Array): void {
     const { notes, endOffset } = this.#written;
     this.#written = { notes: [], endOffset: -1 };
     const baseOffset = batchBaseOffset(batch, 0);
     const [note] = notes;
-    // Without a note it was written before the topic had schedules.
+    // A batch without a matching note was written before scheduling was enabled for the topic.
     if (note === undefined || endOffset !== baseOffset || note.crc !== batchCrc(batch, 0)) return;
     const staged = isTransactionalBatch(batch, 0) ? (this.#staged.get(batchProducerId(batch, 0)) ?? []) : null;
     if (staged !== null) {
@@ -330,7 +336,7 @@ export class SchedulePartition {
       this.#idBytes += idBytes(id);
     }
     const name = { writer, target };
-    // Most records go the way of the one before.
+    // Consecutive records usually share a route.
     if (this.#recent === null || !isSameRoute(this.#recent.name, name)) this.#recent = { name, route: this.#routeOf(name) };
     this.#recent.route.heap.push({ dueMs, offset });
   }
@@ -375,7 +381,7 @@ export class SchedulePartition {
     this.#free(route);
   }
 
-  /** Those that have left meanwhile were due. */
+  /** Makes the records due now. Those that were delivered in the meantime are ignored. */
   #onHastened({ offsets, atMs }: HastenedNote): void {
     const wanted = new Set(offsets);
     for (const { heap } of this.#routes.values()) heap.hasten(wanted, atMs);
@@ -394,7 +400,7 @@ export class SchedulePartition {
 
   /** A dead letter keeps its writer, whose ACLs apply to the dead-letter topic. */
   #addLetter(writer: Writer, { offset, dueMs }: PendingRecord, reason: string): void {
-    // It may still be in the heap that it has left, and one mark in `#gone` cannot stand for two heaps.
+    // The record may still be in its previous heap. Remove it from there, because `#gone` cannot distinguish between two heaps.
     for (const route of this.#gone.has(offset) ? this.#routes.values() : []) {
       this.#prune(route);
       if (this.#gone.has(offset)) route.heap.sweepRange(rangeOf(offset), (one) => this.#gone.delete(one));
@@ -414,7 +420,7 @@ export class SchedulePartition {
     return route;
   }
 
-  /** These are in no heap and no group any more. */
+  /** Removes records from the route's heap and retry groups. */
   #remove(route: OpenRoute, offsets: readonly Offset[]): void {
     const leaving = new Set(offsets);
     for (const offset of offsets) this.#forgetId(offset);
@@ -432,7 +438,7 @@ export class SchedulePartition {
     route.taken = route.taken.filter(({ offset }) => !leaving.has(offset));
   }
 
-  /** Whoever was at it is done. */
+  /** Ends the route's current work, returns unused records to its heap, and deletes the route if it is empty. */
   #free(route: OpenRoute): void {
     for (const record of route.taken) route.heap.push(record);
     route.taken = [];
@@ -457,7 +463,7 @@ export class SchedulePartition {
     return taken.map(({ offset }) => offset);
   }
 
-  /** Whoever puts one record off again and again leaves more behind than waits. */
+  /** Periodically removes discarded records from the heaps. Otherwise, repeatedly rescheduling one record would leak memory. */
   #maybeSweep(discards: number): void {
     this.#discardsSinceSweep += discards;
     if (this.#discardsSinceSweep < discardsPerSweep) return;
@@ -474,12 +480,15 @@ export class SchedulePartition {
     if (this.#byId.get(id) === offset) this.#byId.delete(id);
   }
 
-  /** A tenth of a second's records can be saved up. */
+  /**
+   * Refills the token bucket and returns how many records may be delivered now. The burst size is 100 ms of records, or one
+   * round.
+   */
   #allowedAt(nowMs: number): number {
     const { recordsPerSecond, recordsPerRound } = this.#options;
     const { records, atMs } = this.#allowance;
     const most = Math.max(recordsPerRound, recordsPerSecond / 10);
-    // A clock that was put back gives nothing and takes nothing.
+    // If the clock was set back, the allowance stays unchanged.
     const gained = atMs === -Infinity ? most : (Math.max(0, nowMs - atMs) * recordsPerSecond) / 1_000;
     this.#allowance = { records: Math.min(most, records + gained), atMs: nowMs };
     return Math.floor(this.#allowance.records);
@@ -500,7 +509,7 @@ function readyAtMs({ isBusy, round, again, heap, notBeforeMs }: OpenRoute): numb
   return round !== null || again.length > 0 ? notBeforeMs : Math.max(notBeforeMs, heap.first()?.dueMs ?? Infinity);
 }
 
-/** What was begun comes first, then what was due first. */
+/** Returns a route's priority, lowest first: rounds in progress, then the earliest due time. */
 function urgency({ round, again, heap }: OpenRoute): number {
   return round !== null || again.length > 0 ? -Infinity : (heap.first()?.dueMs ?? Infinity);
 }

@@ -1,5 +1,5 @@
 /**
- * A map for millions of entries, in many small ones. A single `Map` copies all that it has in one step whenever it doubles, and
+ * A map for millions of entries, sharded into many small maps. A single `Map` blocks the event loop while it rehashes, and
  * throws beyond 2^24 entries.
  */
 
@@ -7,7 +7,7 @@ const textParts = 512;
 
 export class SplitMap<Key, Value> {
   readonly #partOf: (key: Key) => number;
-  /** None is empty. */
+  /** The non-empty shards by index. */
   readonly #parts = new Map<number, Map<Key, Value>>();
 
   constructor(partOf: (key: Key) => number) {
@@ -32,7 +32,10 @@ export class SplitMap<Key, Value> {
   }
 }
 
-/** The last part gets twice as many texts as the first, so that the parts do not all double at the same moment. */
+/**
+ * Hashes a string to a shard. The last shard gets twice as many keys as the first, so that the shards do not all rehash at
+ * once.
+ */
 export function partOfText(text: string): number {
   // FNV-1a.
   let hash = 0x811c9dc5;

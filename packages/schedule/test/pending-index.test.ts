@@ -1,4 +1,4 @@
-/** The index of records that wait, over many ranges of offsets, against a sorted list. */
+/** Tests the index of pending records against a sorted list, across many offset ranges. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
@@ -25,7 +25,7 @@ test('after any steps the index has what a sorted list has', () => {
       index.hasten(some, dueMs);
       list = list.map((one) => (some.has(one.offset) ? { offset: one.offset, dueMs: Math.min(one.dueMs, dueMs) } : one));
     } else {
-      // Two halves are the whole.
+      // Two half sweeps cover all ranges.
       for (const share of [0.5, 0.51]) index.sweep(share, (offset) => some.has(offset));
       list = list.filter(({ offset }) => !some.has(offset));
     }

@@ -1,4 +1,4 @@
-/** What the headers of a record say of its delivery. */
+/** Tests how a record's headers determine its delivery. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planRecord, type ScheduleSettings } from '../src/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Random schedules against a plain model, with leaders that die between any two steps: each record reaches its target once, when
- * it is due and not before, whoever leads.
+ * Tests the schedule state machine, including random runs with a leader failover between any two steps. Each record must be
+ * delivered exactly once and never early.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -28,7 +28,7 @@ import {
 const writer = { principal: 'User:ann', host: '10.0.0.1' };
 const options = { recordsPerSecond: 1_000, recordsPerRound: 3 };
 
-/** A log in memory, where batches get their offsets. */
+/** An in-memory log that assigns offsets to batches. */
 class Log {
   readonly batches: Uint8Array[] = [];
   endOffset = 0;
@@ -211,7 +211,7 @@ test('the next leader knows that a dead letter is gone, although an earlier reco
 test('records that are put off again and again, in many ranges of offsets, are due once and at their last time', () => {
   const log = new Log();
   const ids = Array.from({ length: 500 }, (_, number) => `order-${number}`);
-  // It stays on top, so that nothing below it is removed on the way.
+  // This record stays at the top of the heap, which prevents the replaced records from being pruned.
   const first = log.schedule([plan(1)]);
   let last = 0;
   for (let time = 0; time < 200; time++) last = log.schedule(ids.map((id) => plan(1_000 + time, { id })));
@@ -263,7 +263,7 @@ test('an operator sees what waits in order, and hastens and drops of it, also fo
   }
 });
 
-/** The target's log: a batch whose numbers it knows is there already. */
+/** A fake target topic that deduplicates batches by their sequence numbers. */
 class Target {
   readonly delivered: { offset: number; atMs: number }[] = [];
   readonly #known = new Set<string>();
@@ -284,12 +284,12 @@ class Target {
 interface Operated {
   readonly log: Log;
   readonly leader: Leader;
-  /** When each record is due. */
+  /** The due time of each record, by offset. */
   readonly expected: Map<number, number>;
   readonly nowMs: number;
 }
 
-/** Hastens or drops some records. Notes may be in the log that the leader has not read yet. */
+/** Delivers early or cancels random records. The log may contain notes that the leader has not replayed yet. */
 function operate({ log, leader, expected, nowMs }: Operated, random: Prng): void {
   const some = new Set([...expected.keys()].filter(() => random.below(5) === 0));
   const offsets = Array.from(leader.state.find(some)).flatMap(([offset, state]) => (state === 'waiting' ? [offset] : []));
@@ -320,7 +320,7 @@ for (let seed = 1; seed <= 20; seed++) {
       else if (work.kind === 'begin') {
         const kept = work.offsets.slice(0, 1 + random.below(work.offsets.length));
         log.note(roundOf({ ...work, offsets: kept }, nowMs, (sequence += 10)));
-        // Decided on, so nothing replaces them any more.
+        // Records in a round can no longer be replaced.
         for (const [id, offset] of idOf) if (kept.includes(offset)) idOf.delete(id);
       } else if (work.route.name.target !== '' && !target.has(work.round) && chance(15)) {
         const offsets = work.round.shipments.flatMap((shipment) => shipment.offsets);
@@ -328,7 +328,7 @@ for (let seed = 1; seed <= 20; seed++) {
         log.note({ kind: 'settled', route: work.route.name, atMs: nowMs, refusals });
       } else {
         target.send(work.round, nowMs);
-        // The answer is lost, or the leader dies before it notes it.
+        // Sometimes the response is lost, or the leader fails before it records the outcome.
         if (chance(70)) log.note({ kind: 'settled', route: work.route.name, atMs: nowMs, refusals: [] });
         else leader = new Leader(log);
       }

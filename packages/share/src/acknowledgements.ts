@@ -1,7 +1,8 @@
 /**
- * What members say about records: one type for a whole range, or one for each record in it.
+ * Parses share acknowledgements, which have either one type for a whole range or one type per record.
  *
- * What cannot be meant is refused before any state is looked at (Kafka's `KafkaApis.validateAcknowledgementBatches`).
+ * Malformed acknowledgements are rejected before any state is accessed, as in Kafka's
+ * `KafkaApis.validateAcknowledgementBatches`.
  */
 import type { Offset } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -10,28 +11,28 @@ export const acknowledgeType = {
   /** The log has no record at this offset. */
   gap: 0,
   accept: 1,
-  /** Somebody else, or the same member, shall have it later. */
+  /** Makes the record available for redelivery to any member. */
   release: 2,
   reject: 3,
-  /** The member needs more time (KIP-1222). */
+  /** Extends the acquisition lock (KIP-1222). */
   renew: 4,
 } as const;
 
 export interface AcknowledgementBatch {
   readonly firstOffset: Offset;
   readonly lastOffset: Offset;
-  /** One for each offset, or one for all. */
+  /** Either one type per offset, or a single type for the whole batch. */
   readonly acknowledgeTypes: readonly number[];
 }
 
-/** Records first…last of one type. */
+/** An inclusive range of offsets with a single acknowledgement type. */
 export interface Acknowledgement {
   readonly firstOffset: Offset;
   readonly lastOffset: Offset;
   readonly type: number;
 }
 
-/** The batches of one partition as ranges that ascend, or INVALID_REQUEST. */
+/** Converts one partition's batches to ascending ranges. Returns INVALID_REQUEST if they are malformed. */
 export function parseAcknowledgements(
   batches: readonly AcknowledgementBatch[],
   { mayRenew }: { readonly mayRenew: boolean },

@@ -1,6 +1,6 @@
 /**
- * Records that are handed out one by one: a partition of a share group as a state machine (KIP-932).
- * The only entrance of the package; the leader of the partition drives it with its log, its members and the persister.
+ * The share partition state machine (KIP-932). The partition leader drives it with log reads, member requests and the results
+ * of state writes.
  */
 export { parseAcknowledgements, type Acknowledgement, type AcknowledgementBatch } from './acknowledgements.ts';
 export { logBatches, type LogBatch } from './log-batches.ts';

@@ -1,8 +1,8 @@
 /**
- * What a read from the log brings for members: its batches, and which of them hold nothing to hand out.
+ * Splits a log read into batches, and marks those that must not be delivered to share consumers.
  *
- * Those are markers of transactions and, under read_committed, what was aborted. A producer's batches are hidden from its
- * transaction's first offset until its abort marker (KIP-98), as consumers do it by themselves.
+ * Control batches are always hidden. With read_committed, so are a producer's batches from the first offset of an aborted
+ * transaction to its abort marker (KIP-98). Ordinary consumers do this filtering themselves.
  */
 import type { Offset } from '@jackdaw/base';
 import { eachBatch, readBatchHeader, readEndTxnMarker, type BatchHeader } from '@jackdaw/protocol';
@@ -19,7 +19,7 @@ interface Aborted {
   readonly firstOffset: Offset;
 }
 
-/** `aborted`: null under read_uncommitted. */
+/** Lists the batches in `chunks`. `aborted` is null for read_uncommitted. */
 export function logBatches(chunks: readonly Uint8Array[], aborted: readonly Aborted[] | null): LogBatch[] {
   const isAborted = abortedFilter(aborted ?? []);
   const batches: LogBatch[] = [];
@@ -34,7 +34,7 @@ export function logBatches(chunks: readonly Uint8Array[], aborted: readonly Abor
   return batches;
 }
 
-/** Says of each batch, in order, whether it belongs to a transaction that was aborted. */
+/** Returns a predicate for whether a batch belongs to an aborted transaction. It must be called for every batch, in order. */
 function abortedFilter(aborted: readonly Aborted[]): (header: BatchHeader, bytes: Uint8Array) => boolean {
   if (aborted.length === 0) return () => false;
   const coming = aborted.toSorted((a, b) => a.firstOffset - b.firstOffset);

@@ -1,7 +1,7 @@
 /**
- * Where the progress of share groups is kept (KIP-932): the share coordinator, as the leader of a partition sees it.
+ * The partition leader's interface to the share coordinator, which stores the state of share partitions (KIP-932).
  *
- * The leader reads the state when the first member fetches, and writes what has become of records before it tells the member.
+ * The leader reads the state on the first fetch, and persists each acknowledgement before it responds to the member.
  */
 
 export interface SharePartitionKey {
@@ -10,7 +10,7 @@ export interface SharePartitionKey {
   readonly partition: number;
 }
 
-/** Records first…last in one state; states and counts as on the wire. */
+/** An inclusive range of offsets with the same delivery state and count, using the protocol's values. */
 export interface StateBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
@@ -25,8 +25,8 @@ export interface ShareState {
 }
 
 /**
- * Where the progress of a share group in a partition is kept: the share coordinator of the key, wherever it is. Failures are
- * error codes of Kafka; it tries again by itself what may pass.
+ * Reads and writes share partition state at the responsible coordinator. Retriable errors are retried internally, and other
+ * failures are returned as Kafka error codes.
  */
 export interface SharePersister {
   read(key: SharePartitionKey, leaderEpoch: number): Promise<ShareState | number>;

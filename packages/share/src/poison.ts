@@ -1,10 +1,12 @@
 /**
- * Records that come back again and again may be what breaks their consumers, and take innocent neighbours with them.
+ * Isolates poison records. A record that is redelivered repeatedly may be crashing its consumers, which also uses up the
+ * delivery attempts of the records around it.
  *
- * So they are handed out in ever smaller company, and the last time alone (Kafka's `SharePartition`, throttled delivery).
+ * Such records are therefore delivered in ever smaller groups, and alone on the last attempt, like the throttled delivery in
+ * Kafka's `SharePartition`.
  */
 
-/** How many records of that delivery count may go together; Infinity when they are above suspicion. */
+/** Returns how many records with this delivery count may be delivered together, or Infinity if they are not throttled. */
 export function mostTogether(
   deliveryCount: number,
   { deliveryCountLimit, batchRecords }: { readonly deliveryCountLimit: number; readonly batchRecords: number },

@@ -1,41 +1,44 @@
 /**
- * The records of a share partition's window, as runs of neighbours that are in the same state.
+ * The in-flight records of a share partition, stored as runs of adjacent records with the same state.
  *
- * Thousands of records may be in flight; members get and acknowledge them in batches, so that few runs describe them all. The
- * runs ascend and leave no gap. A change splits them at its borders, and `merge` joins neighbours that have become alike.
+ * Members acquire and acknowledge records in batches, so a few runs usually describe thousands of records. Runs are ascending
+ * and contiguous. A change splits them at its boundaries, and `merge` joins adjacent runs that have become equal.
  */
 import { assert, floorIndex, type Offset } from '@jackdaw/base';
 
-/** States of records as on the wire. */
+/** The delivery states, with their protocol values. */
 export const recordState = {
   available: 0,
   acquired: 1,
   acknowledged: 2,
-  /** On its way to the dead letters (KIP-1191). */
+  /** The record is being written to the dead-letter topic (KIP-1191). */
   archiving: 3,
   archived: 4,
 } as const;
 export type RecordState = (typeof recordState)[keyof typeof recordState];
 
-/** What becomes of records once the persister has it. */
+/** A state change that takes effect once it has been persisted. */
 export interface Transition {
-  /** The write that they wait for, by identity. */
+  /** The write that carries this change, compared by identity. */
   readonly write: object;
   readonly state: RecordState;
-  /** See `Run`. */
+  /** The run's `dueMs` after the change. */
   readonly dueMs: number;
 }
 
-/** Of the records of a run. */
+/** The state that all records in a run share. */
 export interface RunFields {
   state: RecordState;
-  /** How often they were handed out, this time included. */
+  /** The number of deliveries, including the current one. */
   deliveryCount: number;
-  /** Who has them; null unless they are acquired. */
+  /** The member that holds the lock, or null unless the records are acquired. */
   memberId: string | null;
-  /** What is on its way to the dead letters was rejected; else it was handed out too often. */
+  /** For dead letters: true if a member rejected the records, false if they reached the delivery limit. */
   isRejected: boolean;
-  /** When the lock ends, or the records may be handed out again. Else 0, or Infinity while a dead letter is written. */
+  /**
+   * When the lock expires or the release backoff ends. It is 0 if neither applies, and Infinity while dead letters are being
+   * written.
+   */
   dueMs: number;
   pending: Transition | null;
 }
@@ -47,9 +50,9 @@ export interface Run extends RunFields {
 
 export class RecordRuns {
   #runs: Run[] = [];
-  /** Of the first record that is not done. */
+  /** The offset of the first record that is neither acknowledged nor archived. */
   #startOffset: Offset;
-  /** One beyond the last record that was ever handed out. */
+  /** The offset after the last record that was delivered. */
   #endOffset: Offset;
 
   constructor(startOffset: Offset) {
@@ -65,7 +68,7 @@ export class RecordRuns {
     return this.#endOffset;
   }
 
-  /** Number of records between start and end, whatever their state. */
+  /** The number of records between the start and end offsets, in any state. */
   get size(): number {
     return this.#endOffset - this.#startOffset;
   }
@@ -74,7 +77,7 @@ export class RecordRuns {
     return this.#runs;
   }
 
-  /** Runs that share a record with the range, as they are. */
+  /** Returns the runs that overlap the range, without splitting them. */
   touching(firstOffset: Offset, lastOffset: Offset): readonly Run[] {
     let begin = Math.max(0, this.#indexOf(firstOffset));
     if (firstOffset >= this.#endOffset) begin = this.#runs.length;
@@ -83,7 +86,10 @@ export class RecordRuns {
     return this.#runs.slice(begin, end);
   }
 
-  /** The runs of exactly these records, to be changed: others are split at the borders. Nothing is outside of the window. */
+  /**
+   * Splits the runs at the range's boundaries and returns those inside it, for modification. The range is clamped to the
+   * in-flight window.
+   */
   cut(firstOffset: Offset, lastOffset: Offset): readonly Run[] {
     const first = Math.max(firstOffset, this.#startOffset);
     const last = Math.min(lastOffset, this.#endOffset - 1);
@@ -93,7 +99,7 @@ export class RecordRuns {
     return this.touching(first, last);
   }
 
-  /** Splits the runs at the borders of ascending ranges in one pass, so that cutting many ranges takes linear time. */
+  /** Splits the runs at the boundaries of ascending ranges in one pass, so that cutting many ranges takes linear time. */
   splitAround(ranges: readonly { readonly firstOffset: Offset; readonly lastOffset: Offset }[]): void {
     if (ranges.length < 2) return;
     const split: Run[] = [];
@@ -112,14 +118,14 @@ export class RecordRuns {
     this.#runs = split.concat(this.#runs.slice(next));
   }
 
-  /** Adds records behind the last one. */
+  /** Extends the window to `lastOffset` with a new run. */
   extend(lastOffset: Offset, fields: RunFields): void {
     if (lastOffset < this.#endOffset) return;
     this.#runs.push(newRun(this.#endOffset, lastOffset, fields));
     this.#endOffset = lastOffset + 1;
   }
 
-  /** Forgets what is before the offset, which may be beyond the end. */
+  /** Discards the records before `offset`, which may be beyond the end offset. */
   dropBefore(offset: Offset): void {
     if (offset <= this.#startOffset) return;
     this.#splitAt(offset);

@@ -1,10 +1,10 @@
 /**
- * One partition of a share group, as its leader keeps it (KIP-932): who has which records, and what became of them.
+ * The leader's state for one share partition (KIP-932): which member holds which records, and their delivery state.
  *
- * Records between the start offset and the end offset are available, with a member for a while, or done. The start moves over
- * what is done. Whatever a member says about records counts once the persister has it: until then they stay where they are, so
- * that a write that fails changes nothing. The driver reads the log, writes what it is given, and calls `tick` when it is time.
- * Rules and errors are those of Kafka's `SharePartition`.
+ * Each record between the start and end offsets is available, acquired by a member, or complete (acknowledged or archived). The
+ * start offset advances past complete records. An acknowledgement takes effect only after it is persisted, so a failed write
+ * changes nothing. The caller reads the log, persists the writes that this class returns, and calls `tick` at `nextDueMs`. The
+ * rules and error codes follow Kafka's `SharePartition`.
  */
 import { sometimes, type Offset } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -16,44 +16,44 @@ import { RecordRuns, recordState, type RecordState, type Run, type RunFields } f
 import { releaseDelayMs, type ShareSettings } from './share-settings.ts';
 
 export interface SharePartitionOptions {
-  /** As the persister has it. */
+  /** The state that was read from the persister. */
   readonly state: ShareState;
   readonly settings: () => ShareSettings;
 }
 
-/** What to write to the persister; `onWritten` wants the same object. */
+/** A state update to persist. The same object must be passed to `onWritten`. */
 export interface ShareWrite extends ShareState {
   readonly deliveryCompleteCount: number;
 }
 
 export interface AcquireRequest {
   readonly memberId: string;
-  /** Where the log was read from, and what it had there, in order. */
+  /** The offset at which the log read started. `batches` is its result. */
   readonly fromOffset: Offset;
   readonly batches: readonly Omit<LogBatch, 'bytes'>[];
   readonly maxRecords: number;
-  /** Of ranges that are given; they end where batches of the log do. */
+  /** The preferred size of the acquired ranges, which end at batch boundaries. */
   readonly batchSize: number;
-  /** Never more than `maxRecords`; else whole batches of the log, unless they are huge (KIP-1206). */
+  /** If true, `maxRecords` is a strict limit. Otherwise, whole batches are acquired unless they are very large (KIP-1206). */
   readonly isRecordLimit: boolean;
-  /** A hard limit on the acquired records, from the broker's memory. The record at the start offset is exempt. */
+  /** A hard limit on the acquired records, derived from the broker's memory. The record at the start offset is exempt. */
   readonly room?: number;
   readonly nowMs: number;
 }
 
-/** Records first…last now belong to the member. */
+/** An inclusive range of records that a member has acquired. */
 export interface AcquiredRecords {
   readonly firstOffset: Offset;
   readonly lastOffset: Offset;
   readonly deliveryCount: number;
 }
 
-/** Records that nobody will get any more, and that are archived once somebody has written of them. */
+/** A range of records that will not be redelivered. They are archived after they are written to the dead-letter topic. */
 export interface DeadLetters {
   readonly firstOffset: Offset;
   readonly lastOffset: Offset;
   readonly deliveryCount: number;
-  /** By a member; else they were handed out too often. */
+  /** True if a member rejected the records, false if they reached the delivery limit. */
   readonly isRejected: boolean;
 }
 
@@ -73,7 +73,10 @@ export class SharePartition {
   readonly #settings: () => ShareSettings;
   readonly #stateEpoch: number;
   readonly #runs: RecordRuns;
-  /** One beyond the last record that was given up by the clock; 0 once a start behind it is written. */
+  /**
+   * The offset after the last record that was archived when its lock ended. It is reset to 0 once a later start offset is
+   * persisted.
+   */
   #givenUpEnd: Offset = 0;
 
   constructor({ state, settings }: SharePartitionOptions) {
@@ -86,11 +89,12 @@ export class SharePartition {
 
   #load({ firstOffset, lastOffset, deliveryState, deliveryCount }: StateBatch): void {
     if (lastOffset < this.#runs.startOffset) return;
-    // Nobody knows what became of those between: they were handed out, and the leader is another one.
+    // Records in a gap were acquired under the previous leader, and their outcome was not persisted, so they are available
+    // again.
     this.#runs.extend(firstOffset - 1, newRecords);
     const isLocked = deliveryState === recordState.acquired;
     const state = isLocked ? recordState.available : (deliveryState as RecordState);
-    // As near as one can say: the persister does not know.
+    // The reason is not persisted, so infer it from the delivery count.
     const isRejected = state === recordState.archiving && deliveryCount < this.#settings().deliveryCountLimit;
     this.#runs.extend(lastOffset, { ...newRecords, state, deliveryCount, isRejected });
   }
@@ -99,22 +103,22 @@ export class SharePartition {
     return this.#stateEpoch;
   }
 
-  /** The first record that is not done. */
+  /** The offset of the first record that is neither acknowledged nor archived. */
   get startOffset(): Offset {
     return this.#runs.startOffset;
   }
 
-  /** One beyond the last record that was ever handed out. */
+  /** The offset after the last record that was delivered. */
   get endOffset(): Offset {
     return this.#runs.endOffset;
   }
 
-  /** Ranges of records that are in the same state, for metrics. */
+  /** The ranges of records with the same state, for metrics. */
   get runs(): readonly Readonly<Run>[] {
     return this.#runs.all;
   }
 
-  /** The most runs that the partition can have once its acquired records are acknowledged, each in its own way. */
+  /** The number of runs that could result if every acquired record were acknowledged differently from its neighbors. */
   get maxRuns(): number {
     let count = 0;
     for (const { state, firstOffset, lastOffset } of this.#runs.all) {
@@ -123,13 +127,13 @@ export class SharePartition {
     return count;
   }
 
-  /** Where to read for the next member; null when all that may be locked is. */
+  /** Returns the offset at which to read for the next fetch, or null if the record lock limit is reached. */
   nextOffset(nowMs: number): Offset | null {
     for (const run of this.#runs.all) if (isAvailable(run, nowMs)) return run.firstOffset;
     return this.#runs.size < this.#settings().partitionMaxRecordLocks ? this.#runs.endOffset : null;
   }
 
-  /** When a lock ends or a released record may be handed out again; null: never by itself. */
+  /** The next time at which a lock expires or a release backoff ends, or null if there is none. */
   get nextDueMs(): number | null {
     let next = Infinity;
     for (const { state, dueMs, pending } of this.#runs.all) {
@@ -139,9 +143,9 @@ export class SharePartition {
     return next === Infinity ? null : next;
   }
 
-  // Handing out ---------------------------------------------------------------------------------------------------
+  // Acquisition ---------------------------------------------------------------------------------------------------
 
-  /** Locks available records of what was read for the member. */
+  /** Acquires the available records of a log read for the member. */
   acquire(request: AcquireRequest): AcquiredRecords[] {
     const { fromOffset, batches } = request;
     const acquired: AcquiredRecords[] = [];
@@ -154,7 +158,7 @@ export class SharePartition {
     let nextOffset = fromOffset;
     for (const batch of batches) {
       if (left <= 0 || hardLeft <= 0 || batch.firstOffset > lastAllowed) break;
-      // Compaction may have taken what was handed out before.
+      // Skip offsets that compaction has removed, including those that were delivered earlier.
       this.#passOver(nextOffset, batch.firstOffset - 1);
       nextOffset = batch.lastOffset + 1;
       const lastOffset = Math.min(batch.lastOffset, lastAllowed);
@@ -176,7 +180,7 @@ export class SharePartition {
     return acquired;
   }
 
-  /** Available records of one batch of the log. */
+  /** Acquires the available records of one batch. */
   #acquireOf(
     batch: Omit<LogBatch, 'bytes'>,
     { memberId, nowMs, isRecordLimit, batchSize }: AcquireRequest,
@@ -189,7 +193,7 @@ export class SharePartition {
       const most = mostTogether(run.deliveryCount, { deliveryCountLimit: settings.deliveryCountLimit, batchRecords });
       if (most < Infinity && acquired.length > 0) return { count, isLast: true };
       const wanted = Math.min(most, limit - count);
-      // From here on the run is what remains of it; the rest stays available.
+      // This shortens `run` in place. The remainder becomes a new run and stays available.
       this.#runs.cut(run.firstOffset, Math.min(run.lastOffset, run.firstOffset + wanted - 1));
       run.state = recordState.acquired;
       run.deliveryCount++;
@@ -202,7 +206,7 @@ export class SharePartition {
     return { count, isLast: false };
   }
 
-  /** These are not in the log, or nothing for members. */
+  /** Archives offsets that are missing from the log or must not be delivered. */
   #passOver(firstOffset: Offset, lastOffset: Offset): void {
     this.#runs.extend(lastOffset, { ...newRecords, state: recordState.archived });
     for (const run of this.#runs.cut(firstOffset, lastOffset)) {
@@ -210,9 +214,12 @@ export class SharePartition {
     }
   }
 
-  // What becomes of records -----------------------------------------------------------------------------------------
+  // Acknowledgements and lock expiry --------------------------------------------------------------------------------
 
-  /** All of it or nothing: an error code, or what to write; null when there is nothing to write. */
+  /**
+   * Applies a member's acknowledgements atomically. Returns an error code, the write to persist, or null if there is nothing to
+   * persist.
+   */
   acknowledge(memberId: string, ranges: readonly Acknowledgement[], nowMs: number): ShareWrite | number | null {
     const settings = this.#settings();
     for (const range of ranges) {
@@ -237,14 +244,15 @@ export class SharePartition {
         changed.push(run);
       }
     }
-    // The start is beyond what was given up at once, though the next leader may hand that out again until it is written.
+    // Records archived on lock expiry advance the start offset before it is persisted, so a new leader could redeliver them.
+    // Persist it before confirming a late acknowledgement.
     const isStartNews = ranges.some(({ firstOffset }) => firstOffset < Math.min(this.#givenUpEnd, this.#runs.startOffset));
     return this.#toWrite(changed, write, isStartNews);
   }
 
   #checkOwner(memberId: string, { firstOffset, lastOffset }: Acknowledgement): number {
     const { startOffset, endOffset } = this.#runs;
-    // Retention, or an earlier answer, was faster.
+    // These records were already deleted by retention or completed earlier.
     if (lastOffset < startOffset) return ErrorCode.NONE;
     if (startOffset === endOffset) return ErrorCode.INVALID_RECORD_STATE;
     if (lastOffset >= endOffset) return ErrorCode.INVALID_REQUEST;
@@ -264,7 +272,7 @@ export class SharePartition {
     return this.#endLocks(held, nowMs);
   }
 
-  /** Ends the locks whose time is over, and the delays of released records. */
+  /** Expires the locks and release backoffs that have timed out. */
   tick(nowMs: number): ShareWrite | null {
     for (const run of this.#runs.all) if (run.dueMs > 0 && isAvailable(run, nowMs)) run.dueMs = 0;
     const isOver = ({ state, dueMs, pending }: Run): boolean =>
@@ -285,7 +293,8 @@ export class SharePartition {
         if (isDone(state)) this.#givenUpEnd = Math.max(this.#givenUpEnd, run.lastOffset + 1);
         continue;
       }
-      // Before the persister knows, another leader would hand out what has a dead letter. A write that fails is tried again.
+      // Dead-letter the records only after this state is persisted, or a new leader could redeliver them. A failed write is
+      // retried.
       run.pending = { write, state, dueMs: 0 };
       run.dueMs = nowMs + settings.recordLockDurationMs;
       run.isRejected = false;
@@ -293,7 +302,7 @@ export class SharePartition {
     return this.#toWrite(runs, write);
   }
 
-  /** The persister has what `write` says, or has refused it: then the records are where they were. */
+  /** Completes a write. If it succeeded, its transitions take effect; otherwise the records keep their previous state. */
   onWritten(write: ShareWrite, isWritten: boolean): void {
     if (!isWritten) sometimes('share: what became of records could not be written');
     if (isWritten && write.startOffset >= this.#givenUpEnd) this.#givenUpEnd = 0;
@@ -309,7 +318,7 @@ export class SharePartition {
     this.#moveStart();
   }
 
-  /** Records before the offset have been deleted. */
+  /** Drops the records below the log start offset. */
   onLogStart(logStartOffset: Offset): void {
     this.#runs.dropBefore(logStartOffset);
     this.#moveStart();
@@ -317,7 +326,7 @@ export class SharePartition {
 
   // Dead letters ----------------------------------------------------------------------------------------------------
 
-  /** Those that are new; `archive` says when they are written. */
+  /** Returns the dead letters that have not been returned before. Call `archive` once they are written. */
   takeDeadLetters(): DeadLetters[] {
     const taken: DeadLetters[] = [];
     for (const run of this.#runs.all) {
@@ -342,7 +351,7 @@ export class SharePartition {
 
   // -----------------------------------------------------------------------------------------------------------------
 
-  /** The write that these changes make, known by `identity` to those that wait for it. */
+  /** Builds the write for the changed runs. It reuses `identity`, which their pending transitions refer to. */
   #toWrite(changed: readonly Run[], identity: object, isStartNews = false): ShareWrite | null {
     const batches: { firstOffset: Offset; lastOffset: Offset; deliveryState: number; deliveryCount: number }[] = [];
     for (const { firstOffset, lastOffset, pending, state, deliveryCount } of changed) {
@@ -386,7 +395,7 @@ function isDone(state: RecordState): boolean {
   return state === recordState.acknowledged || state === recordState.archived;
 }
 
-/** Nobody has the records any more. */
+/** Sets the run's state and clears its lock. */
 function finish(run: Run, state: RecordState): void {
   run.state = state;
   run.memberId = null;

@@ -1,21 +1,24 @@
-/** What a group's configuration says about the records of its partitions; asked for at each use, since it may change. */
+/** The group configs that apply to a share partition. They are read on each use, because they can change. */
 
 export interface ShareSettings {
   readonly recordLockDurationMs: number;
-  /** A record that was handed out so often and comes back is archived. */
+  /** A record that is released after this many deliveries is archived. */
   readonly deliveryCountLimit: number;
-  /** Records between the first that is not done and the last that was handed out. */
+  /** The maximum number of records between the start offset and the end offset. */
   readonly partitionMaxRecordLocks: number;
-  /** Members may lock a record for longer (KIP-1222). */
+  /** Whether members may renew their locks (KIP-1222). */
   readonly isRenewEnabled: boolean;
   readonly releaseBackoffMode: 'off' | 'fixed' | 'exponential';
   readonly releaseBackoffMs: number;
   readonly releaseBackoffMaxMs: number;
-  /** What is rejected, or was handed out too often, goes to a topic before it is archived (KIP-1191). */
+  /**
+   * Whether rejected records, and those that reach the delivery limit, are written to a dead-letter topic before they are
+   * archived (KIP-1191).
+   */
   readonly hasDeadLetters: boolean;
 }
 
-/** How long a record that was released stays away: the longer, the more often it was handed out. */
+/** Returns the backoff before a released record is redelivered. */
 export function releaseDelayMs(settings: ShareSettings, deliveryCount: number): number {
   const { releaseBackoffMode: mode, releaseBackoffMs, releaseBackoffMaxMs } = settings;
   if (mode === 'off') return 0;

@@ -1,4 +1,4 @@
-/** What members say about records is understood, or refused before any state is looked at. */
+/** Tests parsing and validating share acknowledgements. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';

@@ -1,4 +1,4 @@
-/** Of what was read, members see neither markers nor what was aborted. */
+/** Tests that transaction markers and aborted records are hidden from share consumers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeBatch, encodeEndTxnMarker } from '@jackdaw/protocol';

@@ -1,7 +1,7 @@
 /**
- * What a share partition promises, with an object for each record and no thought of speed: the measure of the real one.
+ * A simple reference model of a share partition, with one object per record.
  *
- * It does not decide what a member gets, which is the partition's to choose; it says whether the member may have it.
+ * It does not choose which records a member acquires. It only checks that the real partition's choice is allowed.
  */
 import assert from 'node:assert/strict';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -49,7 +49,7 @@ export class PlainModel {
     return offset >= this.start && state === recordState.available && dueMs <= nowMs && pending === null;
   }
 
-  /** The member got these; every one must have been free, visible, and counted right. */
+  /** Applies an acquisition, asserting that each record was available and visible and has the right delivery count. */
   onAcquired(
     member: string,
     ranges: readonly AcquiredRecords[],
@@ -71,7 +71,7 @@ export class PlainModel {
     return total;
   }
 
-  /** What is not in the log, and what members do not see, is done when a read has passed it. */
+  /** Archives the missing and hidden offsets that a read has passed. */
   passOver(fromOffset: number, toOffset: number, batches: readonly LogBatchLike[]): void {
     for (let offset = fromOffset; offset < toOffset; offset++) {
       const batch = batches.find((one) => one.firstOffset <= offset && offset <= one.lastOffset);
@@ -134,7 +134,7 @@ export class PlainModel {
     }
   }
 
-  /** The start moves over what is done, up to what was ever handed out. */
+  /** Advances the start offset past complete records, up to `endOffset`. */
   moveStart(endOffset: number): void {
     const isDone = ({ state }: PlainRecord): boolean => state === recordState.acknowledged || state === recordState.archived;
     while (this.start < endOffset && isDone(this.at(this.start))) this.start++;

@@ -1,4 +1,4 @@
-/** A share partition with its settings, a log of small batches and short ways to ask for records. */
+/** Test helpers for share partitions: default settings, a log of small batches, and shortcuts to fetch and acknowledge. */
 import {
   SharePartition,
   type AcquiredRecords,
@@ -28,7 +28,7 @@ export function sharePartition(
   return new SharePartition({ state: { stateEpoch: 1, startOffset, batches }, settings: () => ({ ...settings, ...changes }) });
 }
 
-/** A log from offset 0 in batches of ten records. */
+/** Returns `count` consecutive batches of ten records each. */
 export function tens(count: number, firstOffset = 0): Omit<LogBatch, 'bytes'>[] {
   return Array.from({ length: count }, (_, i) => {
     const first = firstOffset + i * 10;
@@ -44,7 +44,7 @@ interface Wish {
   readonly log?: readonly Omit<LogBatch, 'bytes'>[];
 }
 
-/** What a member gets of the log, as the broker would read it. */
+/** Acquires records for a member, reading the log as the broker would. */
 export function take(partition: SharePartition, memberId: string, wish: Wish = {}): AcquiredRecords[] {
   const { maxRecords = 500, batchSize = 500, isRecordLimit = false, nowMs = 0, log = tens(10) } = wish;
   const fromOffset = partition.nextOffset(nowMs);
@@ -53,7 +53,7 @@ export function take(partition: SharePartition, memberId: string, wish: Wish = {
   return partition.acquire({ memberId, fromOffset, batches, maxRecords, batchSize, isRecordLimit, nowMs });
 }
 
-/** A member's word on records first…last, and what is written for it. */
+/** Acknowledges a range of records and returns the resulting write. */
 export function say(
   partition: SharePartition,
   memberId: string,
@@ -66,7 +66,7 @@ export function say(
 
 export const [accept, release, reject, renew] = [1, 2, 3, 4] as const;
 
-/** The records have their dead letters, and the persister hears of it. */
+/** Archives dead letters and completes the resulting write with the given outcome. */
 export function archive(partition: SharePartition, letters: DeadLetters, isWritten: boolean): void {
   const write = partition.archive([letters]);
   if (write === null) throw new Error('there is nothing to write');

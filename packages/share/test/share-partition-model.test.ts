@@ -1,4 +1,4 @@
-/** Random members, answers and clocks: a share partition keeps what the plain model promises, record by record. */
+/** Compares a share partition with the reference model, record by record, under random fetches, acknowledgements and timeouts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Prng } from '@jackdaw/base';
@@ -76,7 +76,7 @@ class Run {
     if (first !== undefined && first === batches[0] && first.firstOffset <= fromOffset) {
       assert.equal(ranges[0]?.firstOffset, fromOffset, 'who reads gets something');
     }
-    // How far the partition looked is its own affair; what it passed over must not have been of use.
+    // The partition may choose how far to read, but it must skip only missing or hidden offsets.
     const passed = Math.max(partition.endOffset, endBefore, (ranges.at(-1)?.lastOffset ?? -1) + 1);
     this.followPassedOver(fromOffset, Math.min(passed, (batches.at(-1)?.lastOffset ?? -1) + 1), batches);
   }

@@ -1,4 +1,4 @@
-/** What members of a share group get of a partition, and what becomes of it: by examples. */
+/** Example-based tests for acquiring and acknowledging the records of a share partition. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
