@@ -13,7 +13,7 @@ async function until(what: string, isTrue: () => boolean): Promise<void> {
   }
 }
 
-test('a copy ends at the last record, although a new leader of the source knows of fewer at first', async (context) => {
+test('mirroring finishes at the true end offset even if a new source leader has a stale high watermark', async (context) => {
   const partition = new FakePartition();
   const log = [batchOf(0, 4), batchOf(5, 9)];
   const source = {
@@ -35,7 +35,7 @@ test('a copy ends at the last record, although a new leader of the source knows 
   assert.equal(partition.logEndOffset, 11, 'ten records and the marker');
 });
 
-test('nothing of the source follows once the end of a copy is written, however long replicas take for it', async (context) => {
+test('nothing is copied after the end marker, even before the marker is replicated', async (context) => {
   const partition = new FakePartition();
   const source = {
     offsets: { earliest: 0, latest: 1 },
@@ -59,7 +59,7 @@ test('nothing of the source follows once the end of a copy is written, however l
   assert.equal(copier.progressOf(partition)?.problem, null);
 });
 
-test('a source that answers nonsense is asked seldom, and the copy says what is wrong', async (context) => {
+test('faulty source responses cause a backoff and a descriptive error', async (context) => {
   const damaged = Buffer.from(batchOf(0));
   damaged[damaged.length - 1] = 0xff;
   const cases = [
@@ -89,7 +89,7 @@ test('a source that answers nonsense is asked seldom, and the copy says what is 
   );
 });
 
-test('a partition is not fetched again and again when the source sends only what was copied before', async (context) => {
+test('the copier backs off if the source returns only batches that were already copied', async (context) => {
   const partition = new FakePartition();
   partition.append(batchOf(0, 4));
   const source = { answer: () => ({ highWatermark: 9, records: batchOf(0, 4) }) };
@@ -99,7 +99,7 @@ test('a partition is not fetched again and again when the source sends only what
   assert.equal(partition.logEndOffset, 5);
 });
 
-test('records that were copied stay when the source claims to begin behind its end', async (context) => {
+test("a log start offset beyond the source's high watermark deletes nothing", async (context) => {
   const partition = new FakePartition();
   const source = {
     answer: ({ fetchOffset }: { fetchOffset: number }) =>
@@ -110,7 +110,7 @@ test('records that were copied stay when the source claims to begin behind its e
   assert.equal(partition.logStartOffset, 0);
 });
 
-test('one partition that cannot be copied holds up none of the others', async (context) => {
+test('a failing partition does not block the others', async (context) => {
   const partitions = [new FakePartition(0), new FakePartition(1), new FakePartition(2)];
   const [first, broken, last] = partitions;
   if (broken !== undefined) broken.lastBatch = () => Promise.reject(new Error('the disk is gone'));
@@ -126,7 +126,7 @@ test('one partition that cannot be copied holds up none of the others', async (c
   await until('the answer to the first', () => /UNKNOWN_SERVER_ERROR/.test((first && copier.progressOf(first)?.problem) ?? ''));
 });
 
-test('thousands of partitions take turns: no request names them all, and each is copied', async (context) => {
+test('thousands of partitions are fetched in rotation, with a limited number per request', async (context) => {
   const partitions = Array.from({ length: 2_500 }, (_, i) => new FakePartition(i));
   const source = {
     answer: ({ fetchOffset }: { fetchOffset: number }) => ({ highWatermark: 1, records: fetchOffset === 0 ? batchOf(0) : null }),
@@ -137,14 +137,14 @@ test('thousands of partitions take turns: no request names them all, and each is
   assert.ok(seen.requests < 10, `${seen.requests} requests`);
 });
 
-test('a topic that the source does not show says so', async (context) => {
+test('an unauthorized source topic is reported', async (context) => {
   const partition = new FakePartition();
   const source = { answer: () => ({}), topicError: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
   const { copier } = copyFrom(context, { source, partitions: [partition] });
   await until('the problem', () => /does not allow this mirror to see/.test(copier.progressOf(partition)?.problem ?? ''));
 });
 
-test('a higher limit counts at once, also for what was read before', () => {
+test('a higher throttle rate applies immediately, including to bytes already read', () => {
   let nowMs = 0;
   let limit: number | null = 1_000;
   const reads = new ReadLimit({ monotonicMs: () => nowMs, wallMs: () => 0 }, () => limit);

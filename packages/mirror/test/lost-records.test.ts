@@ -81,20 +81,20 @@ async function problemAfter(
   return problem();
 }
 
-test('a shorter log at the source stops the copy', async (context) => {
+test("mirroring stops if the source's log becomes shorter", async (context) => {
   const after = before.slice(0, 1);
   assert.match(await problemAfter(context, { after }), /no longer has offset 5, which was copied/);
   assert.match(await problemAfter(context, { after, comparesEpochs: true }), /has lost records from offset 2 on/);
 });
 
-test('so does a source that has written other records meanwhile, also one that does not compare epochs', async (context) => {
+test('mirroring stops if the source has overwritten records, even if it does not compare epochs', async (context) => {
   const other = { text: 'y', leaderEpoch: 8 };
   const after = [written(0), written(2, other), written(4, other), written(6, other)];
   assert.match(await problemAfter(context, { after }), /another batch at offset 5/);
   assert.match(await problemAfter(context, { after, comparesEpochs: true }), /has lost records from offset 2 on/);
 });
 
-test('in a compacted topic such records are told from those that compaction has thinned out', async (context) => {
+test('in a compacted topic, overwritten records are distinguished from compacted ones', async (context) => {
   const other = { text: 'y', leaderEpoch: 8, producerId: 4 };
   const after = [written(0), written(2, other), written(4, other), written(6, other)];
   assert.match(await problemAfter(context, { after, isCompacted: true }), /another batch at offset 5/);
@@ -110,7 +110,7 @@ test('in a compacted topic such records are told from those that compaction has 
   assert.equal(copier.progressOf(partition)?.problem, null);
 });
 
-test('a new leader that has everything costs one more request, and no record comes twice', async (context) => {
+test('a new source leader with the complete log causes no error and no duplicates', async (context) => {
   const source = sourceOf(before);
   const partition = new FakePartition();
   const { copier } = copyFrom(context, { source, partitions: [partition] });
@@ -121,7 +121,7 @@ test('a new leader that has everything costs one more request, and no record com
   assert.equal(partition.batches.length, 5);
 });
 
-test('a copy that begins again sees that only the last batch is gone', async (context) => {
+test('after a restart, the copier detects that the source has lost only the last batch', async (context) => {
   const source = sourceOf(before.slice(0, 2));
   const partition = new FakePartition();
   for (const batch of [written(0), written(2), encodeBatch({ records: [{ key: null, value: null }], baseOffset: 4 })]) {

@@ -7,7 +7,7 @@ import { fitBatches, UnfitBatchError } from '../src/fit-batches.ts';
 import { isSelected } from '../src/names.ts';
 import { settingChanges, settingsToCopy } from '../src/topic-settings.ts';
 
-test('names are meant by themselves, or with * for any text', () => {
+test('patterns match exactly, except that * matches any text', () => {
   const selected = (name: string, included: string[], excluded: string[] = []) => isSelected(name, { included, excluded });
   assert.equal(selected('orders', ['*']), true);
   assert.equal(selected('orders', ['order']), false);
@@ -27,7 +27,7 @@ test('names are meant by themselves, or with * for any text', () => {
 const batch = (baseOffset: number, lastOffset: number): Uint8Array =>
   encodeBatch({ records: [{ key: null, value: Buffer.from('x') }], baseOffset, lastOffset, leaderEpoch: 7 });
 
-test('what was fetched continues the log: no hole, no offset twice, and nothing changed but the epoch', () => {
+test('fitted batches continue the log without gaps or duplicates, and only their epoch changes', () => {
   const ranges = fc.array(fc.tuple(fc.nat(3), fc.nat(5)), { minLength: 1, maxLength: 8 });
   fc.assert(
     fc.property(ranges, fc.nat(4), fc.nat(40), (steps, skipped, cut) => {
@@ -52,7 +52,7 @@ test('what was fetched continues the log: no hole, no offset twice, and nothing 
   );
 });
 
-test('a batch that begins in the log and ends behind it, or is of an old format, is refused', () => {
+test('a batch that overlaps the log end, has an old format or is corrupt is rejected', () => {
   assert.throws(() => fitBatches(batch(3, 9), { endOffset: 5, leaderEpoch: 0 }), UnfitBatchError);
   const old = Buffer.from(batch(0, 0));
   old[16] = 1;
@@ -62,7 +62,7 @@ test('a batch that begins in the log and ends behind it, or is of an old format,
   assert.throws(() => fitBatches(damaged, { endOffset: 0, leaderEpoch: 0 }), /checksum/);
 });
 
-test('a topic takes over what was set at its source, and what its records were written under', () => {
+test('topic overrides and selected broker defaults are copied, but cluster-specific configs are not', () => {
   const entry = (name: string, value: string, source: 'topic' | 'static' | 'default') => ({
     ...{ name, value, source, isReadOnly: false, isSensitive: false, isDefault: source === 'default' },
     ...{ synonyms: [], type: 'string', documentation: null },

@@ -8,7 +8,7 @@ import { partOfText, SplitMap } from '../src/split-map.ts';
 
 const ascending = (offsets: readonly number[]): number[] => offsets.toSorted((one, other) => one - other);
 
-test('after any steps the index has what a sorted list has', () => {
+test('the index matches a sorted list after random operations', () => {
   const random = new Prng(1);
   const index = new PendingIndex();
   let list: PendingRecord[] = [];
@@ -42,7 +42,7 @@ test('after any steps the index has what a sorted list has', () => {
   }
 });
 
-test('a split map finds what was set and not deleted, and ids that count up go to all of its parts', () => {
+test('a split map supports set, get and delete, and spreads sequential IDs across its shards', () => {
   const map = new SplitMap<string, number>(partOfText);
   const ids = Array.from({ length: 50_000 }, (_, number) => `order-${number}`);
   for (const [number, id] of ids.entries()) map.set(id, number);

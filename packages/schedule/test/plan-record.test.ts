@@ -16,7 +16,7 @@ const dueMs = (headers: Record<string, string>): unknown => {
   return typeof plan === 'string' ? plan : plan.dueMs;
 };
 
-test('times are read as people write them', () => {
+test('common timestamp and duration formats are accepted', () => {
   assert.equal(dueMs({ 'deliver-at': '1900000000000' }), 1_900_000_000_000);
   assert.equal(dueMs({ 'deliver-at': '2030-01-31T08:00:00Z' }), Date.UTC(2030, 0, 31, 8));
   assert.equal(dueMs({ 'deliver-at': '2030-01-31T08:00+0130' }), Date.UTC(2030, 0, 31, 6, 30));
@@ -33,7 +33,7 @@ test('times are read as people write them', () => {
   }
 });
 
-test('what could mean two things or none is refused', () => {
+test('ambiguous or invalid headers are rejected', () => {
   const refused: [Record<string, string>, RegExp][] = [
     [{ 'deliver-at': '1900000000' }, /not seconds/],
     [{ 'deliver-at': '2030-01-31T08:00:00' }, /with its zone/],
@@ -51,13 +51,13 @@ test('what could mean two things or none is refused', () => {
   for (const [headers, reason] of refused) assert.match(String(dueMs(headers)), reason);
 });
 
-test('an id without a value cancels', () => {
+test('a record with an ID and no value is a cancellation', () => {
   const cancel = { dueMs: -1, target: '', id: 'a' };
   assert.deepEqual(planRecord(recordWith({ 'deliver-id': 'a' }, null), schedule, nowMs), cancel);
   assert.deepEqual(planRecord(recordWith({ 'deliver-id': 'a', 'deliver-after': '1s' }, ''), schedule, nowMs), cancel);
 });
 
-test('a retry waits for the delay of its attempt, and after the last for nothing', () => {
+test('a retry uses the delay for its attempt, and becomes a dead letter after the last one', () => {
   const after = (attempt: string) => planRecord(recordWith({ 'retry-attempt': attempt }), retry, nowMs);
   assert.deepEqual(planRecord(recordWith({}), retry, nowMs), { dueMs: nowMs + 10, target: 'orders', id: null });
   assert.deepEqual(after('1'), { dueMs: nowMs + 60, target: 'orders', id: null });

@@ -93,7 +93,7 @@ function roundOf(work: Work & { kind: 'begin' }, nowMs: number, sequence: number
   return { kind: 'round', route: work.route.name, ...to, atMs: nowMs, shipments: [{ ...shipment, ...reasons }] };
 }
 
-test('records are due in order, and a newer one with the same id takes the place of the older', () => {
+test('records are delivered in due order, and a record replaces an earlier one with the same ID', () => {
   const log = new Log();
   const first = log.schedule([plan(300, { id: 'a' }), plan(100), plan(200, { id: 'b' })]);
   const second = log.schedule([plan(150, { id: 'a' }), plan(-1, { id: 'b' })]);
@@ -106,7 +106,7 @@ test('records are due in order, and a newer one with the same id takes the place
   assert.deepEqual(work?.kind === 'begin' && work.offsets, [first + 1, second]);
 });
 
-test('B19: a route that has paused goes on when the clock is put back', () => {
+test('B19: a route in backoff resumes when the clock is set back', () => {
   const hourMs = 3_600_000;
   const log = new Log();
   log.schedule([plan(100)]);
@@ -118,7 +118,7 @@ test('B19: a route that has paused goes on when the clock is put back', () => {
   assert.equal(leader.next(200)?.kind, 'begin');
 });
 
-test('a transaction schedules with its commit, and not when it is aborted', () => {
+test('transactional records are scheduled on commit and discarded on abort', () => {
   const log = new Log();
   log.schedule([plan(1)], 5);
   log.schedule([plan(2)], 6);
@@ -135,7 +135,7 @@ test('a transaction schedules with its commit, and not when it is aborted', () =
   assert.equal(work?.kind === 'begin' && work.offsets.length, 1);
 });
 
-test('a batch that was refused leaves a note that no other batch takes for its own', () => {
+test('the note of a rejected batch is not applied to the next batch', () => {
   const log = new Log();
   const other = encodeBatch({ records: [{ key: null, value: null, timestamp: 1 }] });
   log.append(encodeWritten({ crc: batchCrc(other, 0) + 1, writer, records: [plan(1)] }, 0));
@@ -143,7 +143,7 @@ test('a batch that was refused leaves a note that no other batch takes for its o
   assert.equal(new Leader(log).state.waiting, 0);
 });
 
-test('what is refused together goes in halves, and alone to the dead letters', () => {
+test('a rejected batch is split in half until the failing record becomes a dead letter', () => {
   const log = new Log();
   const first = log.schedule([plan(1), plan(1)]);
   const leader = new Leader(log);
@@ -189,7 +189,7 @@ test('a dead letter that release 0.3.0 has delivered without a writer is not del
   assert.deepEqual(work?.kind === 'begin' && work.offsets, [first + 1]);
 });
 
-test('the next leader knows that a dead letter is gone, although an earlier record came while it was on its way', () => {
+test('a new leader does not redeliver a dead letter, even if an earlier record arrived during its delivery', () => {
   const log = new Log();
   const refused = log.schedule([plan(50)]);
   const leader = new Leader(log);
@@ -208,7 +208,7 @@ test('the next leader knows that a dead letter is gone, although an earlier reco
   assert.equal(new Leader(log).next(300), null);
 });
 
-test('records that are put off again and again, in many ranges of offsets, are due once and at their last time', () => {
+test('repeatedly rescheduled records are pending only once, with their latest due time', () => {
   const log = new Log();
   const ids = Array.from({ length: 500 }, (_, number) => `order-${number}`);
   // This record stays at the top of the heap, which prevents the replaced records from being pruned.
@@ -223,7 +223,7 @@ test('records that are put off again and again, in many ranges of offsets, are d
   );
 });
 
-test('due at once, they go at a steady rate', () => {
+test('records that become due together are delivered at a limited rate', () => {
   const log = new Log();
   for (let batch = 0; batch < 50; batch++) log.schedule(Array.from({ length: 20 }, () => plan(0)));
   const leader = new Leader(log);
@@ -239,7 +239,7 @@ test('due at once, they go at a steady rate', () => {
   assert.ok(sent >= 450 && sent <= 610, `${sent} records in half a second`);
 });
 
-test('an operator sees what waits in order, and hastens and drops of it, also for the next leader', () => {
+test('pending records can be listed, delivered early and cancelled, and a new leader sees the result', () => {
   const log = new Log();
   const dueMs = [700, 300, 900, 300, 500, 800, 100];
   const first = log.schedule(dueMs.map((due, index) => plan(due, { id: `id-${index}`, target: `t${index % 2}` })));
@@ -303,7 +303,7 @@ function operate({ log, leader, expected, nowMs }: Operated, random: Prng): void
 }
 
 for (let seed = 1; seed <= 20; seed++) {
-  test(`each record is delivered once or a dead letter, and never early, while leaders die (seed ${seed})`, () => {
+  test(`each record is delivered or dead-lettered exactly once and never early, despite failovers (seed ${seed})`, () => {
     const random = new Prng(seed);
     const chance = (percent: number): boolean => random.below(100) < percent;
     const log = new Log();

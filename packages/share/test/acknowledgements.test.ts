@@ -7,7 +7,7 @@ import { parseAcknowledgements, type AcknowledgementBatch } from '../src/index.t
 const parse = (batches: AcknowledgementBatch[], mayRenew = true): unknown => parseAcknowledgements(batches, { mayRenew });
 
 describe('acknowledgements', () => {
-  it('have a type for all records of a batch, or one for each', () => {
+  it('have either one type per batch or one type per record', () => {
     const batches = [
       { firstOffset: 0, lastOffset: 9, acknowledgeTypes: [1] },
       { firstOffset: 10, lastOffset: 13, acknowledgeTypes: [1, 2, 2, 0] },
@@ -20,7 +20,7 @@ describe('acknowledgements', () => {
     ]);
   });
 
-  it('are refused when they cannot be meant', () => {
+  it('are rejected if they are malformed', () => {
     const wrong: AcknowledgementBatch[][] = [
       [{ firstOffset: 5, lastOffset: 4, acknowledgeTypes: [1] }],
       [{ firstOffset: 0, lastOffset: 4, acknowledgeTypes: [] }],

@@ -13,8 +13,8 @@ function marker(baseOffset: number, producerId: number, isCommit: boolean): Uint
   return encodeEndTxnMarker({ baseOffset, producerId, producerEpoch: 0, isCommit, coordinatorEpoch: 0, timestamp: 0 });
 }
 
-describe('batches of a log', () => {
-  it('are hidden from the begin of an aborted transaction to its end', () => {
+describe('log batches', () => {
+  it('are hidden from the start of an aborted transaction to its marker', () => {
     const chunks = [batch(0, 7), batch(1, 8), marker(2, 7, false), batch(3, 7), marker(4, 7, true)];
     const hidden = (aborted: { producerId: number; firstOffset: number }[] | null): number[] =>
       logBatches(chunks, aborted).flatMap(({ isHidden, firstOffset }) => (isHidden ? firstOffset : []));

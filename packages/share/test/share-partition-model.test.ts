@@ -135,7 +135,7 @@ class Run {
 }
 
 describe('a share partition', () => {
-  it('keeps what a plain model promises', () => {
+  it('matches the reference model', () => {
     for (let seed = 0; seed < 30; seed++) {
       const run = new Run(seed);
       for (let step = 0; step < 300; step++) {

@@ -6,13 +6,13 @@ import { recordState } from '../src/index.ts';
 import { accept, archive, reject, release, renew, say, sharePartition, take, tens } from './share-partition-fixture.ts';
 
 describe('records of a share partition', () => {
-  it('go to one member at a time', () => {
+  it('are acquired by one member at a time', () => {
     const partition = sharePartition();
     assert.deepEqual(take(partition, 'a', { maxRecords: 20 }), [{ firstOffset: 0, lastOffset: 19, deliveryCount: 1 }]);
     assert.deepEqual(take(partition, 'b', { maxRecords: 20 }), [{ firstOffset: 20, lastOffset: 39, deliveryCount: 1 }]);
   });
 
-  it('come in whole batches of the log, or never more than was asked for', () => {
+  it('are acquired in whole batches, except in record limit mode', () => {
     const partition = sharePartition();
     assert.deepEqual(take(partition, 'a', { maxRecords: 3 }), [{ firstOffset: 0, lastOffset: 9, deliveryCount: 1 }]);
     const few = take(partition, 'b', { maxRecords: 3, isRecordLimit: true });
@@ -20,7 +20,7 @@ describe('records of a share partition', () => {
     assert.equal(partition.nextOffset(0), 13);
   });
 
-  it('are given in ranges of about the size that the member wants', () => {
+  it('are returned in ranges of about the requested batch size', () => {
     const ranges = take(sharePartition(), 'a', { batchSize: 15 });
     assert.deepEqual(
       ranges.map(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]),
@@ -28,7 +28,7 @@ describe('records of a share partition', () => {
     );
   });
 
-  it('are done when they are accepted and that is written', () => {
+  it('are complete once their acceptance is persisted', () => {
     const partition = sharePartition();
     take(partition, 'a');
     const write = say(partition, 'a', { first: 0, last: 49, type: accept });
@@ -39,7 +39,7 @@ describe('records of a share partition', () => {
     assert.equal(partition.startOffset, 50);
   });
 
-  it('stay with their member when its word cannot be written', () => {
+  it('stay acquired if the acknowledgement cannot be persisted', () => {
     const partition = sharePartition();
     take(partition, 'a');
     const write = say(partition, 'a', { first: 0, last: 9, type: accept });
@@ -51,7 +51,7 @@ describe('records of a share partition', () => {
     assert.equal(partition.startOffset, 10);
   });
 
-  it('come back in time although the word of their member could not be written', () => {
+  it('become available on lock expiry after a failed acknowledgement', () => {
     const partition = sharePartition();
     take(partition, 'a', { maxRecords: 10 });
     partition.onWritten(say(partition, 'a', { first: 0, last: 9, type: accept }), false);
@@ -60,7 +60,7 @@ describe('records of a share partition', () => {
     assert.equal(partition.nextOffset(30_000), 0);
   });
 
-  it('are not for others to acknowledge, nor twice, nor before they were handed out', () => {
+  it('can only be acknowledged by the member that has acquired them', () => {
     const partition = sharePartition();
     const word = (firstOffset: number, lastOffset: number): unknown =>
       partition.acknowledge('b', [{ firstOffset, lastOffset, type: accept }], 0);
@@ -72,7 +72,7 @@ describe('records of a share partition', () => {
     assert.equal(word(0, 9), null, 'what is done is done');
   });
 
-  it('come back when they are released, until they came too often', () => {
+  it('are redelivered after a release, until they reach the delivery limit', () => {
     const partition = sharePartition({ deliveryCountLimit: 2 });
     take(partition, 'a');
     partition.onWritten(say(partition, 'a', { first: 5, type: release }), true);
@@ -81,7 +81,7 @@ describe('records of a share partition', () => {
     assert.equal(write.batches[0]?.deliveryState, recordState.archived);
   });
 
-  it('come back when their lock times out, which a member may put off', () => {
+  it('become available when their lock expires, unless it is renewed', () => {
     const partition = sharePartition();
     take(partition, 'a', { maxRecords: 10 });
     take(partition, 'a', { maxRecords: 10 });
@@ -93,7 +93,7 @@ describe('records of a share partition', () => {
     assert.equal(partition.nextDueMs, 50_000);
   });
 
-  it('that were given up are done for a late member once the next leader would know it, too', () => {
+  it('that were archived on lock expiry are confirmed to a late member only after the start offset is persisted', () => {
     const partition = sharePartition({ deliveryCountLimit: 2 });
     take(partition, 'a', { maxRecords: 10 });
     partition.tick(30_000);
@@ -108,7 +108,7 @@ describe('records of a share partition', () => {
     assert.equal(partition.acknowledge('a', [{ firstOffset: 0, lastOffset: 9, type: accept }], 60_000), null);
   });
 
-  it('stay away for a while after a release, the longer the more often they came', () => {
+  it('are redelivered after a backoff that grows with the delivery count', () => {
     const partition = sharePartition({ releaseBackoffMode: 'exponential' });
     take(partition, 'a', { maxRecords: 10 });
     partition.onWritten(say(partition, 'a', { first: 0, last: 9, type: release }), true);
@@ -133,7 +133,7 @@ describe('records of a share partition', () => {
     assert.equal(partition.release('c', 0), null);
   });
 
-  it('become dead letters when the session of their last delivery ends', () => {
+  it('become dead letters if the session ends during their last delivery', () => {
     const partition = sharePartition({ deliveryCountLimit: 2, hasDeadLetters: true });
     for (const deliveryCount of [1, 2]) {
       assert.deepEqual(take(partition, 'a', { maxRecords: 10 }), [{ firstOffset: 0, lastOffset: 9, deliveryCount }]);
@@ -145,7 +145,7 @@ describe('records of a share partition', () => {
     assert.deepEqual(partition.takeDeadLetters(), [{ firstOffset: 0, lastOffset: 9, deliveryCount: 2, isRejected: false }]);
   });
 
-  it('are locked up to a limit, beyond which only those that came back are handed out', () => {
+  it('are limited by the record lock limit, which does not block redeliveries', () => {
     const partition = sharePartition({ partitionMaxRecordLocks: 20 });
     take(partition, 'a', { maxRecords: 10 });
     take(partition, 'a');
@@ -154,7 +154,7 @@ describe('records of a share partition', () => {
     assert.deepEqual(take(partition, 'b'), [{ firstOffset: 15, lastOffset: 15, deliveryCount: 2 }]);
   });
 
-  it('that were deleted are gone for everybody', () => {
+  it('are dropped when the log start offset passes them', () => {
     const partition = sharePartition();
     take(partition, 'a', { maxRecords: 20 });
     partition.onLogStart(15);
@@ -165,7 +165,7 @@ describe('records of a share partition', () => {
     assert.deepEqual([partition.startOffset, partition.endOffset], [70, 70]);
   });
 
-  it('that compaction took, and markers of transactions, are passed over', () => {
+  it('are skipped if they were compacted away or are transaction markers', () => {
     const partition = sharePartition();
     const log = [
       { firstOffset: 3, lastOffset: 4, isHidden: false },
@@ -182,7 +182,7 @@ describe('records of a share partition', () => {
     assert.equal(partition.startOffset, 8);
   });
 
-  it('that may be poison are handed out in small company, and alone the last time', () => {
+  it('that may be poison are delivered in smaller groups, and alone on the last attempt', () => {
     const partition = sharePartition();
     const counts: number[] = [];
     for (let nowMs = 0; counts.length < 5; nowMs += 30_000) {
@@ -193,7 +193,7 @@ describe('records of a share partition', () => {
     assert.deepEqual(counts, [10, 10, 10, 5, 1]);
   });
 
-  it('that are rejected become dead letters first', () => {
+  it('that are rejected are archived only after they are dead-lettered', () => {
     const partition = sharePartition({ hasDeadLetters: true });
     take(partition, 'a', { maxRecords: 10 });
     partition.onWritten(say(partition, 'a', { first: 0, last: 2, type: reject }), true);
@@ -208,7 +208,7 @@ describe('records of a share partition', () => {
     assert.equal(partition.startOffset, 3);
   });
 
-  it('that were handed out too often have no dead letter before the persister knows that they will not come back', () => {
+  it('that reach the delivery limit are dead-lettered only after that state is persisted', () => {
     const partition = sharePartition({ hasDeadLetters: true, deliveryCountLimit: 1 });
     take(partition, 'a', { maxRecords: 10 });
     const refused = partition.tick(30_000);
@@ -224,7 +224,7 @@ describe('records of a share partition', () => {
     assert.deepEqual(partition.takeDeadLetters(), [{ firstOffset: 0, lastOffset: 9, deliveryCount: 1, isRejected: false }]);
   });
 
-  it('on their way to the dead letters are so with the next leader', () => {
+  it('that are being dead-lettered keep that state under a new leader', () => {
     const batches = [
       { firstOffset: 0, lastOffset: 0, deliveryState: recordState.archiving, deliveryCount: 5 },
       { firstOffset: 1, lastOffset: 1, deliveryState: recordState.archiving, deliveryCount: 1 },
@@ -235,7 +235,7 @@ describe('records of a share partition', () => {
     ]);
   });
 
-  it('are known to the next leader as the persister has them', () => {
+  it('are restored from the persisted state by a new leader', () => {
     const partition = sharePartition(
       {},
       {
