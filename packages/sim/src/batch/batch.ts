@@ -1,6 +1,6 @@
 /**
- * Many seeds on several processes: seeds are handed out in small chunks, and some are run a second time, later and
- * among other seeds, to see that a run depends on nothing but its seed.
+ * Runs many seeds across several processes, in small chunks. Some seeds are run again later, among different seeds, to verify
+ * that a run depends only on its seed.
  */
 import { writeFileSync } from 'node:fs';
 import type { BatchCommand } from './command-line.ts';
@@ -10,13 +10,13 @@ import { sometimesCatalogue } from './sometimes-catalogue.ts';
 import { Tally } from './tally.ts';
 import { Worker } from './worker.ts';
 
-/** Small, so that all processes end at about the same time. */
+/** Chunks are small so that all processes finish at about the same time. */
 const seedsPerChunk = 8;
-/** A batch that is told to end still says what it has found. */
+/** On these signals the batch stops early, but still reports its results. */
 const endSignals = ['SIGINT', 'SIGTERM'] as const;
 const progressMs = { terminal: 500, file: 10_000 };
 
-/** The program's exit code. */
+/** Runs the batch and returns the process exit code. */
 export async function runBatch(command: BatchCommand, print: (line: string) => void): Promise<number> {
   const began = performance.now();
   const elapsedMs = (): number => performance.now() - began;
@@ -58,12 +58,12 @@ async function work(
   worker.stop();
 }
 
-/** Seeds that are still to be run: each once, then some again. */
+/** The seeds that remain to be run, including the repeats for the determinism check. */
 export class SeedQueue {
   readonly #endSeed: number;
   readonly #isRepeated: (seed: number) => boolean;
   #nextSeed: number;
-  /** Seeds with a first outcome that are to be run again. */
+  /** The seeds that have run once and are queued for their repeat. */
   readonly #again: number[] = [];
   readonly #repeated = new Set<number>();
 
@@ -73,7 +73,7 @@ export class SeedQueue {
     this.#isRepeated = (seed) => checkDeterminism > 0 && (seed - firstSeed) % checkDeterminism === 0;
   }
 
-  /** The next chunk; empty when nothing is left for now. A second run comes as soon as there is a first one. */
+  /** Returns the next chunk, with pending repeats first. Empty if nothing is left at the moment. */
   next(): number[] {
     const chunk = this.#again.splice(0, seedsPerChunk);
     while (chunk.length < seedsPerChunk && this.#nextSeed < this.#endSeed) chunk.push(this.#nextSeed++);
@@ -87,7 +87,7 @@ export class SeedQueue {
   }
 }
 
-/** A line that is written over on a terminal; elsewhere one every few seconds. */
+/** Shows progress as one updating line on a terminal, and otherwise as a new line every few seconds. */
 function startProgress({ isQuiet }: BatchCommand, line: () => string): { interrupt(): void; end(): void } {
   if (isQuiet) return { interrupt: () => undefined, end: () => undefined };
   const { stderr } = process;

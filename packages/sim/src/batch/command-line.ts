@@ -1,7 +1,7 @@
 /**
- * The arguments of the simulator's program, as one of the things that it can do.
+ * Parses the simulator's command line into a `Command`.
  *
- * A mistake is a value with a sentence, not an exception: the program prints it and ends with 2.
+ * Invalid arguments are returned as a value rather than thrown. The program prints the message and exits with code 2.
  */
 import { parseArgs } from 'node:util';
 
@@ -17,7 +17,7 @@ export interface SingleCommand {
 export interface MinimiseCommand {
   readonly kind: 'minimise';
   readonly source: PlanSource;
-  /** Where the short plan is written. */
+  /** The file to which the minimized plan is written. */
   readonly save: string | null;
   readonly maxRuns: number;
 }
@@ -30,9 +30,9 @@ export interface BatchCommand {
   readonly stopsAtFailure: boolean;
   readonly isQuiet: boolean;
   readonly json: string | null;
-  /** One seed in so many runs twice; 0: none. */
+  /** Every n-th seed is run twice to check determinism. 0 disables the check. */
   readonly checkDeterminism: number;
-  /** A seed that computes longer counts as hung. */
+  /** A seed that uses more CPU time than this counts as hung. */
   readonly seedTimeoutMs: number;
 }
 
@@ -85,7 +85,7 @@ class WrongArguments extends Error {
   override readonly name = 'WrongArguments';
 }
 
-/** `cores` is what `--jobs` is without being given. */
+/** Parses the arguments. `cores` is the default for `--jobs`. */
 export function readCommand(args: readonly string[], cores: number): Command {
   try {
     return commandOf(args, cores);

@@ -1,10 +1,11 @@
 /**
- * Starts a run where it may start: in a callback of Node's loop, because it runs all promises to their ends by itself.
+ * Starts a run from a callback of Node's event loop. A run drains the microtask queue itself, so it cannot start inside a
+ * promise.
  */
 import type { RunPlan } from '../cluster/plan.ts';
 import { runPlan, type RunOptions, type RunResult } from '../run.ts';
 
-/** Runs a plan in a turn of its own. */
+/** Runs a plan in a new event-loop turn. */
 export function runInTurn(plan: RunPlan, options: RunOptions = {}): Promise<RunResult> {
   return new Promise((resolve, reject) => {
     setImmediate(() => {

@@ -1,5 +1,5 @@
 /**
- * `--minimise`: runs a failing plan, shortens it as long as the same check fails, prints what is left and saves it.
+ * The `--minimise` command: shrinks a failing plan while the same check still fails, then prints and saves the result.
  */
 import type { RunPlan } from '../cluster/plan.ts';
 import type { RunFailure } from '../run.ts';
@@ -9,7 +9,7 @@ import { minimise } from './minimise.ts';
 import { describePlan, planOf, savePlan } from './plan-file.ts';
 import { failureLine } from './report.ts';
 
-/** The program's exit code: 1, because the plan fails; 0 when there was nothing to shorten. */
+/** Returns the exit code: 1 if the plan fails, or 0 if it passes and there is nothing to shrink. */
 export async function minimiseCommand(command: MinimiseCommand, print: (line: string) => void): Promise<number> {
   const plan = planOf(command.source);
   const failure = await failureOf(plan);

@@ -1,20 +1,20 @@
 /**
- * Shortens a failing plan as long as it fails in the same way: fewer faults, less time, fewer clients, a kinder world.
+ * Shrinks a failing plan while it still fails in the same way: fewer faults, less time, fewer clients and a milder environment.
  *
- * Faults are left out by delta debugging (Zeller's ddmin): by halves first, then by ever smaller parts. Every other step
- * is a list of simpler plans, tried from the boldest; a step that works is tried again. Targets of faults are picked from
- * each action's own number, so that leaving one out does not move the others.
+ * Faults are removed by delta debugging (Zeller's ddmin), first by halves and then by ever smaller parts. Each other step tries
+ * a list of simpler plans, most aggressive first, and repeats while it succeeds. Every fault action has its own random seed, so
+ * removing one does not change the others.
  */
 import type { RunPlan } from '../cluster/plan.ts';
 import type { FaultAction } from '../faults/actions.ts';
 import { rightClock } from '../world/process.ts';
 
 export interface Minimiser {
-  /** Whether the plan still fails in the way that is looked for. */
+  /** Whether the plan still reproduces the original failure. */
   readonly fails: (plan: RunPlan) => Promise<boolean>;
-  /** Runs that may be spent. */
+  /** The maximum number of runs to attempt. */
   readonly maxRuns: number;
-  /** Told after each plan that is shorter and still fails. */
+  /** Called for each smaller plan that still fails. */
   readonly onShorter?: (plan: RunPlan, what: string) => void;
 }
 
@@ -23,10 +23,10 @@ export interface Minimised {
   readonly runs: number;
 }
 
-/** Chaos that is not worth shortening further, virtual ms. */
+/** The fault phase is not shortened below this many virtual ms. */
 const leastChaosMs = 50;
 
-/** The plan must fail; the result does, too. */
+/** Shrinks a failing plan. The returned plan also fails. */
 export async function minimise(plan: RunPlan, minimiser: Minimiser): Promise<Minimised> {
   const search = new Search(plan, minimiser);
   for (let before: RunPlan | null = null; before !== search.plan && !search.isSpent;) {
@@ -37,7 +37,7 @@ export async function minimise(plan: RunPlan, minimiser: Minimiser): Promise<Min
   return { plan: search.plan, runs: search.runs };
 }
 
-/** The best plan so far, and what may still be spent. */
+/** Tracks the smallest failing plan so far and the number of runs used. */
 class Search {
   plan: RunPlan;
   runs = 0;
@@ -52,7 +52,7 @@ class Search {
     return this.runs >= this.#minimiser.maxRuns;
   }
 
-  /** Whether the candidate fails, too; then it is the best so far. */
+  /** Runs a candidate. If it still fails, makes it the current plan and returns true. */
   async try(candidate: RunPlan, what: string): Promise<boolean> {
     if (this.isSpent) return false;
     this.runs++;
@@ -63,7 +63,7 @@ class Search {
   }
 }
 
-/** ddmin over the list of faults: the result fails, and not without any single one of them (unless runs were spent). */
+/** Applies ddmin to the faults, until removing any single fault makes the failure disappear or the runs are used up. */
 async function shortenFaults(search: Search): Promise<void> {
   if (search.plan.faults.length === 0) return;
   if (await search.try({ ...search.plan, faults: [] }, 'without faults')) return;
@@ -76,7 +76,7 @@ async function shortenFaults(search: Search): Promise<void> {
   }
 }
 
-/** Tries to keep one part alone, then to leave one part out. */
+/** Tries each part of the fault list on its own, and then the list without each part. */
 async function shortenByParts(search: Search, parts: number): Promise<boolean> {
   const { faults } = search.plan;
   const bounds = Array.from({ length: parts + 1 }, (_, part) => Math.floor((part * faults.length) / parts));
@@ -96,7 +96,7 @@ async function shortenByParts(search: Search, parts: number): Promise<boolean> {
   return false;
 }
 
-/** Takes the first simpler plan that still fails, as often as there is one. */
+/** Repeatedly adopts the first simpler plan that still fails. */
 async function shorten(
   search: Search,
   step: { readonly what: string; readonly simplerPlans: (plan: RunPlan) => Iterable<RunPlan> },
@@ -110,7 +110,7 @@ async function shorten(
   }
 }
 
-/** What is simplified beside the faults, in this order. Each gives nothing once it has nothing left to simplify. */
+/** The simplification steps other than removing faults, in order. Each yields nothing once it is exhausted. */
 const steps: readonly (readonly [string, (plan: RunPlan) => Iterable<RunPlan>])[] = [
   ['less time', lessTime],
   ['fewer clients', fewerClients],
@@ -156,7 +156,7 @@ function* smallerWorkload(plan: RunPlan): Iterable<RunPlan> {
   if (workload.recordBytes > 20) yield { ...plan, workload: { ...workload, recordBytes: 20 } };
 }
 
-/** Without a setting its default holds; a plan that cannot start then fails in another way, and is not taken. */
+/** Yields plans with one setting reset to its default. A plan that then cannot start fails differently and is discarded. */
 function* fewerSettings(plan: RunPlan): Iterable<RunPlan> {
   for (const left of Object.keys(plan.settings)) {
     if (neededSettings.has(left)) continue;
@@ -187,7 +187,7 @@ function* kinderWorld(plan: RunPlan): Iterable<RunPlan> {
   }
 }
 
-/** Knobs that are no trouble: at 0 nothing would take time. */
+/** Knobs that are never zeroed, because they are durations rather than faults. */
 const unkindToLeaveOut: ReadonlySet<string> = new Set(['meanDelayMs', 'meanSyncMs', 'meanReadMs', 'stallMs', 'stragglerMs']);
 
 function* rightClocks(plan: RunPlan): Iterable<RunPlan> {

@@ -1,8 +1,8 @@
 /**
- * Plans as files and as a few lines for people.
+ * Loads, saves and summarizes run plans.
  *
- * A plan is plain data, so a file of it is a regression test: it runs the same as long as the format of plans does not
- * change, whatever happens to the way in which plans are drawn from seeds.
+ * A plan is plain data, so a saved plan works as a regression test. It stays valid as long as the plan format does, even if the
+ * mapping from seeds to plans changes.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { drawPlan } from '../cluster/draw-plan.ts';
@@ -17,7 +17,7 @@ export function savePlan(file: string, plan: RunPlan): void {
   writeFileSync(file, `${JSON.stringify(plan, null, 2)}\n`);
 }
 
-/** What is there, who uses it, what goes wrong when. */
+/** Returns a readable summary of the plan's nodes, topics, workload, settings and faults. */
 export function describePlan(plan: RunPlan): string[] {
   const { nodes, voters, topics, workload, faults, knobs } = plan;
   const ids = nodes.map(({ id, startsAtOnce }) => (startsAtOnce ? String(id) : `${id} later`));
@@ -49,7 +49,7 @@ function fieldsOf(fields: object): string {
     .join(', ');
 }
 
-/** Probabilities have more digits than anybody reads. */
+/** Formats a value, rounding numbers to three significant digits. */
 function textOf(value: unknown): string {
   return typeof value === 'number' ? String(Number(value.toPrecision(3))) : String(value);
 }

@@ -1,6 +1,6 @@
 /**
- * Rare places that come fewer than fifteen times in a thousand seeds, or in few of them: some thousands come to them all, and one
- * thousand may miss one.
+ * The coverage points that are hit fewer than fifteen times per thousand seeds, or in only a few seeds. A batch of one thousand
+ * seeds may miss one, but several thousand hit them all.
  */
 export const rarestPlaces: ReadonlySet<string> = new Set([
   'broker: another stream came while a broker was looked for',

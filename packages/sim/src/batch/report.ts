@@ -1,10 +1,10 @@
 /**
- * What a batch says, for people and for programs: one `FAILED` line for each failure, rare places, costs, the verdict.
+ * Formats a batch's results as text and JSON: one `FAILED` line per failure, coverage points, costs and the verdict.
  */
 import type { SeedFailure } from './seed-outcome.ts';
 import type { Tally } from './tally.ts';
 
-/** The line that programs read: `FAILED seed <n> check <name>: <first line>`. */
+/** Formats the machine-readable line `FAILED seed <n> check <name>: <first line>`. */
 export function failureLine({ seed, check, detail }: SeedFailure): string {
   return `FAILED seed ${seed} check ${check}: ${detail.split('\n', 1)[0] ?? ''}`;
 }
@@ -21,12 +21,12 @@ export function progressLine(tally: Tally, progress: BatchTime & { readonly tota
   return `${tally.seeds} of ${progress.total} seeds, ${perSecond.toFixed(1)}/s, ${failures}, ${restSeconds.toFixed(0)} s left`;
 }
 
-/** Whether the batch is good. A small one need not have come to every rare place. */
+/** Whether the batch passed. A small batch need not hit every coverage point. */
 export function isGood(tally: Tally, catalogue: readonly string[]): boolean {
   return tally.failures.length === 0 && tally.missed(catalogue).length === 0;
 }
 
-/** Everything that is said at the end. */
+/** Returns the lines of the final report. */
 export function finalLines(tally: Tally, batch: BatchTime & { readonly catalogue: readonly string[] }): string[] {
   const { catalogue, elapsedMs } = batch;
   const never = tally.neverReached(catalogue);
@@ -70,7 +70,7 @@ function verdictOf(tally: Tally, places: { readonly never: number; readonly miss
   return `verdict: FAILED: every check held, but ${places.missed} rare places were never reached: the simulator is blind there`;
 }
 
-/** The same for programs. */
+/** Returns the final report as JSON. */
 export function asJson(tally: Tally, batch: BatchTime & { readonly catalogue: readonly string[] }): string {
   const { seeds, runs, compared, cpuMs, virtualMs, events, failures, sometimes, hashes } = tally;
   const totals = { seeds, runs, compared, elapsedMs: batch.elapsedMs, cpuMs, virtualMs, events };

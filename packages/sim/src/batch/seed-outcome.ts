@@ -1,10 +1,10 @@
 /**
- * What the parent of a batch learns about one seed, as plain data between processes.
+ * The messages between a batch's parent process and its workers.
  */
 
 export interface SeedFailure {
   readonly seed: number;
-  /** Name of the check; `Crash`, `Hang` and `Determinism` when it was the process or the hash. */
+  /** The name of the failed check, or `Crash`, `Hang` or `Determinism` if the process died, hung or produced a different hash. */
   readonly check: string;
   readonly detail: string;
 }
@@ -19,7 +19,7 @@ export interface SeedOutcome {
   readonly sometimes: readonly (readonly [string, number])[];
 }
 
-/** Parent → child: run these, in this order. */
+/** A request from the parent to a worker to run these seeds in order. */
 export interface Chunk {
   readonly seeds: readonly number[];
 }

@@ -1,5 +1,5 @@
 /**
- * One seed or one saved plan, run twice: what it does, how it ends, and that it ends the same.
+ * Runs one seed or saved plan twice, prints the result, and verifies that both runs have the same trace hash.
  */
 import type { RunResult } from '../run.ts';
 import type { SingleCommand } from './command-line.ts';
@@ -7,10 +7,10 @@ import { runInTurn } from './in-turn.ts';
 import { describePlan, planOf } from './plan-file.ts';
 import { failureLine } from './report.ts';
 
-/** Lines of the story that are printed of a failing run when the whole story was not asked for. */
+/** The number of trace lines printed for a failing run without `--trace`. */
 const shownLines = 40;
 
-/** The program's exit code. */
+/** Runs the command and returns the process exit code. */
 export async function runSingle(command: SingleCommand, print: (line: string) => void): Promise<number> {
   const plan = planOf(command.source);
   for (const line of describePlan(plan)) print(line);

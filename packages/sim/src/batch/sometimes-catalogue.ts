@@ -1,7 +1,7 @@
 /**
- * Every rare place that a batch of runs must come to: the names in all `sometimes('…')` of the sources, sorted.
+ * The coverage points that a batch must hit: the sorted names of all `sometimes('…')` calls in the sources.
  *
- * Kept by hand, because a place that is gone from the code must be missed by somebody; a test compares both ways.
+ * The list is maintained explicitly, so that removing a coverage point from the code is noticed. A test compares the two.
  */
 export const sometimesCatalogue: readonly string[] = [
   'broker: ISR change not answered',

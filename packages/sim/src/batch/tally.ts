@@ -1,10 +1,10 @@
 /**
- * What a batch has found so far: failures, rare places, costs, and whether seeds that ran twice did the same twice.
+ * Accumulates a batch's results: failures, coverage points, costs and determinism checks.
  */
 import { rarestPlaces } from './rarest-places.ts';
 import type { SeedFailure, SeedOutcome } from './seed-outcome.ts';
 
-/** Seeds from which on a batch must have come to every rare place but the rarest, and from which on to those as well. */
+/** The batch sizes from which all but the rarest coverage points, and then all of them, must be hit. */
 export const seedsThatReachMost = 1_000;
 export const seedsThatReachAll = 5_000;
 
@@ -16,14 +16,14 @@ export class Tally {
   /** Seeds that were run twice and compared. */
   compared = 0;
   cpuMs = 0;
-  /** Runs, second ones included: what `cpuMs` was spent on. */
+  /** The number of runs, including repeats. */
   runs = 0;
   virtualMs = 0;
   events = 0;
   readonly #hashes = new Map<number, string>();
   readonly #cpuMsOfRuns: number[] = [];
 
-  /** Takes the outcome of a run; a seed's second one is compared with its first. */
+  /** Adds a run's outcome. A repeated seed's hash is compared with that of its first run. */
   add(outcome: SeedOutcome): void {
     this.runs++;
     this.cpuMs += outcome.cpuMs;
@@ -47,18 +47,18 @@ export class Tally {
     return this.#hashes;
   }
 
-  /** Names of `catalogue` that no run came to. */
+  /** Returns the coverage points in `catalogue` that no run has hit. */
   neverReached(catalogue: readonly string[]): string[] {
     return catalogue.filter((name) => !this.sometimes.has(name));
   }
 
-  /** Those of them that so many seeds should have come to: there the simulator is blind. */
+  /** Returns the coverage points that were not hit although the batch was large enough. */
   missed(catalogue: readonly string[]): string[] {
     const never = this.neverReached(catalogue);
     return never.filter((name) => this.seeds >= (rarestPlaces.has(name) ? seedsThatReachAll : seedsThatReachMost));
   }
 
-  /** CPU milliseconds of the run at the quantile, 0 to 1. */
+  /** Returns the CPU time per run at the given quantile, from 0 to 1. */
   cpuMsAt(quantile: number): number {
     const sorted = this.#cpuMsOfRuns.toSorted((a, b) => a - b);
     return sorted[Math.min(sorted.length - 1, Math.floor(quantile * sorted.length))] ?? 0;

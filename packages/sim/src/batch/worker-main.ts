@@ -1,25 +1,25 @@
 /**
- * Program: a child of a batch. Runs the seeds that its parent sends, and answers each with its outcome.
+ * The entry point of a batch's worker process. Runs the seeds that the parent sends, and replies with each outcome.
  *
- * It trusts the parent to kill it when a seed does not end.
+ * The parent is responsible for killing it if a seed hangs.
  */
 import { drawPlan } from '../cluster/draw-plan.ts';
 import { runPlan, type RunResult } from '../run.ts';
 import type { Chunk, SeedOutcome } from './seed-outcome.ts';
 
-/** Frames of a stack that is told. */
+/** The number of stack frames in a failure report. */
 const toldFrames = 20;
-/** What these checks tell is an exception. */
+/** The checks whose failures are exceptions, and so need a stack trace. */
 const checksWithStacks: ReadonlySet<string> = new Set(['UncaughtError', 'UnexpectedEnd', 'unexpected-answer']);
 
-// Nearly all errors of a run are refusals that are expected, and nobody reads where they came from.
+// Nearly all errors in a run are expected, so skip the cost of capturing stack traces.
 Error.stackTraceLimit = 0;
 
 process.on('message', (chunk: Chunk) => runNext(chunk.seeds, 0));
-// The parent is gone, or has no more seeds.
+// The parent has exited or has no more seeds.
 process.on('disconnect', () => process.exit(0));
 
-/** One seed in each turn of Node's loop, so that outcomes are sent as they come. */
+/** Runs one seed per event-loop turn, so that each outcome is sent promptly. */
 function runNext(seeds: readonly number[], at: number): void {
   const seed = seeds[at];
   if (seed === undefined) return;
@@ -44,7 +44,7 @@ function outcomeOf(seed: number): SeedOutcome {
   };
 }
 
-/** Once more, with stacks, when it fails by an exception. */
+/** Runs a seed. If it fails with an exception, reruns it with stack traces enabled. */
 function runSeed(seed: number): RunResult {
   const result = runPlan(drawPlan(seed));
   if (result.failure === null || !checksWithStacks.has(result.failure.check)) return result;

@@ -1,22 +1,21 @@
 /**
- * A child process that runs seeds, watched: a seed on which it crashes or hangs has failed, and the next chunk gets a
- * fresh child. What counts is the time that the child has computed, where the system tells it: on a machine with much else
- * to do, a seed may take long and be right.
+ * Supervises a child process that runs seeds. If it crashes or hangs, the current seed fails and a new child takes over.
+ * Timeouts use the child's CPU time where available, so that a busy machine does not cause false hangs.
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { SeedOutcome } from './seed-outcome.ts';
 
-/** Memory that a child may take for its objects; a run that wants more has a leak and crashes. */
+/** The child's heap limit. A run that needs more is assumed to leak, and crashes. */
 const heapMegabytes = 1_024;
-/** A child is replaced after so many seeds, so that what a run leaves behind cannot add up. */
+/** A child is replaced after this many seeds, so that leaks cannot accumulate. */
 const seedsPerChild = 500;
-/** Added to the time for the first seed of a child, which has to load the code. */
+/** Extra time for a child's first seed, to load the code. */
 const startAllowanceMs = 30_000;
-/** A seed that takes so many times its time without computing hangs, too. */
+/** A seed also counts as hung after this multiple of the timeout in wall-clock time. */
 const maxSlowness = 20;
-/** Bytes of a child's last words that are kept. */
+/** How much of the end of the child's stderr is kept for crash reports. */
 const keptErrorBytes = 4_096;
 
 export class Worker {
@@ -26,13 +25,13 @@ export class Worker {
   #seedsOfChild = 0;
   #isStopped = false;
 
-  /** `program` is what the child runs. A seed may take `timeoutMs` of the processor, and `maxSlowness` times that in all. */
+  /** `program` is the child's script. A seed may use `timeoutMs` of CPU time, and `maxSlowness` times that in wall-clock time. */
   constructor(options: { program?: string; timeoutMs: number }) {
     this.#program = options.program ?? fileURLToPath(new URL('worker-main.js', import.meta.url));
     this.#timeoutMs = options.timeoutMs;
   }
 
-  /** Runs the seeds in order, one outcome each. What a child's death leaves undone, the next child does. */
+  /** Runs the seeds in order and reports one outcome each. If a child dies, a new one runs the remaining seeds. */
   async run(seeds: readonly number[], onOutcome: (outcome: SeedOutcome) => void): Promise<void> {
     for (let done = 0; done < seeds.length && !this.#isStopped;) {
       const rest = seeds.slice(done);
@@ -40,14 +39,14 @@ export class Worker {
     }
   }
 
-  /** Ends the child; the run that goes on stops after no further outcome. */
+  /** Kills the child. No further outcomes are reported. */
   stop(): void {
     this.#isStopped = true;
     this.#child?.kill('SIGKILL');
     this.#child = null;
   }
 
-  /** How many of the seeds have an outcome now. */
+  /** Runs seeds in one child until it finishes or dies, and returns how many outcomes were reported. */
   #runInChild(seeds: readonly number[], onOutcome: (outcome: SeedOutcome) => void): Promise<number> {
     const before = this.#child;
     const child = this.#childForNext(seeds.length);
@@ -125,20 +124,20 @@ export class Worker {
   }
 }
 
-/** Measures how long a child has been at its seed. */
+/** Starts measuring the child's CPU and wall-clock time for one seed. */
 function startWatch(child: ChildProcess): { isWithin(timeoutMs: number): boolean } {
   const startedMs = performance.now();
   const startedCpuMs = cpuMsOf(child);
   return {
     isWithin: (timeoutMs) => {
       if (performance.now() - startedMs >= maxSlowness * timeoutMs) return false;
-      // Not a number where the system does not tell: then the real time decides alone.
+      // If CPU time is unavailable, the difference is NaN and wall-clock time alone decides.
       return cpuMsOf(child) - startedCpuMs < timeoutMs;
     },
   };
 }
 
-/** CPU time of a process by /proc: fields 14 and 15, in hundredths of a second. */
+/** Reads a process's CPU time from fields 14 and 15 of /proc/<pid>/stat, which are in hundredths of a second. */
 function cpuMsOf({ pid }: ChildProcess): number {
   try {
     const stat = readFileSync(`/proc/${pid ?? 0}/stat`, 'utf8');

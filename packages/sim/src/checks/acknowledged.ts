@@ -1,8 +1,8 @@
 /**
- * What clients are told, against what is so at that moment.
+ * Checks responses to clients against the cluster's state at that moment.
  *
- *   ConsumedIsCommitted  consumers get nothing at or above the high watermark (A20)
- *   AckedIsCommitted     a record that is acknowledged with acks=all is below a high watermark by then (A13, B1, A22)
+ * - ConsumedIsCommitted: consumers receive nothing at or above the high watermark (A20).
+ * - AckedIsCommitted: a record acknowledged with acks=all is already below a high watermark (A13, B1, A22).
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { HistoryEvent, Polled } from '../history/history.ts';
@@ -12,7 +12,7 @@ import type { GhostPartition, GhostPartitions } from './ghost-partition.ts';
 export class Acknowledged implements Check {
   readonly name = 'AckedIsCommitted';
   readonly #ghosts: GhostPartitions;
-  /** Sends that nobody has answered yet: where to. */
+  /** Maps the value of each pending send to its partition. */
   readonly #open = new Map<string, string>();
 
   constructor(ghosts: GhostPartitions) {
@@ -45,7 +45,7 @@ export class Acknowledged implements Check {
     );
   }
 
-  /** `topic/number`, as the history calls it. */
+  /** Finds a partition by its history key, `topic/partition`. */
   #find(key: string): GhostPartition | undefined {
     const name = key.replace(/\/(\d+)$/, '-$1');
     for (const ghost of this.#ghosts.all()) if (ghost.name === name) return ghost;

@@ -1,5 +1,5 @@
 /**
- * All invariants of a run, with nothing remembered of any other run.
+ * Assembles a fresh set of all invariant checks for one run.
  */
 import { Acknowledged } from './acknowledged.ts';
 import { endChecks } from './at-end.ts';
@@ -44,7 +44,7 @@ export function allChecks(cluster: SimCluster): Check[] {
   return [unexpectedEnds(), cuts, watch, new Acknowledged(ghosts), ...rights, ...endChecks];
 }
 
-/** The checks that look after each event, put together. */
+/** Combines the checks that run after each event. */
 export function createWatch(ghosts = new GhostPartitions(), reach: Reach | null = null, more: readonly Family[] = []): Watch {
   const records = new CommittedRecords(ghosts);
   const metadata = new MetadataSafety(ghosts, (ghost, cluster) => {

@@ -1,6 +1,6 @@
 /**
- * What must be true of a cluster that was left alone for long enough: one controller, one image, every partition served by
- * all of its replicas, their logs equal to the byte, nobody waiting for anything.
+ * Checks the cluster once it has healed and settled: one controller, one metadata image, all replicas in sync with identical
+ * logs, and no pending requests.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Partition } from '@jackdaw/broker';
@@ -106,7 +106,10 @@ function expectNothingWaits({ name, leader }: AtRest): void {
     fail('NothingWaits', `${name}: ${leader.waitingProducers} produce requests wait at its leader`);
 }
 
-/** From where all of them still have their records; damaged ones may have damage where nobody has looked. */
+/**
+ * Compares the replicas' logs from their highest log start offset. Skips nodes with injected corruption, which may be
+ * undetected.
+ */
 function expectEqualLogs({ name, replicas, cluster }: AtRest): void {
   const sound = replicas.filter(({ node }) => !cluster.damaged.has(node.id));
   const from = Math.max(...sound.map(({ hosted }) => hosted.log?.logStartOffset ?? 0));
@@ -127,7 +130,7 @@ function expectEqualLogs({ name, replicas, cluster }: AtRest): void {
   }
 }
 
-/** Whichever of them leads next, it knows what a late retry repeats (C1). */
+/** Checks that all replicas have the same producer state, so that any future leader detects duplicates (C1). */
 function expectEqualProducers({ name, replicas, cluster }: AtRest): void {
   const sound = replicas.filter(({ node }) => !cluster.damaged.has(node.id));
   const [first, ...others] = sound.map(({ node, hosted }) => ({ id: node.id, known: hosted.log?.activeProducers() ?? [] }));

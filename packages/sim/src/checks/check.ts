@@ -1,14 +1,14 @@
 /**
- * What must hold, as the run sees it: after each event, and at the end when the world is whole again.
+ * The interface of an invariant check, which can run after each event and at the end of a run.
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { FaultAction } from '../faults/actions.ts';
 import type { HistoryEvent } from '../history/history.ts';
 
-/** A promise was broken. */
+/** Thrown when an invariant is violated. */
 export class CheckFailure extends Error {
   override readonly name = 'CheckFailure';
-  /** Name of the check, as in the literature where there is one. */
+  /** The name of the check, taken from the literature where it has one. */
   readonly check: string;
 
   constructor(check: string, detail: string) {
@@ -21,17 +21,17 @@ export interface Check {
   readonly name: string;
   /** Called after each event; must be cheap when nothing has changed. Throws {@link CheckFailure}. */
   afterEvent?(cluster: SimCluster): void;
-  /** The product has come to the rare place of this name (`sometimes`), in the event that is under way. */
+  /** Called when the current event hits the named coverage point (`sometimes`). */
   onMark?(cluster: SimCluster, name: string): void;
-  /** A client asks, or was told, something. */
+  /** Called when a client starts or completes an operation. */
   onHistory?(cluster: SimCluster, event: HistoryEvent): void;
-  /** A fault begins. */
+  /** Called when a fault starts. */
   onFault?(cluster: SimCluster, action: FaultAction): void;
-  /** Called once, after the world is whole and has come to rest. */
+  /** Called once, after all faults have been healed and the cluster has settled. */
   atEnd?(cluster: SimCluster): void;
 }
 
-/** Ends the run. Called where a check has found its promise broken, so that details cost nothing while all is well. */
+/** Fails the run. Build `detail` only after detecting a violation, so that passing checks stay cheap. */
 export function fail(check: string, detail: string): never {
   throw new CheckFailure(check, detail);
 }

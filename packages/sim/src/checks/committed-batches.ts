@@ -1,7 +1,8 @@
 /**
- * The committed batches of a partition, each once and in order, read from the disk of whoever leads it.
+ * Reads a partition's newly committed batches, in order, directly from the leader's simulated disk.
  *
- * No simulated read takes place. For runs without damaged disks and unclean elections: what is committed stays as it is.
+ * This bypasses the simulated I/O. It assumes that committed data never changes, so it is valid only in runs without disk
+ * corruption or unclean elections.
  */
 import type { Partition } from '@jackdaw/broker';
 import { batchBaseOffset, batchHeaderBytes, batchLastOffset, batchSizeInBytes } from '@jackdaw/protocol';
@@ -10,7 +11,7 @@ import type { SimNode } from '../node/sim-node.ts';
 import { segmentPath } from './segment-path.ts';
 
 export class CommittedBatches {
-  /** Behind the last batch that was taken. */
+  /** The offset after the last batch returned. */
   end = 0;
 
   takeNew(node: SimNode, hosted: Partition): Uint8Array[] {
@@ -22,7 +23,7 @@ export class CommittedBatches {
   }
 }
 
-/** Those that begin at or behind the offset. */
+/** Returns the batches on a node's disk whose base offset is at least `fromOffset`. */
 export function batchesOnDisk({ disk }: SimNode, { log }: Partition, fromOffset: number): Uint8Array[] {
   if (log === null) return [];
   const batches: Uint8Array[] = [];
@@ -40,7 +41,7 @@ export function batchesOnDisk({ disk }: SimNode, { log }: Partition, fromOffset:
   return batches;
 }
 
-/** The broker to which the last event belonged: no other can have changed. */
+/** Returns the node that ran the last event, which is the only one whose state can have changed. */
 export function nodeOfEvent({ nodes, world }: SimCluster): SimNode | null {
   const owner = world.loop.current;
   return owner === null || owner.isDead ? null : (nodes.find(({ process }) => process === owner) ?? null);

@@ -1,14 +1,14 @@
 /**
- * Committed records, followed over all replicas: what was below any high watermark once stays as it is, everywhere.
+ * Tracks committed records across all replicas. Once a record is below any high watermark, it must never change.
  *
- *   LogMatching                 a batch at one offset of one epoch is the same everywhere, and follows one of the same epoch
- *   ConsistentRead              an offset below a high watermark never changes (A20)
- *   DurableSurvives             a restart finds every record that had been durable (B1, B2)
- *   NeverTwoLeadersInSameEpoch  one role object of one start leads in a leader epoch (A9)
- *   LeaderIsElected             nobody leads that was not elected
- *   LeaderHasAllAckedValues     who becomes leader holds all that was committed when it was elected
- *   LeaderCandidateCompleteness so does, durably, every member of ISR and ELR at any time (Vanlightly)
- *   VisibleHighWatermarkGrows   what clients may see as the end does not go back with a new leader (A10, A19)
+ * - LogMatching: a batch with a given offset and epoch is identical on all replicas, as is its predecessor's epoch.
+ * - ConsistentRead: an offset below a high watermark never changes (A20).
+ * - DurableSurvives: every durable record survives a restart (B1, B2).
+ * - NeverTwoLeadersInSameEpoch: each leader epoch has one leader object, in one process (A9).
+ * - LeaderIsElected: only the elected replica leads.
+ * - LeaderHasAllAckedValues: a new leader has everything that was committed when it was elected.
+ * - LeaderCandidateCompleteness: every ISR and ELR member durably holds all committed records (Vanlightly).
+ * - VisibleHighWatermarkGrows: the end offset that clients see does not decrease under a new leader (A10, A19).
  */
 import type { PartitionLog } from '@jackdaw/log';
 import type { PartitionLeader } from '@jackdaw/replication';
@@ -25,14 +25,14 @@ export class CommittedRecords {
     this.#ghosts = ghosts;
   }
 
-  /** The log was opened, and so recovered, in a new start of its node. */
+  /** Called when a node has opened and recovered a log after starting. */
   onOpened(seen: SeenReplica, log: PartitionLog): void {
     const { ghost, live } = seen;
     const last = ghost.holders.get(live.node.id);
     const former = last?.isGone === true ? undefined : last;
     const survived = Math.min(former?.durable ?? 0, log.logEndOffset);
     const durable = Math.max(log.durableOffset, survived);
-    // A node that was down during the move opens its log once more, deletes it, and may be given the partition again later.
+    // A node that was down during a reassignment reopens its log, deletes it, and may be assigned the partition again later.
     const isGone = !ghost.registration.replicas.includes(live.node.id);
     const holder: Holder = { durable, survived, isGone, mirror: new LogMirror(log) };
     ghost.holders.set(live.node.id, holder);
@@ -51,7 +51,7 @@ export class CommittedRecords {
     });
   }
 
-  /** The log has grown, was cut or was synced. */
+  /** Called after a log has been appended to, truncated or synced. */
   onLog(seen: SeenReplica, log: PartitionLog): void {
     const holder = seen.ghost.holders.get(seen.live.node.id);
     if (holder === undefined) return;
@@ -102,7 +102,7 @@ export class CommittedRecords {
     expectPrefix(prefix, holder.mirror, { check: 'LeaderHasAllAckedValues', who: `${nameOf(seen)}, now its leader`, from });
   }
 
-  /** The replica believes that all below is committed. */
+  /** Records the batches below a replica's high watermark as committed, or compares them with those already recorded. */
   onHighWatermark(seen: SeenReplica, highWatermark: number): void {
     if (highWatermark <= seen.checkedUpTo) return;
     const { ghost, live } = seen;
@@ -111,7 +111,7 @@ export class CommittedRecords {
     const { batches } = holder.mirror;
     let end = ghost.committedEnd;
     const before = end;
-    // What is deleted changes as it likes.
+    // Records below the log start offset are deleted and may differ.
     const from = Math.max(seen.checkedUpTo, seen.hosted.log?.logStartOffset ?? 0);
     for (let i = holder.mirror.indexOf(from); i < batches.length; i++) {
       const batch = batches[i] as BatchMark;
@@ -148,7 +148,7 @@ export class CommittedRecords {
     }
   }
 
-  /** Who may be elected cleanly, now or later, holds everything that is committed, whatever it knows of that. */
+  /** Checks that every replica eligible for a clean election durably holds all committed records. */
   expectCandidates(ghost: GhostPartition, cluster: SimCluster): void {
     const end = ghost.committedEnd;
     if (end === 0 || this.#ghosts.mayHaveLost(cluster, ghost)) return;
@@ -169,7 +169,7 @@ export class CommittedRecords {
   }
 }
 
-/** With what is before it, by induction: two logs that have this batch agree in everything below. */
+/** Checks a batch and its predecessor's epoch. By induction, two logs that share the batch agree on everything before it. */
 function expectMatching(known: BatchMark, batch: BatchMark, who: string): void {
   if (!isSameBatch(known, batch)) fail('LogMatching', `${who}: ${describeBatch(batch)}, elsewhere ${describeBatch(known)}`);
   const [before, elsewhere] = [batch.epochBefore, known.epochBefore];
@@ -182,8 +182,8 @@ function nameOf({ ghost, live }: SeenReplica): string {
 }
 
 /**
- * The epoch of a batch may have rotted in its only copy, where it was mended (B3): a move carries the new one to other nodes.
- * What was committed is the same record all the same.
+ * Accepts a committed batch whose corrupt epoch was repaired on a sole replica (B3). A reassignment copies the new epoch to
+ * other nodes, but the records are unchanged.
  */
 function adoptMended(ghost: GhostPartition, { damaged }: SimCluster, batch: BatchMark): void {
   const known = committedAt(ghost, batch.baseOffset);
@@ -208,7 +208,7 @@ function committedAt({ committed }: GhostPartition, baseOffset: number): BatchMa
   return committed[low]?.baseOffset === baseOffset ? committed[low] : undefined;
 }
 
-/** The batches below an offset, as far as the log still goes back to them, are all in a mirror. */
+/** Checks that a mirror contains all the given batches below `upTo`, ignoring those below the log start offset. */
 export function expectPrefix(
   prefix: { of: readonly BatchMark[]; upTo: number },
   mirror: LogMirror,

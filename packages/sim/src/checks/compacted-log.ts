@@ -1,6 +1,6 @@
 /**
- * Replicas of a compacted log: each is compacted by its own broker, at other times, so that their bytes differ. What a reader of
- * the whole log ends with must not.
+ * Compares the replicas of a compacted log. Each broker compacts at different times, so their bytes differ, but the latest
+ * value of each key must not.
  */
 import { Buffer } from 'node:buffer';
 import { nodeCodecs } from '@jackdaw/broker';
@@ -10,7 +10,7 @@ import { logBytesFrom } from './log-bytes.ts';
 
 const maxDecompressedBytes = 1 << 20;
 
-/** The newest record of each key as text, by key; deleted keys are left out, whether or not their tombstones are there. */
+/** Returns the latest record of each key as sorted text. Deleted keys are omitted, whether or not their tombstones remain. */
 export function newestRecords(log: PartitionLog, disk: MemoryFs): string {
   const newest = new Map<string, string>();
   const bytes = logBytesFrom(log, disk, 0);

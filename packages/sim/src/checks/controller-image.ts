@@ -1,15 +1,15 @@
 /**
- * What the active controller has decided against what is committed.
+ * Compares the active controller's metadata image with the committed one.
  *
- *   DecidedIsCommitted   a controller all of whose proposals are committed thinks what is committed: nothing of an earlier
- *                        leadership is left in it (E11)
+ * - DecidedIsCommitted: once all its proposals are committed, the controller's image equals the committed image, with nothing
+ *   left from an earlier term (E11).
  */
 import { fail } from './check.ts';
 import { imageDigest } from './image-digest.ts';
 import type { Family, LiveNode } from './watch.ts';
 
 export class ControllerImage implements Family {
-  /** Up to where it was compared. */
+  /** The applied index at which each node was last checked. */
   readonly #seen = new WeakMap<LiveNode, number>();
 
   onEvent(live: LiveNode): void {

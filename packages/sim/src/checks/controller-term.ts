@@ -1,10 +1,10 @@
 /**
- * The active controller and the quorum's leadership on its node.
+ * Checks the active controller against the Raft leadership of its node.
  *
- *   ControllerIsOfItsTerm   a controller is active only while its node knows that it leads, in the term for which the controller
- *                           was made from what is committed: nothing that it thought in an earlier one lives on (E11)
- *   DecisionsAreTaken       it decides only what the Raft node beside it will take: not after a step-down, be it one that is not
- *                           told yet, nor while the quorum is handed over
+ * - ControllerIsOfItsTerm: a controller is active only while its node is the leader, in the term for which the controller was
+ *   built from committed state (E11).
+ * - DecisionsAreTaken: the controller proposes only what its Raft node will accept. It proposes nothing after a step-down, even
+ *   an unannounced one, or during a leadership transfer.
  */
 import { fail } from './check.ts';
 import type { Family, LiveNode } from './watch.ts';
@@ -22,7 +22,7 @@ export const controllerTerm: Family = {
   onMark({ services, label }: LiveNode, name: string): void {
     if (name !== refusedMark) return;
     const { role, term, transferringTo } = services.quorum.status;
-    // The first decision of all is made as soon as there is a leader.
+    // The cluster's first proposal is made as soon as there is a leader, even during a transfer.
     if (role === 'leader' && (transferringTo === null || services.image().clusterId === null)) return;
     const state = role === 'leader' ? `it hands the quorum over to ${transferringTo}` : `it is ${role}`;
     fail('DecisionsAreTaken', `${label}: a decision of its controller was refused in term ${term}, in which ${state}`);

@@ -1,13 +1,14 @@
 /**
- * What is committed in the topics for schedules and retries, against what is committed in their targets (D16, D17).
+ * Compares the records committed to the schedule and retry topics with those committed to their target topics (D16, D17).
  *
- *   DeliveredOnlyWhenDue     a record arrives only after the clock of a leader of its partition has reached its time
- *   DeliveredOnce            none arrives twice
- *   WithdrawnNeverDelivered  none arrives whose transaction is open or aborted, or that was replaced or cancelled before its time
- *   DeliveredAsWritten       it arrives in the right topic, with its key and value and the right headers
+ * - DeliveredOnlyWhenDue: a record arrives only after a leader of its source partition has reached its due time.
+ * - DeliveredOnce: no record arrives twice.
+ * - WithdrawnNeverDelivered: a record does not arrive if its transaction is open or aborted, or if it was replaced or cancelled
+ *   before it was due.
+ * - DeliveredAsWritten: a record arrives in the right topic, with its key, value and expected headers.
  *
- * Each record has a ticket, a header that no other has. Its time is worked out here, from its headers. The workload waits until
- * nothing is `missing`.
+ * Each record has a unique ticket header. Its due time is computed here, from its headers. The workload waits until `missing`
+ * is empty.
  */
 import { nodeCodecs, type Partition } from '@jackdaw/broker';
 import type { ConsumedRecord } from '@jackdaw/client';
@@ -27,7 +28,7 @@ import { laterTopics, narrowBytes, retryDelaysMs } from '../workload/plan.ts';
 import { fail, type Check } from './check.ts';
 import { CommittedBatches, nodeOfEvent, wallMsOf } from './committed-batches.ts';
 
-/** `contested`: it was withdrawn when it was due, and may have been on its way. */
+/** A scheduled record's state. `contested` means that it was withdrawn after becoming due, so it may still be delivered. */
 type Fate = 'open' | 'aborted' | 'waiting' | 'withdrawn' | 'contested' | 'delivered';
 
 interface Ticket {
@@ -41,13 +42,13 @@ interface Ticket {
   wasDue: boolean;
 }
 
-/** A partition in which records wait. */
+/** A partition that holds scheduled records. */
 interface Source {
   readonly topic: string;
   readonly partition: number;
-  /** Of the broker's note before a batch: its clock when it took the batch. */
+  /** The broker's append time for the next batch, from the control record that precedes it. */
   writtenMs: number;
-  /** By producer id. */
+  /** The records of open transactions, keyed by producer id. */
   readonly open: Map<number, Ticket[]>;
   readonly byId: Map<string, Ticket>;
   readonly notDue: Set<Ticket>;
@@ -58,14 +59,14 @@ const { schedules, retries, payments, letters, narrow } = laterTopics;
 
 export class Deliveries implements Check {
   readonly name = 'Deliveries';
-  /** Values of the records that are committed in the topic of payments, and among the dead letters, with their counts. */
+  /** How often each value has been committed to the payments topic and to the dead-letter topic. */
   readonly paymentsSeen = new Map<string, number>();
   readonly lettersSeen = new Map<string, number>();
   readonly #committed = new Map<string, CommittedBatches>();
   readonly #sources = new Map<string, Source>();
   readonly #tickets = new Map<string, Ticket>();
 
-  /** Those that still have to arrive, or whose transaction has to end. */
+  /** Returns the tickets that are still undelivered or in an open transaction. */
   missing(): string[] {
     return [...this.#tickets.values()].filter(({ fate }) => fate === 'waiting' || fate === 'open').map(({ name }) => name);
   }
@@ -74,7 +75,10 @@ export class Deliveries implements Check {
     return this.#tickets.has(ticket);
   }
 
-  /** Whether one waits that is due by the clock of its leader. What a target refuses is due again by the clock that saw that. */
+  /**
+   * Whether any pending record is due by its leader's clock. Records that the target rejects are excluded, since they are
+   * rescheduled.
+   */
   hasOverdue(cluster: SimCluster): boolean {
     return [...this.#tickets.values()].some(({ fate, source, dueMs, target }) => {
       if (fate !== 'waiting' || (target === letters && source.topic === schedules)) return false;
@@ -137,7 +141,7 @@ export class Deliveries implements Check {
       const seen = topic === payments ? this.paymentsSeen : topic === letters ? this.lettersSeen : null;
       seen?.set(textOf(record.value), (seen.get(textOf(record.value)) ?? 0) + 1);
       const name = headerOf(record, ticketHeader);
-      // A payment as its customer wrote it.
+      // An original payment, rather than a redelivery, has no ticket.
       if (name === null && topic === payments) continue;
       const ticket = this.#tickets.get(name ?? '');
       if (ticket === undefined) fail('WithdrawnNeverDelivered', `${name} is in ${topic}, and committed nowhere else`);

@@ -1,7 +1,8 @@
 /**
- * A node keeps its id while it lives, whoever else claims it.
+ * Checks that a second process cannot take over a running node's id.
  *
- *   NodeKeepsItsId   the metadata and the quorum have none of the processes that run under the id of a living node (E9, E13)
+ * - NodeKeepsItsId: while the original process runs, a duplicate is neither registered as the broker nor recorded as the voter
+ *   (E9, E13).
  */
 import { fail } from './check.ts';
 import type { Family } from './watch.ts';

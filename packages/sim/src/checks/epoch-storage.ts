@@ -1,8 +1,8 @@
 /**
- * What the disk says of leader epochs, whenever it could be all that is left.
+ * Checks that the leader epoch checkpoint on disk is always sufficient for crash recovery.
  *
- *   EpochsAreFound        of the records that recovery would not walk the file of the epochs says what the log says (B6)
- *   EpochsOutliveRecords  when the oldest records go, the file says under which epoch they were written (B6, A4)
+ * - EpochsAreFound: the checkpoint has the correct epoch for the records that recovery would not scan (B6).
+ * - EpochsOutliveRecords: when retention deletes records, the checkpoint already includes their epoch (B6, A4).
  */
 import type { MemoryFs, PartitionLog } from '@jackdaw/log';
 import { batchLeaderEpoch, batchSizeInBytes } from '@jackdaw/protocol';
@@ -14,9 +14,9 @@ import type { Family, LiveNode } from './watch.ts';
 
 interface Seen {
   readonly points: RecoveryPoints;
-  /** Truncations and deletions of each log that were looked at. */
+  /** Each log's truncation count when it was last checked. */
   readonly truncations: Map<PartitionLog, number>;
-  /** Whether retention has taken segments in the event that is under way. */
+  /** Whether retention has deleted segments during the current event. */
   hasRetained: boolean;
 }
 
@@ -27,7 +27,7 @@ interface EpochEntry {
 
 const lookEveryMs = 50;
 const retained = 'log: segments deleted by retention';
-/** Least size of a batch. */
+/** The size of a batch header. */
 const headerBytes = 61;
 
 export class EpochStorage implements Family {
@@ -55,7 +55,7 @@ export class EpochStorage implements Family {
       const before = seen.truncations.get(log) ?? 0;
       if (log.isOffline || log.truncations === before) continue;
       seen.truncations.set(log, log.truncations);
-      // A log that starts over counts two, and has other records' epochs to know.
+      // A full truncation increments the count twice, and discards the old epochs.
       if (seen.hasRetained && log.truncations === before + 1) expectOutlived(live, log);
     }
     seen.hasRetained = false;
@@ -72,7 +72,7 @@ export class EpochStorage implements Family {
   }
 }
 
-/** One look at each segment before the one that recovery would begin with. */
+/** Checks the epoch at the end of each segment that recovery would skip. */
 function expectFound({ node, services, label }: LiveNode, points: RecoveryPoints): void {
   for (const log of services.logManager.logs()) {
     const start = points.startOf(log);
@@ -82,7 +82,7 @@ function expectFound({ node, services, label }: LiveNode, points: RecoveryPoints
     const entries = entriesOf(log, node.disk);
     for (const baseOffset of unwalked) {
       const [known, inFile] = [log.epochForOffset(baseOffset - 1), epochIn(entries, baseOffset - 1)];
-      // One that begins too late, from before a log start that a crash has taken back, does not fit, and is written again.
+      // If a crash lowered the log start offset, the checkpoint may start too late. Recovery detects that and rewrites it.
       if (inFile === null || known === inFile) continue;
       fail(
         'EpochsAreFound',
@@ -92,9 +92,9 @@ function expectFound({ node, services, label }: LiveNode, points: RecoveryPoints
   }
 }
 
-/** Looks at the newest of the segments that have just gone, which are only renamed yet. */
+/** Checks the epoch of the newest segment that retention has just renamed to `.deleted`. */
 function expectOutlived({ node, label }: LiveNode, log: PartitionLog): void {
-  // Emptied by its leader's log start, and then told by it to forget the epoch of what had been there.
+  // The log was emptied to match the leader's log start offset, and its last epoch was then truncated.
   if (log.latestEpoch() === null) return;
   const [first = 0] = log.segmentBaseOffsets;
   const gone = node.disk
@@ -105,14 +105,14 @@ function expectOutlived({ node, label }: LiveNode, log: PartitionLog): void {
   if (gone.length === 0) return;
   const epoch = lastEpochIn(node.disk.contentOf(`${segmentPath(log.directory, Math.max(...gone))}.deleted`));
   const entries = entriesOf(log, node.disk);
-  // One that begins too late is from before a log start that a crash has taken back, as above.
+  // As above, the checkpoint may start too late if a crash lowered the log start offset.
   if ((epochIn(entries, log.logStartOffset) ?? entries[0]?.epoch ?? -1) >= epoch) return;
   const where = `records of epoch ${epoch} before ${first} are gone, the log starts at ${log.logStartOffset}`;
   const told = entries.map((entry) => `${entry.epoch} from ${entry.start}`).join(', ');
   fail('EpochsOutliveRecords', `${label}: ${log.name}: ${where}, and the file has the epochs ${told}`);
 }
 
-/** A version, a count, then `epoch start` in each line. */
+/** Parses the epoch checkpoint: a version, a count, and one `epoch startOffset` per line. */
 function entriesOf(log: PartitionLog, disk: MemoryFs): EpochEntry[] {
   const content = disk.contentOf(`${log.directory}/leader-epoch-checkpoint`);
   const lines = Buffer.from(content ?? [])

@@ -1,6 +1,6 @@
 /**
- * What is known of one partition beyond any broker's own knowledge: who was elected when, what has been committed, which
- * replica was seen to hold how much. The checks compare brokers with it.
+ * Ghost state: the simulator's global view of each partition, including its elections, committed records and each replica's
+ * progress. The checks compare the brokers against it.
  */
 import type { PartitionRegistration } from '@jackdaw/metadata';
 import type { PartitionLeader } from '@jackdaw/replication';
@@ -8,13 +8,16 @@ import type { SimCluster } from '../cluster/sim-cluster.ts';
 import { compactedTopic } from '../workload/plan.ts';
 import type { BatchMark, LogMirror } from './log-mirror.ts';
 
-/** What one node was last seen to hold of a partition; outlives the node's processes. */
+/** One node's last observed copy of a partition. Kept across the node's restarts. */
 export interface Holder {
-  /** Records below it survive whatever this node is meant to survive. */
+  /** Records below this offset must survive a crash of the node. */
   durable: number;
-  /** What had been durable before the last restart and was found again: it is so still, before a sync has said so. */
+  /**
+   * The end of the previously durable records that were found again after the last restart. They count as durable before any
+   * sync.
+   */
   survived: number;
-  /** The partition has moved away from this node: it may have deleted its log, and begins anew if it gets the partition again. */
+  /** True if the partition was reassigned away from this node, which may then delete its log and start from scratch later. */
   isGone: boolean;
   mirror: LogMirror;
 }
@@ -22,32 +25,32 @@ export interface Holder {
 export class GhostPartition {
   readonly topicName: string;
   readonly name: string;
-  /** Its batches change where they are, and not at the same time on all replicas: nothing is asked of them here. */
+  /** True for a compacted topic. Its replicas rewrite batches independently, so their records are not compared. */
   readonly isCompacted: boolean;
-  /** As of the newest committed metadata. */
+  /** The partition's state in the latest committed metadata. */
   registration: PartitionRegistration;
-  /** Leader epoch → who was elected for it. */
+  /** Maps each leader epoch to the node elected for it. */
   readonly elected = new Map<number, number>();
-  /** Leader epoch → the end of what was committed when its leader was elected. */
+  /** Maps each leader epoch to the committed end offset at its election. */
   readonly committedAtElection = new Map<number, number>();
-  /** Leader epoch → the role object that led in it, and whose it was. */
+  /** Maps each leader epoch to the leader object that served it, and that object's node. */
   readonly leaders = new Map<number, { readonly leader: PartitionLeader; readonly label: string }>();
-  /** Members that came into the ISR since the last look, each with its registration at that moment. */
+  /** The replicas that joined the ISR since the last check, each with its broker epoch at that time. */
   joined: { readonly id: number; readonly leaderEpoch: number; readonly brokerEpoch: number }[] = [];
-  /** Leader epoch → the largest high watermark that its leader could show to clients. */
+  /** Maps each leader epoch to the highest high watermark that its leader exposed to clients. */
   readonly visible = new Map<number, number>();
-  /** Every batch that was ever below a high watermark, ascending. */
+  /** Every batch that has ever been below a high watermark, in offset order. */
   readonly committed: BatchMark[] = [];
-  /** Base offset → leader epoch → the batch that this epoch's leader put there. */
+  /** Maps a base offset and a leader epoch to the batch that the epoch's leader wrote there. */
   readonly written = new Map<number, Map<number, BatchMark>>();
-  /** The largest high watermark of any replica, be it one whose records are not looked at. */
+  /** The highest high watermark of any replica, including replicas whose records are not checked. */
   highestWatermark = 0;
   readonly holders = new Map<number, Holder>();
-  /** Node → the newest leader epoch in which it has led or followed, in any of its lives. */
+  /** Maps each node to the latest leader epoch in which it has led or followed, across restarts. */
   readonly newestRoles = new Map<number, number>();
-  /** The lowest `min.insync.replicas` that was ever in force here: what loss of disks the partition must stand. */
+  /** The lowest `min.insync.replicas` ever in effect, which determines how many disk losses the partition must tolerate. */
   lowestMinIsr: number;
-  /** Why nothing can be asked of its records any more; null while it can. */
+  /** The reason why data loss is permitted in this partition, or null if it is not. */
   excuse: string | null = null;
 
   constructor(key: { topicName: string; partition: number }, registration: PartitionRegistration, minIsr: number) {
@@ -64,10 +67,10 @@ export class GhostPartition {
   }
 }
 
-/** All partitions that exist, and the nodes that may have lost what they acknowledged. */
+/** The ghost state of all partitions, and the nodes that may have lost acknowledged data. */
 export class GhostPartitions {
   readonly #byTopic = new Map<string, Map<number, GhostPartition>>();
-  /** Nodes that ended while they wrote to the page cache only: their machine may lose power before they start again. */
+  /** The nodes that stopped in page-cache mode, whose machine may lose power before they restart. */
   readonly lossy = new Set<number>();
 
   get(topicId: string, partition: number): GhostPartition | undefined {
@@ -88,15 +91,15 @@ export class GhostPartitions {
     this.#byTopic.delete(topicId);
   }
 
-  /** Whether a node's disk may hold less, or something else, than its broker once said. */
+  /** Whether a node's disk may have lost or corrupted data that its broker acknowledged. */
   hasLost(cluster: SimCluster, nodeId: number): boolean {
     return cluster.damaged.has(nodeId) || this.lossy.has(nodeId);
   }
 
   /**
-   * Whether records of the partition may be gone. An unclean election may lose some; so may a crash in page-cache mode, when
-   * as many replicas lost their memory as every acknowledged record has copies at least. Damage done to a disk may not: it
-   * is done where the cluster has to stand it (faults/atlas.ts).
+   * Whether the partition is permitted to have lost records. That is so after an unclean election, or in page-cache mode once
+   * `min.insync.replicas` replicas may have lost their page cache. Injected disk corruption alone does not permit loss, because
+   * it is applied only where the cluster must tolerate it (faults/atlas.ts).
    */
   mayHaveLost(cluster: SimCluster, ghost: GhostPartition): boolean {
     if (ghost.excuse !== null || ghost.isCompacted) return true;

@@ -1,11 +1,11 @@
 /**
- * Consumer groups as their coordinators keep them.
+ * Checks the state of consumer groups on their coordinators.
  *
- *   OneOwner          in a generation each partition is assigned to one member at most (D5)
- *   OneAssignment     a generation has one assignment, whichever coordinator tells it
- *   MembersSurvive    a coordinator that takes over a generation has its members (D3)
- *   GenerationsGrow   of the generations that were ever assigned, a later one has a higher number; a coordinator that was
- *                     replaced and cannot know it may learn late that one of its own was written
+ * - OneOwner: within a generation, each partition is assigned to at most one member (D5).
+ * - OneAssignment: a generation has the same assignment on every coordinator.
+ * - MembersSurvive: a coordinator that takes over a generation has its members (D3).
+ * - GenerationsGrow: assigned generations only increase. A deposed coordinator is exempt, because it may learn late that one of
+ *   its own assignments was written.
  */
 import type { BrokerServices } from '@jackdaw/broker';
 import { consumerProtocolAssignment, decodeBody, ProtocolError, Reader } from '@jackdaw/protocol';
@@ -28,12 +28,12 @@ interface SeenShard {
   readonly groups: Map<string, SeenGroup>;
 }
 
-/** What was assigned last, by any coordinator. */
+/** A group's latest assignment on any coordinator. */
 interface Assigned {
   readonly generationId: number;
   readonly digest: number;
   readonly label: string;
-  /** In which the coordinator led its partition. */
+  /** The coordinator's leader epoch for the group's offsets partition. */
   readonly leaderEpoch: number;
 }
 
@@ -58,7 +58,7 @@ export class GroupSafety implements Family {
   #look(live: LiveNode, shard: Shard, { groups }: SeenShard): void {
     let count = 0;
     for (const group of shard.groups()) {
-      // Members know their partitions by heartbeats, and are looked at themselves (workload/assigned-owners.ts, share-book.ts).
+      // These groups assign through heartbeats and are checked on the clients (workload/assigned-owners.ts, share-book.ts).
       if (group.groupId === assignedGroup || group.groupId === shareGroup) continue;
       count++;
       const seen = groups.get(group.groupId);
@@ -70,7 +70,7 @@ export class GroupSafety implements Family {
           `group ${group.groupId} went from ${seen.generationId} to ${group.generationId} on ${live.label}`,
         );
       }
-      // Who was deposed while it heard nothing may load what it had for a moment, until it hears of that.
+      // A coordinator that was deposed while isolated may briefly load stale state.
       const isOutdated = seen === undefined && !this.#isElected(live, group.groupId);
       if (group.state === 'Stable' && !isOutdated) this.#onAssigned(live, shard, group);
       else if (seen === undefined) this.#expectMembers(live, group);
@@ -78,7 +78,7 @@ export class GroupSafety implements Family {
     if (count !== groups.size) this.#forgetRemoved(shard, groups);
   }
 
-  /** A group that was deleted may begin again. */
+  /** Forgets deleted groups, because a recreated group restarts its generations. */
   #forgetRemoved(shard: Shard, groups: Map<string, SeenGroup>): void {
     const present = new Set(Array.from(shard.groups(), ({ groupId }) => groupId));
     for (const groupId of groups.keys()) {
@@ -88,7 +88,7 @@ export class GroupSafety implements Family {
     }
   }
 
-  /** A group whose last member leaves begins a new generation with that. */
+  /** Checks that a loaded group has not lost its members. A group that legitimately becomes empty starts a new generation. */
   #expectMembers(live: LiveNode, { groupId, generationId, state, members }: Group): void {
     const before = this.#assigned.get(groupId);
     if (state !== 'Empty' || members.size > 0 || before === undefined || before.generationId !== generationId) return;
@@ -118,7 +118,7 @@ export class GroupSafety implements Family {
     return ghost === undefined || this.#ghosts.mayHaveLost(cluster, ghost);
   }
 
-  /** By the newest metadata. */
+  /** Whether the latest metadata makes this node the group's coordinator. */
   #isElected(live: LiveNode, groupId: string): boolean {
     return this.#ghostOf(live, groupId)?.registration.leader === live.node.id;
   }
@@ -130,7 +130,7 @@ export class GroupSafety implements Family {
   }
 }
 
-/** Static members by their instance: one that comes back keeps its assignment under another member id (KIP-345). */
+/** Hashes an assignment. Static members are keyed by instance id, since they keep it under a new member id (KIP-345). */
 function assignmentDigest(group: Group): number {
   let sum = 0;
   for (const { memberId, groupInstanceId, assignment } of group.members.values()) {
@@ -153,7 +153,7 @@ function expectOneOwner(group: Group, label: string): void {
   }
 }
 
-/** `topic-partition` of each in a member's assignment; none when it is not in the consumers' format. */
+/** Returns the `topic-partition` names in a member's assignment, or none if it is not in the consumer protocol's format. */
 function partitionsOf(assignment: Uint8Array): string[] {
   if (assignment.length === 0) return [];
   try {

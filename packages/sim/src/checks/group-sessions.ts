@@ -1,8 +1,8 @@
 /**
- * Sessions of group members, by how much virtual time has passed since their coordinator last restarted one.
+ * Checks group session timeouts against the virtual time since the coordinator last renewed each session.
  *
- *   MemberKeepsItsSession     nobody is expelled before its session timeout has passed (B19, D7)
- *   SilentMemberIsExpelled    nobody stays whose session timeout has passed
+ * - MemberKeepsItsSession: no member is removed before its session timeout has elapsed (B19, D7).
+ * - SilentMemberIsExpelled: a member is removed once its session timeout has elapsed.
  */
 import type { BrokerServices } from '@jackdaw/broker';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
@@ -15,7 +15,7 @@ type Group = ReturnType<Shard['groups']> extends Iterable<infer G> ? G : never;
 type Member = Group extends { readonly members: ReadonlyMap<string, infer M> } ? M : never;
 
 interface Session {
-  /** When the deadline stood where it does, on the coordinator's own clock. */
+  /** The session deadline on the coordinator's clock. */
   readonly atMs: number;
   readonly sinceMs: number;
 }
@@ -25,13 +25,13 @@ const expiredMarks: ReadonlySet<string> = new Set([
   'groups: session of a consumer ended',
   'groups: session of a share consumer ended',
 ]);
-/** The slowest clocks, and the ticks at which sessions are looked at. */
+/** Allowance for slow clocks and for the interval at which the coordinator checks sessions. */
 const slackMs = 1_500;
 const drift = 1.06;
 
 export class GroupSessions implements Family {
   readonly #reach: Reach;
-  /** By deadline: a member that could not leave has the one that it had. */
+  /** Keyed by the deadline object, which a member keeps if its removal fails. */
   readonly #sessions = new WeakMap<Member['session'], Session>();
   readonly #live = new Set<LiveNode>();
   #nextLookMs = 0;
@@ -54,7 +54,7 @@ export class GroupSessions implements Family {
     this.#live.delete(live);
   }
 
-  /** Called before the member is gone, after its deadline was taken back. */
+  /** Checks a session expiry. Called after the member's deadline is cleared, but before the member is removed. */
   onMark(live: LiveNode, name: string): void {
     if (!expiredMarks.has(name)) return;
     const { nowMs } = live.cluster.world.loop;
@@ -79,7 +79,7 @@ export class GroupSessions implements Family {
     for (const { member, group } of membersOf(live)) {
       const session = this.#sessions.get(member.session);
       if (session === undefined || session.atMs === Infinity || session.atMs !== member.session.atMs || member.isNew) continue;
-      // A broker that stood still gives its members that time.
+      // A broker that was paused extends its members' sessions accordingly.
       const silentMs = nowMs - Math.max(session.sinceMs, this.#reach.upSinceMs(live.node.id));
       if (silentMs <= member.sessionTimeoutMs * drift + slackMs) continue;
       const detail = `was not heard for ${Math.round(silentMs)} ms; its session is ${member.sessionTimeoutMs} ms`;

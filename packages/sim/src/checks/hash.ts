@@ -1,5 +1,5 @@
 /**
- * Numbers that stand for contents: two that differ differ in what they were made of.
+ * A fast non-cryptographic hash for comparing state between nodes.
  */
 
 export const hashStart = 0x811c9dc5;

@@ -1,5 +1,5 @@
 /**
- * A number that stands for a whole metadata image. Parts of an image are immutable objects, so each is read once.
+ * Hashes a whole metadata image. The image's parts are immutable, so their hashes are cached.
  */
 import type { BrokerRegistration, MetadataImage, PartitionRegistration } from '@jackdaw/metadata';
 import { hashStart, mixNumber, mixNumbers, mixText } from './hash.ts';
@@ -7,7 +7,7 @@ import { hashStart, mixNumber, mixNumbers, mixText } from './hash.ts';
 const known = new WeakMap<object, number>();
 
 export function imageDigest(image: MetadataImage): number {
-  // The parts are added up, for a snapshot may bring them in another order.
+  // Sum the parts' hashes, because a snapshot may load them in a different order.
   let sum = mixNumber(mixText(hashStart, image.clusterId ?? ''), image.nextProducerId);
   for (const topic of image.topicsById.values()) {
     const name = mixText(mixText(hashStart, topic.id), topic.name);

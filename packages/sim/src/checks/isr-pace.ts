@@ -1,8 +1,8 @@
 /**
- * How often a partition's registration changes.
+ * Checks how often a partition's state changes.
  *
- *   IsrIsSteady  not more often than faults, and followers that fall behind and catch up, can make it (A16): an ISR that somebody
- *                leaves and joins with every answer of the controller is a storm of metadata, and nobody is helped
+ * - IsrIsSteady: the ISR changes no more often than faults and lagging followers can explain (A16). A follower that leaves and
+ *   rejoins on every controller response would flood the metadata log.
  */
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
@@ -10,12 +10,15 @@ import { fail } from './check.ts';
 import type { Family } from './watch.ts';
 
 const periodMs = 1_000;
-/** The busiest honest partition of a thousand runs changes some ten times in a second; one that flaps, sixty times. */
+/**
+ * In a thousand correct runs, the busiest partition changed about ten times per second. A flapping one changes about sixty
+ * times.
+ */
 const mostChanges = 35;
 
 export class IsrPace implements Family {
   readonly #image: () => MetadataImage;
-  /** By topic id and partition: its epoch when the period began. */
+  /** Each partition's epoch at the start of the period, keyed by topic id and partition. */
   #epochs = new Map<string, number>();
   #nextLookMs = 0;
 
@@ -24,7 +27,7 @@ export class IsrPace implements Family {
   }
 
   onEvent(): void {
-    // Bounds in time are enough.
+    // Only the periodic check is needed.
   }
 
   onTime({ world }: SimCluster): void {

@@ -1,15 +1,15 @@
 /**
- * The bytes of a log as they are on a simulated disk.
+ * Reads a log's raw bytes from a simulated disk.
  */
 import { Buffer } from 'node:buffer';
 import type { MemoryFs, PartitionLog } from '@jackdaw/log';
 import { batchBaseOffset, batchLastOffset, batchSizeInBytes, isValidCrc } from '@jackdaw/protocol';
 import { segmentPath } from './segment-path.ts';
 
-/** Least size of a batch. */
+/** The size of a batch header. */
 const headerBytes = 61;
 
-/** All batches that hold `offset` or come after it, in one piece. */
+/** Concatenates all batches from the one that contains `offset` onward. */
 export function logBytesFrom(log: PartitionLog, disk: MemoryFs, offset: number): Buffer {
   const parts: Uint8Array[] = [];
   for (const baseOffset of log.segmentBaseOffsets) {

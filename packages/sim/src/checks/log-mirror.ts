@@ -1,19 +1,19 @@
 /**
- * The headers of the batches in one replica's log, read from its disk as the log grows, so that each is read once.
+ * Keeps the batch headers of one replica's log, reading each once as the log grows.
  *
- * The disk's own content is looked at, not what the broker believes of it, and no simulated read takes place.
+ * The headers come directly from the simulated disk rather than from the broker, and bypass the simulated I/O.
  */
 import type { PartitionLog, MemoryFs } from '@jackdaw/log';
 import { batchBaseOffset, batchCrc, batchLastOffset, batchLeaderEpoch, batchSizeInBytes } from '@jackdaw/protocol';
 import { segmentPath } from './segment-path.ts';
 
-/** What a batch is known by. */
+/** The header fields that identify a batch. */
 export interface BatchMark {
   readonly baseOffset: number;
   readonly nextOffset: number;
   readonly leaderEpoch: number;
   readonly crc: number;
-  /** Leader epoch of the batch that ends where this one begins, as far as one is there. */
+  /** The leader epoch of the immediately preceding batch, if there is one. */
   readonly epochBefore?: number | undefined;
 }
 
@@ -24,11 +24,11 @@ interface PlacedBatch extends BatchMark {
   readonly endPosition: number;
 }
 
-/** The fixed part of a batch that is read here. */
+/** The size of a batch header. */
 const headerBytes = 61;
 
 export class LogMirror {
-  /** Ascending; some below the log's start may be gone from the disk. */
+  /** The batches in offset order. Those below the log start offset may no longer be on disk. */
   readonly batches: PlacedBatch[] = [];
   #truncations: number;
 
@@ -40,7 +40,7 @@ export class LogMirror {
     return this.batches.at(-1)?.nextOffset ?? -1;
   }
 
-  /** Reads what is new; calls `onBatch` for each. A header that cannot be read ends it: the next look goes on from there. */
+  /** Reads the new batches and calls `onBatch` for each. Stops at an unreadable header, where the next call resumes. */
   sync(log: PartitionLog, disk: MemoryFs, onBatch: (batch: BatchMark) => void): void {
     if (log.truncations !== this.#truncations) {
       this.#truncations = log.truncations;
@@ -67,7 +67,7 @@ export class LogMirror {
     }
   }
 
-  /** The last batches may have got another epoch where they are (`repairEpochs`). */
+  /** Drops the trailing batches whose epoch `repairEpochs` has rewritten, so that they are read again. */
   #forgetMended(log: PartitionLog, disk: MemoryFs): void {
     for (let last = this.batches.at(-1); last !== undefined; last = this.batches.at(-1)) {
       const bytes = disk.contentOf(segmentPath(log.directory, last.segment));
@@ -77,7 +77,7 @@ export class LogMirror {
     }
   }
 
-  /** Of the last batch. What is below the log's start may be of another time. */
+  /** Returns the epoch of the second-to-last batch, if it is adjacent to the last and not below the log start offset. */
   #epochBefore(logStart: number): number | undefined {
     const before = this.batches.at(-2);
     const isAdjacent =
@@ -85,7 +85,7 @@ export class LogMirror {
     return isAdjacent ? before.leaderEpoch : undefined;
   }
 
-  /** Index of the batch that holds `offset`, or of the first behind it. */
+  /** Returns the index of the batch that contains `offset`, or of the first batch after it. */
   indexOf(offset: number): number {
     const { batches } = this;
     let low = 0;

@@ -1,17 +1,16 @@
 /**
- * The metadata that is committed, replayed once beside the cluster: nodes must agree with it, and its own steps must be
- * those that the replication protocol allows.
+ * Replays the committed metadata independently of the cluster. Every node must agree with the result, and every change must be
+ * one that the replication protocol allows.
  *
- *   StateMachineSafety  nodes that have applied the same index hold the same image
- *   EpochsGrow          leader and partition epochs never go back; another leader has another leader epoch
- *   CleanElection       who is elected was in ISR or ELR, or last led; but where an unclean election is allowed (A17)
- *   FencedLeadsNothing  a leader, and every member of the ISR of a led partition, is registered and not fenced
+ * - StateMachineSafety: nodes that have applied the same index have the same image.
+ * - EpochsGrow: leader and partition epochs never decrease, and a new leader gets a new leader epoch.
+ * - CleanElection: a new leader was in the ISR or ELR, or was the last known leader, unless unclean election is allowed (A17).
+ * - FencedLeadsNothing: a partition's leader and all its ISR members are registered and unfenced.
+ * - EligibleAreRemembered: a replica that leaves an ISR below min ISR joins the ELR, unless it lost data. While the ISR is
+ *   empty, no replica leaves the ELR, even if min ISR changes (A17).
+ * - UncleanIsNotInSync: a broker that registers after possibly losing records is in no ISR or ELR (A18).
  *
- *   EligibleAreRemembered who leaves an ISR that is below its minimum is in the ELR, unless it lost its tail; and nobody leaves
- *                         the ELR of an empty ISR, whatever becomes of the minimum (A17)
- *   UncleanIsNotInSync    a broker that registers and may lack records, by a crash or by damage, is in no ISR and no ELR (A18)
- *
- * That the ISR is part of the replicas, apart from the ELR, and holds the leader, is asserted by the replay itself.
+ * The replay itself asserts that the ISR is a subset of the replicas, is disjoint from the ELR, and contains the leader.
  */
 import {
   configResourceTypes,
@@ -32,7 +31,7 @@ import { imageDigest } from './image-digest.ts';
 import { expectMove } from './move-safety.ts';
 import type { Family, LiveNode } from './watch.ts';
 
-/** An entry of the quorum's log, and the first node that knows it to be committed. */
+/** The change made by one committed entry, and the first node that applied it. */
 interface Step {
   readonly delta: MetadataDelta;
   readonly live: LiveNode;
@@ -41,16 +40,19 @@ interface Step {
 export class MetadataSafety implements Family {
   readonly image = new MetadataImage();
   readonly #ghosts: GhostPartitions;
-  /** ISR, ELR or leader of a partition have changed. */
+  /** Called when a partition's ISR, ELR or leader has changed. */
   readonly #onChange: (ghost: GhostPartition, cluster: SimCluster) => void;
-  /** By applied index. */
+  /** The image digest at each applied index. */
   readonly #digests: number[] = [imageDigest(new MetadataImage())];
   readonly #seen = new Map<LiveNode, { image: MetadataImage; applied: number }>();
-  /** Since the event began: brokers have gone on to the last of its entries already, so nothing is compared in between. */
+  /**
+   * The partitions changed during the current event. They are checked at its end, since brokers have already applied all its
+   * entries.
+   */
   readonly #changed = new Set<GhostPartition>();
-  /** By incarnation; whether the process before it was killed while it wrote to the page cache only. */
+  /** Keyed by incarnation id. `isAfterCrash` means that the previous process was killed in page-cache mode. */
   readonly #incarnations = new Map<string, { readonly live: LiveNode; readonly isAfterCrash: boolean }>();
-  /** The incarnation that each node has now, or had last. */
+  /** Each node's latest incarnation id. */
   readonly #latest = new Map<number, string>();
 
   constructor(ghosts: GhostPartitions, onChange: (ghost: GhostPartition, cluster: SimCluster) => void) {
@@ -128,7 +130,7 @@ export class MetadataSafety implements Family {
     }
   }
 
-  /** In fsync mode a crash takes nothing; damage that was found takes something in any mode. */
+  /** Whether the broker may have lost records, through a crash in page-cache mode or through detected corruption. */
   #mayLackRecords(incarnationId: string): boolean {
     const incarnation = this.#incarnations.get(incarnationId);
     if (incarnation === undefined) return false;
@@ -139,7 +141,7 @@ export class MetadataSafety implements Family {
   #expectEligible(ghost: GhostPartition, after: PartitionRegistration, { delta, live }: Step): void {
     const { registration: before, name, topicName } = ghost;
     if (!this.image.isElrEnabled() || after.leaderRecoveryState === leaderRecovering) return;
-    // Another minimum makes an ELR void, but not where nobody else has the records.
+    // Changing min ISR clears the ELR, except when the ISR is empty.
     if (delta.changedConfigs.size > 0 && (before.isr.length > 0 || after.isr.length > 0)) return;
     if (after.isr.length >= this.#minIsrOf(live.cluster, topicName, after)) return;
     const lost = [...before.isr, ...before.elr].find((id) => {
@@ -151,7 +153,9 @@ export class MetadataSafety implements Family {
     fail('EligibleAreRemembered', `${name}: node ${lost} was in sync or eligible, and now is in neither ${lists}`);
   }
 
-  /** Started again, and not registered yet: when it has many partitions, it leaves them in several entries before that. */
+  /**
+   * Whether the node has restarted but not yet registered. With many partitions, its ISR removals span several earlier entries.
+   */
   #isRegistering(id: number): boolean {
     const latest = this.#latest.get(id);
     return latest !== undefined && this.image.brokers.get(id)?.incarnationId !== latest;
@@ -191,7 +195,7 @@ export class MetadataSafety implements Family {
     const lists = `ISR ${before.isr.join()} nor ELR ${before.elr.join()}`;
     const detail = `${name}: node ${after.leader} was elected out of neither ${lists}`;
     if (after.leaderRecoveryState !== leaderRecovering) fail('CleanElection', `${detail}, and it is not marked as unclean`);
-    // The last leader, when everybody's crash was counted as unclean: it must have all records all the same.
+    // The last known leader may be elected if every replica shut down uncleanly. It must still have all committed records.
     const isBestKnown =
       isLastKnownLeader(before, after.leader, delta) ||
       (before.elr.length === 0 && replacesShorterLog(ghost, after, before.lastKnownElr));
@@ -201,7 +205,7 @@ export class MetadataSafety implements Family {
     ghost.excuse ??= `node ${after.leader} was elected uncleanly in epoch ${after.leaderEpoch}`;
   }
 
-  /** By configuration, or because the admin of the workload may have asked for it. */
+  /** Whether unclean election is enabled by configuration, or may have been requested by the workload's admin client. */
   #isUncleanAllowed({ topicName }: GhostPartition, cluster: SimCluster): boolean {
     if (cluster.plan.workload.mayElectUnclean && topicName.startsWith(uncleanPrefix)) return true;
     return this.#configOf(cluster, topicName, 'unclean.leader.election.enable') === 'true';
@@ -221,7 +225,7 @@ export class MetadataSafety implements Family {
     return Number(this.#configOf(cluster, topicName, 'min.insync.replicas') ?? '1');
   }
 
-  /** A topic's configuration as it is registered, else the brokers'; undefined where nobody has set it. */
+  /** Returns a topic's effective config value: its override, or else the broker setting. Undefined if it is not set. */
   #configOf(cluster: SimCluster, topicName: string, key: string): string | undefined {
     const { topic, broker } = configResourceTypes;
     return (
@@ -243,7 +247,7 @@ export class MetadataSafety implements Family {
   }
 }
 
-/** Members that the leader of the epoch has asked for; the controller itself adds none but a leader. */
+/** Records the ISR additions that the leader requested. The controller itself only ever adds a new leader. */
 function noteJoins(ghost: GhostPartition, after: PartitionRegistration, image: MetadataImage): void {
   const { registration: before } = ghost;
   if (after === before) return;
@@ -255,7 +259,7 @@ function noteJoins(ghost: GhostPartition, after: PartitionRegistration, image: M
   }
 }
 
-/** The change of the ISR that its leader asks for may end a move, and with it his own role: who joins then may lead at once. */
+/** Whether the replica joined the ISR in the change that completed a reassignment. It may then become the leader immediately. */
 function joinsWithTheEnd(before: PartitionRegistration, after: PartitionRegistration, id: number): boolean {
   return isReassigning(before) && !isReassigning(after) && before.replicas.includes(id) && after.isr.includes(id);
 }
@@ -268,14 +272,14 @@ function expectEpochs({ name, registration: before }: GhostPartition, after: Par
   fail('EpochsGrow', `${name} went from ${from} to ${after.leader}, ${after.leaderEpoch}, ${after.partitionEpoch}`);
 }
 
-/** Nobody else may lead: none is left in ISR and ELR, or whoever was leaves them in this very step, as it registers again. */
+/** Whether `leader` is a last known leader, and every ISR or ELR member is leaving in this step because it re-registered. */
 function isLastKnownLeader({ isr, elr, lastKnownElr }: PartitionRegistration, leader: number, delta: MetadataDelta): boolean {
   return lastKnownElr.includes(leader) && [...isr, ...elr].every((id) => hasRegistered(id, delta));
 }
 
 /**
- * Whether a partition without a leader got one whose log is longer than that of one of `candidates` (A30). The new leader must
- * still hold every committed record, which `committed-records.ts` checks.
+ * Whether a leaderless partition elected a replica whose log is longer than that of one of `candidates` (A30). The new leader
+ * must still hold every committed record, which `committed-records.ts` checks.
  */
 function replacesShorterLog(ghost: GhostPartition, after: PartitionRegistration, candidates: readonly number[]): boolean {
   const endOf = (id: number): number => ghost.holders.get(id)?.mirror.batches.at(-1)?.nextOffset ?? 0;

@@ -1,8 +1,8 @@
 /**
- * What the metadata may do to a partition that moves (A24), by two of its registrations that follow each other.
+ * Checks each metadata change to a partition that is being reassigned (A24).
  *
- *   NewcomersAreInSync  a replica that a move brings is one of the partition's own only once it is in the ISR
- *   MovesKeepMinIsr     a move takes replicas away only when what is left in sync satisfies min.insync.replicas
+ * - NewcomersAreInSync: an adding replica becomes a regular replica only once it is in the ISR.
+ * - MovesKeepMinIsr: replicas are removed only if the remaining ISR satisfies min.insync.replicas.
  */
 import { effectiveMinIsr, leaderRecovering, type PartitionRegistration } from '@jackdaw/metadata';
 import { fail } from './check.ts';
@@ -16,7 +16,7 @@ export interface MoveStep {
 }
 
 export function expectMove({ name, before, after, minIsr }: MoveStep): void {
-  // Calling off a move may need an unclean election, which has its own checks.
+  // Cancelling a reassignment may need an unclean election, which is checked elsewhere.
   if (after.leaderRecoveryState === leaderRecovering) return;
   const own = settled(before);
   const isEarly = (id: number): boolean => !own.includes(id) && before.replicas.includes(id) && !after.isr.includes(id);

@@ -1,8 +1,8 @@
 /**
- * What a broker's process owes to itself: it does not end but for a failed disk, and what it keeps is bounded.
+ * Checks the health of broker processes.
  *
- *   UnexpectedEnd     a broker ends by itself only when its disk was made to fail
- *   BoundedSessions   no more fetch sessions than are configured
+ * - UnexpectedEnd: a broker exits on its own only after an injected disk failure.
+ * - BoundedSessions: the number of fetch sessions stays within the configured limit.
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import { fail, type Check } from './check.ts';
@@ -24,7 +24,7 @@ export class ProcessSafety implements Family {
   }
 }
 
-/** Looks at the list only, so it can be asked after every event, whoever it belonged to. */
+/** Checks for new fatal errors. It only reads a list, so it is cheap enough to run after every event. */
 export function unexpectedEnds(): Check {
   let seen = 0;
   return {

@@ -1,9 +1,9 @@
 /**
- * Bounds in time of the quorum's leadership, by who could hear whom.
+ * Checks the timing of quorum leadership changes against the network's actual connectivity.
  *
- *   LeaderWithoutQuorumStepsDown  a leader that a majority cannot have reached for an election timeout does not lead (E5)
- *   NoTermWithoutPreVotes         nobody begins a term who cannot have heard a majority lately (pre-vote; E5)
- *   HealthyLeaderIsNotDeposed     nobody begins a term while a majority hears its leader (lease; E5, E10)
+ * - LeaderWithoutQuorumStepsDown: a leader that no majority could reach for an election timeout has stepped down (E5).
+ * - NoTermWithoutPreVotes: a node starts a new term only if it could recently hear from a majority (pre-vote; E5).
+ * - HealthyLeaderIsNotDeposed: no node starts a new term while a majority hears from the leader (lease; E5, E10).
  */
 import type { SoftState } from '@jackdaw/raft';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
@@ -18,11 +18,11 @@ interface Leadership {
   readonly sinceMs: number;
 }
 
-/** Clocks of machines run so much faster or slower at most. */
+/** The maximum factor by which a simulated clock runs fast or slow. */
 const drift = 1.06;
-/** An election timeout is counted in ticks of a twentieth. */
+/** Allowance for rounding, since an election timeout is counted in twenty ticks. */
 const toleratedShare = 1.2;
-/** Until connections are there again when a way has opened, at most. */
+/** The longest that reconnecting takes after a link is restored. */
 const reconnectMs = 1_000;
 const transferMark = 'raft: told to campaign at once';
 
@@ -30,7 +30,7 @@ export class QuorumBounds implements Family {
   readonly #reach: Reach;
   readonly #seen = new Map<LiveNode, SoftState>();
   readonly #leaderships = new Map<LiveNode, Leadership>();
-  /** When somebody was last told to take over: it asks nobody first. */
+  /** The time of the last leadership transfer, which skips the pre-vote. */
   #transferMs = Number.NEGATIVE_INFINITY;
 
   constructor(reach: Reach) {
@@ -73,7 +73,7 @@ export class QuorumBounds implements Family {
     if (nowMs - Math.max(sinceMs, reach.upSinceMs(id)) <= limitMs) return;
     const silent = voters.filter((voter) => voter !== id && nowMs - reach.silentSinceMs(voter, id) > limitMs);
     if ((voters.length - silent.length) * 2 > voters.length) return;
-    // A slow disk keeps the driver from telling for a while what the state machine has done already.
+    // With a slow disk, the driver may not have published the state machine's step-down yet.
     if (live.services.quorum.status.role !== 'leader') return;
     const detail = `leads in term ${term}, and nodes ${silent.join()} cannot have reached it for ${Math.round(limitMs)} ms`;
     fail('LeaderWithoutQuorumStepsDown', `${live.label} ${detail}`);
@@ -84,7 +84,7 @@ export class QuorumBounds implements Family {
     const { nowMs } = cluster.world.loop;
     const voters = votersOf(live);
     const reach = this.#reach;
-    // Since the last look a voter may have woken up, and granted its pre-vote.
+    // Resample, because a voter may have resumed and granted its pre-vote since the last sample.
     reach.look();
     const sinceMs = nowMs - 2 * electionMs(cluster) * drift - latenessMs(cluster);
     if (this.#transferMs > sinceMs) return;

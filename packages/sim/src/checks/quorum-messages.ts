@@ -1,8 +1,9 @@
 /**
- * What the quorum's messages promise, by the messages themselves.
+ * Checks election rules by observing the quorum's messages.
  *
- *   PreVotesOfThisTerm   who begins a term was granted pre-votes for this very term by a majority, or told to take over (E5, E10)
- *   LeaseIsKept          a voter that has just heard its leader grants nobody a pre-vote or a vote, but for a hand-over (E5)
+ * - PreVotesOfThisTerm: a node starts a term only with a majority of pre-votes for that term, or on a leadership transfer (E5,
+ *   E10).
+ * - LeaseIsKept: a voter that has just heard from its leader grants no pre-vote or vote, except on a leadership transfer (E5).
  */
 import type { SoftState } from '@jackdaw/raft';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
@@ -12,24 +13,24 @@ import { fail } from './check.ts';
 import { votersOf } from './voter-sets.ts';
 import type { Family, LiveNode } from './watch.ts';
 
-/** What one process has heard. */
+/** The quorum messages that one process has received. */
 interface Heard {
-  /** Term → voters whose pre-votes for it have come. */
+  /** Maps each term to the voters that granted a pre-vote for it. */
   readonly granted: Map<number, Set<number>>;
-  /** Terms that it may begin because a leader has told it to take over. */
+  /** The terms that this process may start because it received TimeoutNow. */
   readonly toldToBegin: Set<number>;
-  /** Its last word from a leader, by its own clock. */
+  /** The last message from a leader, timed by this process's clock. */
   leader: { readonly id: number; readonly term: number; readonly atMs: number } | null;
-  /** Request → whether it came at least once while no lease forbade to grant it. */
+  /** For each vote request, whether it arrived at least once while no lease applied. */
   readonly mayGrant: Map<string, boolean>;
   softState: SoftState | null;
-  /** What was granted and should not have been; told when the event is over. */
+  /** Describes a vote that was wrongly granted. Reported at the end of the event. */
   wrong: string | null;
 }
 
 /**
- * Ticks in an election timeout, less two (the time since the last word is counted in whole ticks, and the first is short), and
- * less those that a process which was paused counts late, after the words that came meanwhile (quorum-driver.ts).
+ * The part of the election timeout, out of 20 ticks, for which the lease is certain. It excludes two ticks for rounding, plus
+ * the ticks that a paused process counts late, after handling its queued messages (quorum-driver.ts).
  */
 const leaseShare = 15 / 20;
 
@@ -95,7 +96,7 @@ export class QuorumMessages implements Family {
     }
   }
 
-  /** Of a leader that was deposed already nothing is believed. */
+  /** Returns the leader contact that this frame represents, or null if it is from an older term. */
   #wordOf(process: SimProcess, { frame, term }: { frame: QuorumFrame; term: number }): Heard['leader'] {
     const quorum = this.#quorumOf(process);
     if (quorum === null || term < quorum.status.term) return null;
@@ -108,7 +109,7 @@ export class QuorumMessages implements Family {
     heard.mayGrant.set(request, isFree || heard.mayGrant.get(request) === true);
   }
 
-  /** It still knows the leader whom it has heard less than an election timeout ago, or leads. */
+  /** Whether the process is the leader, or heard from its current leader within the lease. */
   #isLeaseKnown(process: SimProcess, { leader }: Heard): boolean {
     const quorum = this.#quorumOf(process);
     if (quorum === null) return false;

@@ -1,8 +1,7 @@
 /**
- * The quorum's log on disk against the one that its state machine believes in.
+ * Compares the quorum's log in the database with the Raft state machine's view of it.
  *
- *   StoreIsLog   what the database holds is what the state machine takes to be on disk: a restart finds no entry less and none
- *                more (E1, E2, E7)
+ * - StoreIsLog: the database holds exactly the entries that the state machine considers durable (E1, E2, E7).
  */
 import { fail } from './check.ts';
 import type { Family, LiveNode } from './watch.ts';
@@ -23,7 +22,7 @@ export class QuorumStore implements Family {
   }
 }
 
-/** As in broker/src/quorum/raft-store.ts. */
+/** Must match the key format in broker/src/quorum/raft-store.ts. */
 function keyOf(index: number): string {
   return `e${index.toString(16).padStart(16, '0')}`;
 }

@@ -1,29 +1,29 @@
 /**
- * Whose disks count in the quorum, and who votes in it (E8, E9).
+ * Checks voter identities and voter-set changes (E8, E9).
  *
- *   StrangerIsNotCounted   a leader counts no disk in the place of a wiped one before that is taken in
- *   ReadmittedIsCaughtUp   a disk is proposed, for a voter that is new or has lost its own, when it holds what is committed
- *   ReadmittedInOwnTerm    who votes, and from which disk, is changed by a leader that has committed an entry of its own term
- *   OneVoterAtATime        a set of voters differs from the one before by one of them
+ * - StrangerIsNotCounted: a leader does not count a wiped voter's new disk before it is re-admitted.
+ * - ReadmittedIsCaughtUp: a new or wiped voter is proposed only once it has the committed entries.
+ * - ReadmittedInOwnTerm: a leader changes voters or identities only after committing an entry in its own term.
+ * - OneVoterAtATime: consecutive voter sets differ by at most one voter.
  */
 import { identitiesOfVoters, votingIds, type Entry, type Voters } from '@jackdaw/raft';
 import { fail } from './check.ts';
 import type { LiveNode } from './watch.ts';
 
-/** What is known of the disk that a voter has now. */
+/** The observed state of a voter's current disk. */
 export interface VoterDisk {
   readonly directoryId: string;
   readonly lastIndex: number;
   readonly snapshotIndex: number;
 }
 
-/** Entries that may have been committed between a proposal and its being written. */
+/** The number of entries that may be committed between a proposal and its write to disk. */
 const toleratedEntries = 5;
 
 export function expectNoStrangerCounted({ cluster, services, label }: LiveNode, committed: ReadonlyMap<number, string>): void {
   if (cluster.damaged.size === 0 || services.quorum.softState.role !== 'leader') return;
   const { peers, role, commitIndex } = services.quorum.status;
-  // What the others have committed while its own disk is slow cannot be looked up here yet.
+  // With a slow disk, the leader's storage may not have the committed entries yet.
   if (role !== 'leader' || services.quorum.storage.lastIndex() < commitIndex) return;
   for (const { id, directoryId, isCounted } of peers) {
     const known = committed.get(id);
@@ -34,8 +34,8 @@ export function expectNoStrangerCounted({ cluster, services, label }: LiveNode, 
 }
 
 /**
- * Of its own log: more may be committed by now than anybody has applied, and a set of voters counts from the moment in which it
- * is appended, before it is on disk.
+ * Returns the voter identities according to the node's own log. More may be committed than any node has applied, and a voter
+ * set takes effect as soon as it is appended.
  */
 function identitiesOf(
   { storage, voters }: Pick<LiveNode['services']['quorum'], 'storage' | 'voters'>,
@@ -54,7 +54,7 @@ export interface Proposed {
   readonly disks: ReadonlyMap<number, VoterDisk>;
 }
 
-/** A leader has written an entry about voters. */
+/** Checks an identities or voter-set entry that a leader has written. */
 export function expectReadmission({ services, label }: LiveNode, { entry, committed, disks }: Proposed): void {
   const { quorum } = services;
   const { role, term, commitIndex } = quorum.status;
@@ -78,7 +78,7 @@ export function expectReadmission({ services, label }: LiveNode, { entry, commit
   }
 }
 
-/** Null when there is no set before it in this log. */
+/** Returns the voter set in effect before `index`, or null if the log has none. */
 function votersBefore(storage: LiveNode['services']['quorum']['storage'], index: number): Voters | null {
   const entries = storage.entries(storage.firstIndex(), index, Number.POSITIVE_INFINITY);
   const entry = entries.findLast(({ kind }) => kind === 'voters');

@@ -1,18 +1,18 @@
 /**
- * Raft's properties over the quorum of the metadata, by what stands on the voters' disks and in their databases.
+ * Checks Raft's safety properties for the metadata quorum, using the state on the voters' disks.
  *
- *   ElectionSafety       one start of one node leads in a term, and a majority of the disks has voted for it; a disk in
- *                        the place of a wiped one does not count before it is taken in (E9)
- *   LogMatching          an (index, term) names one entry with one predecessor, on every disk
- *   LeaderCompleteness   a new leader holds every entry that was committed in earlier terms
- *   StateMachineSafety   nobody applies another entry at an index than anybody else did
- *   MajorityIsDurable    what is applied anywhere is on a majority's disks (E2)
- *   VoteOncePerTerm      one disk votes for one candidate in a term, over all starts of its node
- *   PersistedSurvives    a restart finds what was on disk, and a term that has not fallen
- *   VoteForUpToDate      nobody votes for a log that ends before the own one (E4)
- *   CommitOfOwnTerm      a leader's commit index moves to entries of its own term (E3)
- *   OwnTermEntriesStay   entries of the term that a disk is in are not cut in that term (E1, E10)
- *   MonotonicCommit      what is applied and the commit index on disk never go back in one start
+ * - ElectionSafety: each term has at most one leader process, with durable votes from a majority. A wiped voter's new disk does
+ *   not count until it is re-admitted (E9).
+ * - LogMatching: an index and term identify the same entry and predecessor on every disk.
+ * - LeaderCompleteness: a new leader has every entry committed in earlier terms.
+ * - StateMachineSafety: all nodes apply the same entry at each index.
+ * - MajorityIsDurable: an applied entry is on the disks of a majority (E2).
+ * - VoteOncePerTerm: a disk votes for one candidate per term, across restarts.
+ * - PersistedSurvives: persisted entries and the term survive a restart.
+ * - VoteForUpToDate: no node votes for a candidate whose log is behind its own (E4).
+ * - CommitOfOwnTerm: a leader advances its commit index only to entries of its own term (E3).
+ * - OwnTermEntriesStay: entries of a node's current term are not truncated during that term (E1, E10).
+ * - MonotonicCommit: within one process, the applied index and the persisted commit index never decrease.
  */
 import { identitiesOfVoters, type Entry, type HardState, type SoftState } from '@jackdaw/raft';
 import { fail } from './check.ts';
@@ -21,11 +21,11 @@ import { expectNoStrangerCounted, expectReadmission } from './raft-identities.ts
 import { setsAround, votersOf } from './voter-sets.ts';
 import type { Family, LiveNode } from './watch.ts';
 
-/** What a disk of a voter is known to hold. */
+/** The observed content of a voter's disk. */
 interface Disk {
   readonly directoryId: string;
   hardState: HardState;
-  /** Term of the entry at each index that it ever held there; exact from the last entry down. */
+  /** The term of the entry at each index, up to `lastIndex`. */
   readonly terms: number[];
   lastIndex: number;
   snapshotIndex: number;
@@ -35,13 +35,13 @@ interface SeenNode {
   readonly disk: Disk;
   softState: SoftState;
   applied: number;
-  /** The commit index when it began to lead. */
+  /** The commit index when this node became the leader. */
   commitAtElection: number;
 }
 
 interface CommittedEntry {
   readonly term: number;
-  /** A term at or after the one whose leader committed it. */
+  /** An upper bound on the term in which the entry was committed. */
   readonly committedBy: number;
 }
 
@@ -51,11 +51,11 @@ export class RaftSafety implements Family {
   readonly #seen = new Map<LiveNode, SeenNode>();
   readonly #disks = new Map<number, Disk>();
   readonly #committed: CommittedEntry[] = [{ term: 0, committedBy: 0 }];
-  /** By index, then term: the entry and the term of the one before it. */
+  /** A hash of each entry and its predecessor's term, keyed by index and then by term. */
   readonly #entries: Map<number, number>[] = [];
   readonly #leaders = new Map<number, string>();
   readonly #votes = new Map<string, number>();
-  /** Voter → the directory that speaks for it, as of what is committed (E9). */
+  /** The committed directory id of each voter (E9). */
   #identities: ReadonlyMap<number, string> = new Map();
 
   constructor(onCommitted: (entry: Entry, live: LiveNode) => void) {
@@ -85,7 +85,7 @@ export class RaftSafety implements Family {
     expectNoStrangerCounted(live, this.#identities);
   }
 
-  /** What was persisted in the event in which the process died may have been promised to others in it. */
+  /** Samples the disk once more, because state persisted during the final event may already have been acknowledged. */
   onDied(live: LiveNode): void {
     const seen = this.#seen.get(live);
     this.#seen.delete(live);
@@ -119,14 +119,14 @@ export class RaftSafety implements Family {
     if (vote !== before.vote || term !== before.term) this.#expectUpToDate(live, disk, { term, candidate: vote });
   }
 
-  /** A candidate's log is on its disk before it asks for votes. */
+  /** Checks that the candidate's log is up to date. Its log is on disk before it requests votes. */
   #expectUpToDate({ cluster, node, label }: LiveNode, own: Disk, { term, candidate }: { term: number; candidate: number }): void {
     const its = this.#disks.get(candidate);
     const ownTerm = own.terms[own.lastIndex] ?? 0;
     if (candidate === node.id || its === undefined || its.hardState.term > term || ownTerm >= term) return;
     if (cluster.damaged.has(candidate) || cluster.damaged.has(node.id)) return;
     const itsTerm = its.lastIndex === 0 ? 0 : its.terms[its.lastIndex];
-    // Its last entry came as a snapshot, which nobody has looked into.
+    // The candidate's last entry came from a snapshot, so its term is unknown here.
     if (itsTerm === undefined) return;
     if (itsTerm > ownTerm || (itsTerm === ownTerm && its.lastIndex >= own.lastIndex) || its.lastIndex <= its.snapshotIndex)
       return;
@@ -154,7 +154,7 @@ export class RaftSafety implements Family {
     }
   }
 
-  /** Entries from `from` on are gone or replaced; those of the term that the disk is in came from its one leader. */
+  /** Checks that replacing the entries from `from` removes none of the current term, which came from that term's only leader. */
   #expectOwnTermStays({ cluster, node, label, services }: LiveNode, disk: Disk, from: number): void {
     const { term } = disk.hardState;
     const { storage } = services.quorum;
@@ -195,7 +195,7 @@ export class RaftSafety implements Family {
     fail('ElectionSafety', `${live.label} leads in term ${term} by the durable votes of ${votes.join() || 'nobody'}`);
   }
 
-  /** A voter's disk; but that which came in the place of a wiped one is nobody's until the quorum has taken it in (E9). */
+  /** Returns a voter's disk, or undefined if it replaces a wiped one and has not been re-admitted (E9). */
   #countedDisk({ cluster }: LiveNode, id: number): Disk | undefined {
     const disk = this.#disks.get(id);
     const identity = this.#identities.get(id);
@@ -230,7 +230,7 @@ export class RaftSafety implements Family {
     if (applied >= this.#committed.length) fail('StateMachineSafety', `${live.label} applied ${applied}, which is in no log`);
   }
 
-  /** A leader counts copies of entries of its own term alone (E3). */
+  /** Checks that a leader commits by counting replicas only for entries of its own term (E3). */
   #expectOwnTermCommit({ services: { quorum }, label }: LiveNode, { softState, commitAtElection }: SeenNode): void {
     const { commitIndex, term } = quorum.status;
     const committedTerm = quorum.storage.term(commitIndex);
@@ -258,7 +258,7 @@ export class RaftSafety implements Family {
     };
     const voters = votersOf(live);
     if (holdersAmong(voters) * 2 > voters.length) return;
-    // Others may have voted when it was committed.
+    // The voter set may have been different when the entry was committed.
     for (const ids of setsAround(live, index)) if (holdersAmong(ids) * 2 > ids.length) return;
     const holders = holdersAmong(voters);
     fail('MajorityIsDurable', `${live.label} applied ${index}, which is on ${holders} of ${voters.length} disks`);
@@ -273,14 +273,14 @@ export class RaftSafety implements Family {
     const last = Math.min(before.lastIndex, before.terms.length - 1);
     for (let index = Math.max(storage.firstIndex(), 1); index <= last; index++) {
       const had = before.terms[index];
-      // A batch that was under way may have put entries of a newer leader in their place.
+      // A write in progress at the crash may have replaced the entry with one from a newer leader.
       if (had === undefined || (storage.term(index) ?? -1) >= had) continue;
       if (this.#isReplaced(storage.term(storage.lastIndex()) ?? 0, had)) return;
       fail('PersistedSurvives', `${live.label}: the entry ${index} of term ${had} was on disk and is not there any more`);
     }
   }
 
-  /** The log may be shorter where a newer leader's entries, in a batch under way, have cut it. */
+  /** Whether a newer leader's entries may have truncated the log in a write that was in progress at the crash. */
   #isReplaced(lastTerm: number, had: number): boolean {
     return lastTerm > had;
   }

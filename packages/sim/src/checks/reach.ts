@@ -1,9 +1,9 @@
 /**
- * Who could hear whom, and since when: what the bounds in time are measured by.
+ * Tracks which nodes could communicate, and since when. The timing checks are measured against this.
  *
- * It looks at processes and at the network's ways, never at what a broker believes. It is asked for at fixed steps of virtual
- * time; whatever may have been otherwise between two of them counts in the brokers' favour. What was sent over a slow way, or
- * given to a slow disk, is under way for as long as that was slow by, though the fault is over: so these times may lie ahead.
+ * It samples the processes and network links at fixed intervals, and never relies on a broker's own view. Uncertainty between
+ * samples is resolved in the brokers' favor. A message on a slow link, or a write to a slow disk, stays in flight after the
+ * fault ends, so the reported times may be in the future.
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { FaultKind } from '../faults/actions.ts';
@@ -15,20 +15,20 @@ interface Seen {
   process: SimProcess | null;
   isDead: boolean;
   pausedUntilMs: number;
-  /** Since when this process has run without a pause; Infinity while it does not. */
+  /** The time since which the process has run without a pause, or Infinity if it is paused or dead. */
   upSinceMs: number;
-  /** Since when the machine has done nothing; Infinity while it does something. */
+  /** The time since which the process has been paused or dead, or Infinity if it is running. */
   downSinceMs: number;
-  /** Since when its disk has been as fast as the run's disks are, and done with what it was given before. */
+  /** The time since which the disk has been healthy and has had no delayed operations in flight. */
   diskSinceMs: number;
 }
 
 export class Reach {
   readonly #cluster: SimCluster;
   readonly #seen = new Map<number, Seen>();
-  /** `from>to` → when the way was last shut or cut, or when the last that was sent while it was slow has arrived. */
+  /** For each `from>to` link, when it was last blocked, or when its last delayed message arrives. */
   readonly #troubledMs = new Map<string, number>();
-  /** When connections were last cut. */
+  /** The time at which connections were last reset. */
   #cutMs = Number.NEGATIVE_INFINITY;
   #nowMs = 0;
 
@@ -44,7 +44,7 @@ export class Reach {
     }
   }
 
-  /** Connections were cut: all have to be opened again. */
+  /** Records that connections were reset and must be reopened. */
   onCut(): void {
     this.#cutMs = this.#cluster.world.loop.nowMs;
   }
@@ -74,7 +74,7 @@ export class Reach {
     const isUp = !isDead && !isPaused;
     if (!isUp) {
       seen.upSinceMs = Infinity;
-      // Between two pauses it may have run, and between a pause and its death.
+      // The process may have run between two pauses, or between a pause and its death.
       const hasRun = (isPaused || !seen.isDead) && seen.pausedUntilMs < nowMs;
       if (seen.downSinceMs === Infinity || hasRun || seen.process !== process) seen.downSinceMs = nowMs;
     } else {
@@ -89,12 +89,12 @@ export class Reach {
     if (isHurt || disk.capacityBytes !== Infinity) seen.diskSinceMs = Math.max(seen.diskSinceMs, nowMs + slowedByMs);
   }
 
-  /** Since when the node's process has run without a pause; Infinity when it does not. */
+  /** Returns the time since which the node has run without a pause, or Infinity if it is not running. */
   upSinceMs(id: number): number {
     return this.#seen.get(id)?.upSinceMs ?? Infinity;
   }
 
-  /** Since when nothing that `from` sends can have reached `to`; Infinity when something can. */
+  /** Returns the time since which no message from `from` can have reached `to`, or Infinity if messages can get through. */
   silentSinceMs(from: number, to: number): number {
     const { network } = this.#cluster.world;
     const down = this.#seen.get(from)?.downSinceMs ?? Infinity;
@@ -102,7 +102,7 @@ export class Reach {
     return Math.min(down, shut);
   }
 
-  /** Since when all has been well between two machines, both ways. Infinity when it is not. */
+  /** Returns the time since which both nodes, and the links between them, have been healthy. Infinity if a node is down. */
   wellSinceMs(a: number, b: number): number {
     if (a === b) return this.upSinceMs(a);
     const [from, to] = [this.#hostOf(a), this.#hostOf(b)];
@@ -115,7 +115,7 @@ export class Reach {
     );
   }
 
-  /** Since when this node and so many others that a majority of the voters is complete can get entries committed. */
+  /** Returns the time since which this node has been able to commit entries with a majority of the voters. */
   quorumSinceMs(id: number): number {
     const { voters } = this.#cluster.plan;
     const since = voters.map((voter) => Math.max(this.wellSinceMs(id, voter), this.#voterDiskSinceMs(voter)));
@@ -126,12 +126,12 @@ export class Reach {
     );
   }
 
-  /** Since when the node's disk has been as fast as the run's disks are: one that is not keeps it from what it has to know. */
+  /** Returns the time since which the node's disk has been healthy. A slow disk delays the node's metadata. */
   diskSinceMs(id: number): number {
     return this.#seen.get(id)?.diskSinceMs ?? Infinity;
   }
 
-  /** A voter whose disk was damaged, or has failed or been full, need not count any more. */
+  /** Like `diskSinceMs`, but Infinity for a voter whose disk has ever been corrupted, failed or full. */
   #voterDiskSinceMs(id: number): number {
     const { damaged, ailing } = this.#cluster;
     return damaged.has(id) || ailing.has(id) ? Infinity : this.diskSinceMs(id);
@@ -142,7 +142,7 @@ export class Reach {
   }
 }
 
-/** How late a message may come in this run that was sent before its sender fell silent, ms. */
+/** Returns the maximum delay, in ms, of a message that was sent before its sender went silent. */
 export function latenessMs({ plan }: Pick<SimCluster, 'plan'>): number {
   const { network, disk } = plan.knobs;
   const has = (name: FaultKind): boolean => plan.faults.some(({ kind }) => kind === name);
@@ -152,13 +152,13 @@ export function latenessMs({ plan }: Pick<SimCluster, 'plan'>): number {
   );
 }
 
-/** How long a message can be on its way though nothing is wrong with the way, ms. */
+/** Returns the maximum extra delay, in ms, of a message on a healthy link. */
 export function straggleMs({ plan }: Pick<SimCluster, 'plan'>): number {
   const { stragglers, stragglerMs } = plan.knobs.network;
   return stragglers > 0 ? stragglerMs : 0;
 }
 
-/** Whether messages of this run are neither lost nor late, so that who is heard in time can be told from outside. */
+/** Whether this run has no message loss, reordering or random delays, so that timing can be predicted from outside. */
 export function isPunctual({ plan }: SimCluster): boolean {
   const { rpc, network, disk } = plan.knobs;
   return rpc.loss === 0 && rpc.reordering === 0 && network.stragglers === 0 && disk.stalls === 0 && plan.buggify === 0;

@@ -1,8 +1,8 @@
 /**
- * Damage is only where a fault has put it.
+ * Checks that brokers report corruption only where a fault injected it.
  *
- *   DamageIsReal  no read finds a batch damaged on a machine whose records no fault has touched: an index that is damaged, or
- *                 any other file beside the records, is no reason to call them damaged, and to fetch them again (B4)
+ * - DamageIsReal: no read finds a corrupt batch on a node whose records were not corrupted. A corrupt index or other auxiliary
+ *   file must not cause records to be declared corrupt and fetched again (B4).
  */
 import { fail } from './check.ts';
 import type { Family, LiveNode } from './watch.ts';

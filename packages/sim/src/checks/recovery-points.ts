@@ -1,5 +1,5 @@
 /**
- * The recovery points on a node's first disk, read from their file whenever that is another one than before.
+ * Reads the recovery point checkpoint on a node's first disk, caching it until the file is replaced.
  */
 import type { PartitionLog } from '@jackdaw/log';
 import { dataDirectory, type SimNode } from '../node/sim-node.ts';
@@ -8,16 +8,16 @@ const path = `${dataDirectory}/recovery-point-offset-checkpoint`;
 
 export class RecoveryPoints {
   readonly #node: SimNode;
-  /** The memory of the file as it was last seen: a new file has another. */
+  /** The file's buffer when it was last read. A replaced file has a different buffer. */
   #file: ArrayBufferLike | null = null;
-  /** `topic partition` → what the file says. */
+  /** The checkpointed offsets, keyed by `topic partition`. */
   #points: ReadonlyMap<string, number> = new Map();
 
   constructor(node: SimNode) {
     this.#node = node;
   }
 
-  /** Reads them again if their file is a new one; returns whether it is. */
+  /** Rereads the checkpoint if the file has been replaced. Returns whether it has. */
   refresh(): boolean {
     const content = this.#node.disk.contentOf(path);
     if (content === null || content.buffer === this.#file) return false;
@@ -26,7 +26,7 @@ export class RecoveryPoints {
     return true;
   }
 
-  /** The base offset of the segment that recovery of this log would begin with; null: of the first one. */
+  /** Returns the base offset of the segment at which recovery would start, or null if the log has no checkpoint entry. */
   startOf(log: PartitionLog): number | null {
     const point = this.of(log);
     return point === undefined ? null : segmentOf(log, point);
@@ -37,18 +37,18 @@ export class RecoveryPoints {
   }
 }
 
-/** A version, a count, then `topic partition offset` in each line. */
+/** Parses a checkpoint: a version, a count, and one `topic partition offset` per line. */
 function pointsIn(checkpoint: string): Map<string, number> {
   const lines = checkpoint.split('\n').slice(2);
   return new Map(lines.map((line) => [line.slice(0, line.lastIndexOf(' ')), Number(line.slice(line.lastIndexOf(' ') + 1))]));
 }
 
-/** Recovery walks the whole segment that holds the point. */
+/** Returns the base offset of the segment that contains `offset`. Recovery scans that whole segment. */
 export function segmentOf({ segmentBaseOffsets }: PartitionLog, offset: number): number {
   return segmentBaseOffsets.findLast((baseOffset) => baseOffset <= offset) ?? 0;
 }
 
-/** As the checkpoints have it. */
+/** Returns the log's name in checkpoint format, `topic partition`. */
 export function nameOf({ name }: PartitionLog): string {
   return name.replace(/-(\d+)$/, ' $1');
 }

@@ -1,19 +1,19 @@
 /**
- * What must hold in each replica of a partition by itself, from one event to the next.
+ * Checks each replica's own invariants after every event.
  *
- *   HighWatermarkInLog        high watermark ≤ log end (A5)
- *   DurableInLog              what is called durable is in the log
- *   LogStartInOrder           log start ≤ high watermark; it never goes back (B14)
- *   HighWatermarkGrows        while a role lasts, its high watermark does not go back (A6)
- *   RolesGrow                 no node leads or follows in an older epoch than before, in whichever of its lives that was (A2, A8)
- *   LeaderAppendsOnly         a leader's log grows only
- *   StrictMinIsr              nothing is committed while the ISR is below its minimum (A12)
- *   MinIsrBeforeAppend        nothing is appended with acks=all while the ISR is below its minimum (A13)
- *   HighWatermarkIsDurable    a leader commits what every member of its maximal ISR holds durably (A11, B1)
- *   EpochsInLog               no leader epoch begins behind the end of the log that remembers it; nor at its end, when the log
- *                             was cut: only who begins to lead has an epoch without records (A2, B6)
- *   OwnDirectory              a log is in a directory that was made for its topic's id (A25)
- *   ReplicationQuorumSuperset the leader's maximal ISR covers the ISR that is registered
+ * - HighWatermarkInLog: high watermark ≤ log end offset (A5).
+ * - DurableInLog: durable offset ≤ log end offset.
+ * - LogStartInOrder: log start offset ≤ high watermark, and it never decreases (B14).
+ * - HighWatermarkGrows: the high watermark never decreases within a role (A6).
+ * - RolesGrow: a node never leads or follows in an older epoch than before, even across restarts (A2, A8).
+ * - LeaderAppendsOnly: a leader's log only grows.
+ * - StrictMinIsr: nothing is committed while the ISR is below min ISR (A12).
+ * - MinIsrBeforeAppend: nothing is appended with acks=all while the ISR is below min ISR (A13).
+ * - HighWatermarkIsDurable: a leader commits only what every member of its maximal ISR holds durably (A11, B1).
+ * - EpochsInLog: no cached epoch starts beyond the log end, or at the log end after a truncation. Only a new leader has an
+ *   epoch without records (A2, B6).
+ * - OwnDirectory: a log's directory was created for its topic id (A25).
+ * - ReplicationQuorumSuperset: the leader's maximal ISR includes the ISR in the metadata.
  */
 import type { Partition } from '@jackdaw/broker';
 import type { PartitionLog } from '@jackdaw/log';
@@ -24,7 +24,7 @@ import type { CommittedRecords } from './committed-records.ts';
 import { isPageCacheRun, type GhostPartition, type GhostPartitions } from './ghost-partition.ts';
 import type { Family, LiveNode } from './watch.ts';
 
-/** A replica as it was after the last event of its node. */
+/** A replica's state after its node's previous event. */
 export interface SeenReplica {
   readonly live: LiveNode;
   readonly ghost: GhostPartition;
@@ -38,7 +38,7 @@ export interface SeenReplica {
   truncations: number;
   maximalIsr: ReadonlySet<number> | null;
   partitionEpoch: number;
-  /** Up to here the log was compared with what is committed. */
+  /** The offset up to which the log has been compared with the committed records. */
   checkedUpTo: number;
 }
 
@@ -72,7 +72,7 @@ export class ReplicaSafety implements Family {
   }
 
   onDied(live: LiveNode): void {
-    // What was synced in the event in which the process died may have been told to the leader in it.
+    // Data synced during the process's final event may already have been reported to the leader.
     for (const seen of this.#seen.get(live)?.replicas ?? []) {
       this.#noteSynced(seen);
       noteHighWatermark(seen);
@@ -81,7 +81,7 @@ export class ReplicaSafety implements Family {
     if (isPageCacheRun(live.cluster)) this.#ghosts.lossy.add(live.node.id);
   }
 
-  /** Partitions come and go with the metadata only. */
+  /** Refreshes the list of replicas, which changes only with the metadata. */
   #onImage(live: LiveNode, node: SeenNode, image: MetadataImage): void {
     node.image = image;
     node.applied = image.appliedIndex;
@@ -121,7 +121,7 @@ export class ReplicaSafety implements Family {
     if (!isSame) this.#onChanged(seen, log, highWatermark);
   }
 
-  /** A failed or dead log may still have got further with a sync than it was last seen; or it failed while it was cut. */
+  /** Updates the durable offset of a failed or dead log, which may have synced or been truncated since it was last seen. */
   #noteSynced(seen: SeenReplica): void {
     const { log } = seen.hosted;
     const holder = seen.ghost.holders.get(seen.live.node.id);
@@ -169,7 +169,7 @@ export class ReplicaSafety implements Family {
 
   #onCommitted({ live, ghost, partitionEpoch }: SeenReplica, leader: PartitionLeader, highWatermark: number): void {
     const who = `${live.label} leads ${ghost.name} in epoch ${leader.leaderEpoch}`;
-    // The ISR may have changed on both sides of the commit; then nothing is known of it in between.
+    // If the ISR changed during this event, its size at the moment of the commit is unknown.
     if (leader.isUnderMinIsr && leader.partitionEpoch === partitionEpoch) {
       fail('StrictMinIsr', `${who} and commits ${highWatermark} with the ISR ${[...leader.committedIsr].join()}`);
     }
@@ -181,7 +181,7 @@ export class ReplicaSafety implements Family {
   }
 }
 
-/** Leader epochs that the log remembers begin within it. */
+/** Checks that the log's latest leader epoch starts within the log. */
 function expectEpochsInLog({ live, ghost, hosted, ...seen }: SeenReplica, log: PartitionLog): void {
   const latest = log.latestEpoch();
   const end = log.logEndOffset;
@@ -207,7 +207,7 @@ function expectOwnDirectory({ live, ghost, hosted }: SeenReplica, log: Partition
   fail('OwnDirectory', `${ghost.name} on ${live.label}, of topic ${hosted.topicId}, is in the directory of another topic`);
 }
 
-/** Looks only where every client asks for acks=all. */
+/** Checks that nothing is appended below min ISR. Applies only to runs in which every producer uses acks=all. */
 function expectMinIsr({ live, ghost, logEnd, partitionEpoch }: SeenReplica, leader: PartitionLeader, log: PartitionLog): void {
   if (log.logEndOffset <= logEnd || !leader.isUnderMinIsr || leader.partitionEpoch !== partitionEpoch) return;
   if (live.cluster.plan.workload.weakSenders > 0) return;
@@ -221,7 +221,7 @@ function noteHighWatermark({ ghost, hosted }: SeenReplica): void {
   if (hosted.highWatermark > ghost.highestWatermark) ghost.highestWatermark = hosted.highWatermark;
 }
 
-/** The members of the registered ISR are all counted by whoever leads in the registered epoch. */
+/** Checks that the current leader's maximal ISR includes every member of the ISR in the metadata. */
 export function expectSuperset(ghost: GhostPartition, leader: PartitionLeader, label: string): void {
   const { leaderEpoch, isr } = ghost.registration;
   if (leader.leaderEpoch !== leaderEpoch || isr.every((id) => leader.maximalIsr.has(id))) return;

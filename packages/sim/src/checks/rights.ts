@@ -1,13 +1,12 @@
 /**
- * Who is served, against the access control lists of the metadata that the broker had applied (F16, F17).
+ * Checks authorization decisions against the ACLs in the metadata that the broker had applied (F16, F17).
  *
- *   ServedByRight        who was served was allowed to by the metadata of that broker, at some moment of the request
- *   RefusedByRight       who was refused was not, at some moment of the request
- *   LoginComesFirst      nobody is answered before the login, but for the versions and the login itself
- *   LastWordCounts       in the end every broker goes by what the administrator has said last
+ * - ServedByRight: a request that was served was allowed by the broker's metadata at some point during the request.
+ * - RefusedByRight: a request that was rejected was denied at some point during the request.
+ * - LoginComesFirst: before authentication, only ApiVersions and SASL requests get a response.
+ * - LastWordCounts: eventually every broker enforces the administrator's final ACLs.
  *
- * The lists are read here entry by entry, without the broker's index. Which connection a request comes by makes no difference:
- * guests ask on old and new ones.
+ * The ACLs are evaluated here entry by entry, independently of the broker's index. Clients use both old and new connections.
  */
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
 import { clientHost, type AclEntry } from '@jackdaw/metadata';
@@ -20,7 +19,7 @@ import type { Family, LiveNode } from './watch.ts';
 
 const rights: readonly Right[] = ['READ', 'WRITE', 'DESCRIBE'];
 
-/** A request that is under way, and what the metadata of its broker has said of it since it began. */
+/** A request in progress, and the decisions that its broker's ACLs have implied since it started. */
 interface Question {
   readonly nodeId: number;
   readonly right: Right;
@@ -37,9 +36,9 @@ const nothing: ReadonlySet<Right> = new Set();
 
 export class Rights implements Check, Family {
   readonly name = 'ServedByRight';
-  /** By node; one that does not run allows nothing. */
+  /** The allowed operations on each node. A node that is down allows nothing. */
   readonly #known = new Map<number, Known>();
-  /** By process: each asks one question at a time. */
+  /** The request in progress for each client, which sends one at a time. */
   readonly #open = new Map<string, Question>();
   #lastWord: readonly Right[] | null = null;
 
@@ -97,7 +96,7 @@ export class Rights implements Check, Family {
   }
 }
 
-/** What the guests may do with their topic: who is denied something is not allowed it by anything. */
+/** Returns the operations that the guest principal may perform on its topic. A DENY overrides any ALLOW. */
 function rightsOf(acls: readonly AclEntry[]): ReadonlySet<Right> {
   const bearing = acls.filter(
     ({ principal, resourceType, patternType, resourceName }) =>
@@ -118,5 +117,5 @@ function rightsOf(acls: readonly AclEntry[]): ReadonlySet<Right> {
   return new Set(rights.filter((right) => speaks(right, AclPermission.ALLOW) && !speaks(right, AclPermission.DENY)));
 }
 
-/** Who may do one of these may describe the topic, too. */
+/** The operations that imply DESCRIBE. */
 const describing: ReadonlySet<number> = new Set([AclOperation.READ, AclOperation.WRITE, AclOperation.DELETE, AclOperation.ALTER]);

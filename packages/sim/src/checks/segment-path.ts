@@ -1,5 +1,5 @@
 /**
- * Where a segment of a log is on a simulated disk.
+ * Returns the path of a segment's `.log` file on a simulated disk.
  */
 
 export function segmentPath(directory: string, baseOffset: number): string {

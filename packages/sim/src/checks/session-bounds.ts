@@ -1,9 +1,9 @@
 /**
- * Bounds in time of what brokers are held to: their sessions at the controller, and their place in an ISR.
+ * Checks the timing of broker fencing and ISR shrinking.
  *
- *   SilentBrokerIsFenced     a broker that cannot have reached a working controller for its session is fenced (E13, A26)
- *   LivelyBrokerIsNotFenced  no session ends while the controller runs and every broker has reached it all the time (B19)
- *   StuckFollowerLeavesIsr   a follower that lacks the same records for replica.lag.time.max.ms is in no ISR (A16)
+ * - SilentBrokerIsFenced: a broker that could not reach a working controller for its session timeout is fenced (E13, A26).
+ * - LivelyBrokerIsNotFenced: no session expires while every broker has been able to reach the controller (B19).
+ * - StuckFollowerLeavesIsr: a follower that makes no progress for replica.lag.time.max.ms leaves the ISR (A16).
  */
 import type { Partition } from '@jackdaw/broker';
 import type { PartitionLeader } from '@jackdaw/replication';
@@ -14,17 +14,17 @@ import { isPunctual, latenessMs, straggleMs, type Reach } from './reach.ts';
 import type { Family, LiveNode } from './watch.ts';
 
 interface Behind {
-  /** The leader's log end at `sinceMs`; less was replicated ever since. */
+  /** The leader's log end offset at `sinceMs`, which the follower has not reached since. */
   readonly end: number;
   readonly sinceMs: number;
 }
 
 const drift = 1.06;
-/** For looking at sessions and at ISRs, for a decision and its commit; a quorum that works takes less. */
+/** Allowance for the periodic session and ISR checks, and for committing the change. A healthy quorum needs less. */
 const slackMs = 1_000;
 const lookEveryMs = 50;
 const sessionMark = 'controller: broker fenced because its session ended';
-/** It then gives every broker a new session. */
+/** The coverage point at which the controller resets its state and renews every broker's session. */
 const beginsAgainMark = 'broker: controller begins again from what is committed';
 
 export class SessionBounds implements Family {
@@ -33,7 +33,7 @@ export class SessionBounds implements Family {
   readonly #behind = new WeakMap<PartitionLeader, Map<number, Behind>>();
   #controller: LiveNode | null = null;
   #activeSinceMs = 0;
-  /** Since when each broker is registered as it is now, and not fenced. */
+  /** The time since which each broker has been unfenced under its current broker epoch. */
   readonly #servesSince = new Map<number, { readonly brokerEpoch: number; readonly sinceMs: number }>();
   #nextLookMs = 0;
   readonly #live = new Set<LiveNode>();
@@ -72,13 +72,13 @@ export class SessionBounds implements Family {
     const { nowMs } = cluster.world.loop;
     const reach = this.#reach;
     const windowMs = Math.max(3_000, 3 * sessionMs(cluster));
-    // One that stood still may look at sessions before it hears what came meanwhile, its own broker's word included.
+    // A controller that was paused may check sessions before it handles the heartbeats that arrived meanwhile.
     if (nowMs - reach.upSinceMs(node.id) < windowMs) return;
     for (const { id, isBroker, starts, isStopping } of cluster.nodes) {
       if (id === node.id || !isBroker || starts === 0) continue;
-      // It has said goodbye, and may wait for its disk yet.
+      // The broker has ended its session and may still be waiting for its disk.
       if (isStopping) return;
-      // One whose registration is not committed yet has a session, too, and nobody can tell how it went.
+      // A broker whose registration is not committed yet also has a session, whose history is unknown here.
       const sinceMs = this.#servesSince.get(id)?.sinceMs ?? nowMs;
       if (nowMs - Math.max(sinceMs, reach.wellSinceMs(id, node.id)) < windowMs) return;
     }
@@ -121,7 +121,7 @@ export class SessionBounds implements Family {
   #expectIsrs(live: LiveNode, controller: LiveNode, worksSinceMs: number): void {
     const { nowMs } = live.cluster.world.loop;
     const reach = this.#reach;
-    // One that was deposed has to hear of it, and to write that down.
+    // A deposed leader first has to receive and persist the new metadata.
     const since = Math.max(worksSinceMs, reach.wellSinceMs(live.node.id, controller.node.id), reach.diskSinceMs(live.node.id));
     const isToldAll = nowMs - since >= slackMs + straggleMs(live.cluster);
     for (const hosted of live.services.replicas.partitions()) {
@@ -150,7 +150,7 @@ interface Looked {
   readonly nowMs: number;
 }
 
-/** Null while the follower has everything that was there at some earlier look. */
+/** Tracks a follower's lag. Returns null if it has reached the log end offset recorded at an earlier check. */
 function noteLag(behind: Map<number, Behind>, { id, hosted, leader, nowMs }: Looked): Behind | null {
   const end = hosted.log?.logEndOffset ?? 0;
   const durable = leader.follower(id)?.durableOffset ?? -1;

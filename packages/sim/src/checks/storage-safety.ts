@@ -1,10 +1,10 @@
 /**
- * What a broker owes to its disk, by what is on it.
+ * Checks the state of each broker's disk.
  *
- *   MarkerIsTaken         while a broker runs, the marker of its last clean stop is not on its disk, durably (B7, A18)
- *   FailedSyncIsFinal     a log one of whose syncs has failed is offline (B9)
- *   RecoveryPointIsTrue   recovery, by the recovery point on disk, begins at a segment before which all is synced (B2, B7)
- *   RecoveredIsSound      what recovery has left in a log are batches with the right CRC, whose epochs never fall (B2, B3, B7)
+ * - MarkerIsTaken: while a broker runs, its clean shutdown marker has been durably removed (B7, A18).
+ * - FailedSyncIsFinal: a log whose sync has failed is offline (B9).
+ * - RecoveryPointIsTrue: everything before the segment at the checkpointed recovery point is synced (B2, B7).
+ * - RecoveredIsSound: a recovered log has only batches with valid CRCs and non-decreasing epochs (B2, B3, B7).
  */
 import type { MemoryFs, PartitionLog } from '@jackdaw/log';
 import { batchBaseOffset, batchLeaderEpoch, batchSizeInBytes, isValidCrc } from '@jackdaw/protocol';
@@ -18,9 +18,9 @@ import type { Family, LiveNode } from './watch.ts';
 const markerPath = `${dataDirectory}/.kafka_cleanshutdown`;
 
 interface Seen {
-  /** Failed syncs that were seen. */
+  /** The number of the disk's failed syncs that have been processed. */
   failedSyncs: number;
-  /** Files whose sync has failed at this moment: a process may be told in another event than the disk's, though at once. */
+  /** The syncs that failed at the current virtual time. The process may learn of them in a later event at the same time. */
   readonly untold: { readonly path: string; readonly atMs: number }[];
   readonly points: RecoveryPoints;
 }
@@ -55,14 +55,14 @@ export class StorageSafety implements Family {
     if (nowMs < this.#nextLookMs) return;
     this.#nextLookMs = nowMs + lookEveryMs;
     for (const [live, seen] of this.#seen) {
-      // The event that has just been may have lowered them.
+      // The last event may have lowered the recovery points.
       seen.points.refresh();
       expectTrueRecoveryPoints(live, seen.points);
       this.#expectSoundLogs(live);
     }
   }
 
-  /** Of a start, each log once. */
+  /** Validates each log once after a restart. */
   #expectSoundLogs({ cluster, node, services, label }: LiveNode): void {
     if (node.starts === 1 || cluster.damaged.has(node.id)) return;
     for (const log of services.logManager.logs()) {
@@ -98,7 +98,7 @@ function expectTrueRecoveryPoints({ cluster, node, services, label }: LiveNode, 
   }
 }
 
-/** Least size of a batch. */
+/** The size of a batch header. */
 const headerBytes = 61;
 
 function whatIsUnsound(log: PartitionLog, disk: MemoryFs): string | null {
@@ -107,7 +107,7 @@ function whatIsUnsound(log: PartitionLog, disk: MemoryFs): string | null {
     const bytes = disk.contentOf(segmentPath(log.directory, segment));
     for (let at = 0; bytes !== null && bytes.length - at >= headerBytes; at += batchSizeInBytes(bytes, at)) {
       const baseOffset = batchBaseOffset(bytes, at);
-      // It may just be written.
+      // The batch may still be being written.
       if (baseOffset >= log.logEndOffset) return null;
       if (batchSizeInBytes(bytes, at) < headerBytes || !isValidCrc(bytes, at)) return `a damaged batch at ${baseOffset}`;
       const its = batchLeaderEpoch(bytes, at);

@@ -1,8 +1,8 @@
 /**
- * Where the partitions of the delayed topic end for consumers, on every replica and after every event.
+ * Checks the end offset that consumers of the delayed topic can see, on every replica and after every event.
  *
- *   VisibleOnlyWhenDue      nobody shows a record that was not old enough by the clock of a leader (A29)
- *   VisibleEndNeverGoesBack the newest leader tells no lower end than anybody has told before (A28)
+ * - VisibleOnlyWhenDue: no replica exposes a record before it is due by a leader's clock (A29).
+ * - VisibleEndNeverGoesBack: the latest leader never exposes a lower end offset than any replica did before (A28).
  */
 import type { Partition } from '@jackdaw/broker';
 import { batchLastOffset, batchMaxTimestamp } from '@jackdaw/protocol';
@@ -15,12 +15,15 @@ import { CommittedBatches, nodeOfEvent, wallMsOf } from './committed-batches.ts'
 
 interface KnownPartition {
   readonly committed: CommittedBatches;
-  /** Committed, and not shown by anybody yet. */
+  /** The committed batches that no replica has exposed yet. */
   readonly waiting: { readonly endOffset: number; readonly dueMs: number }[];
-  /** Everything below it has been old enough for a leader, or was there when a leader had no delay. */
+  /** Every record below this offset has been due on some leader, or existed while a leader had no delay. */
   dueEnd: number;
   shownEnd: number;
-  /** What waited when the delay was last taken away. Its leader may fail before another replica hears that it has shown them. */
+  /**
+   * The log end offset when the delay was last removed. The leader may fail before other replicas learn that it exposed those
+   * records.
+   */
   releasedEnd: number;
   newestEpoch: number;
 }
@@ -34,12 +37,12 @@ export class VisibleEnds implements Check {
     this.#delayMs = delayMs;
   }
 
-  /** No consumer may have a record at or above it. */
+  /** Returns the offset below which consumers may have received records. */
   dueEndOf(partition: number): number {
     return this.#partitions.get(partition)?.dueEnd ?? 0;
   }
 
-  /** Whether a record is hidden that is old enough by the clock of its leader. */
+  /** Whether any record is still hidden although it is due by its leader's clock. */
   hasOverdue(cluster: SimCluster): boolean {
     return [...this.#partitions].some(([partition, { waiting }]) => {
       const led = leadershipOf(cluster, delayedTopic, partition);
@@ -47,7 +50,7 @@ export class VisibleEnds implements Check {
     });
   }
 
-  /** The delay may be back before the event is over. */
+  /** Records a removal of the delay immediately, because it may be restored within the same event. */
   onMark(cluster: SimCluster, name: string): void {
     if (name !== 'broker: delay of a partition taken away') return;
     for (const { leader, log, partition } of nodeOfEvent(cluster)?.services?.replicas.ofTopic(delayedTopic) ?? []) {
@@ -64,7 +67,7 @@ export class VisibleEnds implements Check {
     for (const hosted of node.services?.replicas.ofTopic(delayedTopic) ?? []) {
       const known = this.#known(hosted.partition);
       if (hosted.leader !== null) this.#followLeader(known, node, hosted);
-      // The setting comes to each broker by itself: a follower that has none yet says nothing of the delay.
+      // Each broker applies the config independently, so skip a follower that has no delay configured yet.
       if (hosted.leader !== null || (hosted.follower !== null && hosted.deliveryEnds !== null)) expectEnd(known, node, hosted);
     }
   }
@@ -98,7 +101,7 @@ function expectEnd(known: KnownPartition, node: SimNode, hosted: Partition): voi
   if (end > known.dueEnd) {
     fail('VisibleOnlyWhenDue', `node ${node.id} shows ${name} up to ${end}; it was due up to ${known.dueEnd} at most`);
   }
-  // Without a delay the end is the high watermark, which a new leader does not tell at once (A10).
+  // Without a delay the end is the high watermark, which a new leader does not expose immediately (A10).
   const isTold = leader?.leaderEpoch === known.newestEpoch && (hosted.deliveryEnds !== null || leader.isHighWatermarkReady);
   if (isTold && end < known.shownEnd) {
     const detail = `leads ${name} in epoch ${known.newestEpoch} and shows it up to ${end}; it was up to ${known.shownEnd}`;

@@ -1,5 +1,5 @@
 /**
- * Who votes, as a node knows it: by the newest set of voters in its log, or by its configuration while there is none.
+ * Returns a node's view of the voter set: the latest one in its log, or the configured voters if there is none.
  */
 import { votingIds, type MemoryStorage } from '@jackdaw/raft';
 import type { LiveNode } from './watch.ts';
@@ -9,7 +9,7 @@ export function votersOf({ services, cluster }: LiveNode): readonly number[] {
   return voters === null ? cluster.plan.voters : votingIds(voters);
 }
 
-/** Each set that may have counted when the entry at `index` was committed: those from it on, and the last one before it. */
+/** Yields every voter set that may have committed the entry at `index`: the last one at or before it, and all later ones. */
 export function* setsAround({ services, cluster }: LiveNode, index: number): Iterable<readonly number[]> {
   const { storage } = services.quorum;
   const known = setsIn(storage);

@@ -1,8 +1,8 @@
 /**
- * Says to the checks which node an event belonged to: only that one can have changed, so only that one is looked at.
+ * Runs the per-event checks on the node that handled the event, since no other node can have changed.
  *
- * An event of the world (a disk that is done, a fault) changes nothing that a check could see: what follows from it in a
- * broker happens in an event of that broker. Clients' events are none of the checks' business either.
+ * Environment events, such as a disk completion or a fault, are skipped, because their effects on a broker happen in that
+ * broker's own events. Client events are skipped too.
  */
 import type { BrokerServices } from '@jackdaw/broker';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
@@ -11,31 +11,31 @@ import type { SimNode } from '../node/sim-node.ts';
 import type { SimProcess } from '../world/process.ts';
 import type { Check } from './check.ts';
 
-/** A broker that runs, in one of its starts. */
+/** One process incarnation of a running broker. */
 export interface LiveNode {
   readonly node: SimNode;
   readonly services: BrokerServices;
   readonly process: SimProcess;
-  /** `node 2, start 3`: leaders and promises belong to one start. */
+  /** For example `node 2, start 3`. Leadership and acknowledgements belong to one incarnation. */
   readonly label: string;
   readonly cluster: SimCluster;
 }
 
-/** One kind of invariants, told what has happened. */
+/** A group of related invariants, with callbacks for the events that it observes. */
 export interface Family {
-  /** A node runs whose parts were not seen before: all that was remembered of its former start is over. */
+  /** Called when a new process of a node is first seen. State from its previous process no longer applies. */
   onStarted?(live: LiveNode): void;
-  /** An event of this node is over. */
+  /** Called after each of the node's events. */
   onEvent(live: LiveNode): void;
-  /** The process ended. */
+  /** Called after the node's process has ended. */
   onDied?(live: LiveNode): void;
-  /** Every so many virtual ms: bounds in time are looked at. */
+  /** Called at fixed intervals of virtual time, for the timing checks. */
   onTime?(cluster: SimCluster): void;
-  /** The node came to a rare place of the product. */
+  /** Called when the node hits a coverage point (`sometimes`). */
   onMark?(live: LiveNode, name: string): void;
 }
 
-/** How often bounds in time are looked at, virtual ms. */
+/** The interval between timing checks, in virtual ms. */
 const lookEveryMs = 10;
 
 export class Watch implements Check {
@@ -69,7 +69,7 @@ export class Watch implements Check {
     if (live !== undefined) for (const family of this.#families) family.onMark?.(live, name);
   }
 
-  /** Looks at every node that runs, whoever the last event belonged to. */
+  /** Checks every running node, regardless of which one handled the last event. */
   lookAtAll(cluster: SimCluster): void {
     if (this.#dead.length > 0) this.#tellDeaths();
     for (const { process } of cluster.running) {

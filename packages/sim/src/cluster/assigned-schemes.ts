@@ -1,12 +1,12 @@
 /**
- * Plans around a consumer group of KIP-848 whose members and topics change: its coordinator dies at each step of a rebalance, its
- * clock jumps or stands still, and it loses the others. They have numbers of their own, as those of `extra-schemes.ts`.
+ * Scenarios for a KIP-848 consumer group whose members and subscriptions change, while its coordinator crashes at each step of
+ * a rebalance, has clock jumps, pauses or is isolated. They use a separate random stream, so they do not affect other seeds.
  */
 import type { Prng } from '@jackdaw/base';
 import { pick } from '../faults/context.ts';
 import { alert, busy, covered, faultsOf, topicsOf, type Scheme } from './schemes.ts';
 
-/** Short, as everything in a run. */
+/** Returns group settings with intervals short enough for a simulated run. */
 function timesOf(prng: Prng): Record<string, string> {
   return {
     'group.consumer.min.heartbeat.interval.ms': '50',

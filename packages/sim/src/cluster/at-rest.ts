@@ -1,10 +1,10 @@
 /**
- * Whether a healed cluster has come to rest: one controller that everybody follows, every partition led and fully
- * replicated, everything committed, no group on its way.
+ * Determines whether a healed cluster has settled: all nodes follow one controller, every partition has a leader and a full
+ * ISR, all records are committed, and no group is rebalancing.
  */
 import type { SimCluster } from './sim-cluster.ts';
 
-/** What still moves, or null. */
+/** Describes the first thing that has not settled, or returns null. */
 export function whatIsNotAtRest(cluster: SimCluster): string | null {
   const { image, controller } = cluster;
   if (controller === null || image === null) return 'no controller';
@@ -21,7 +21,7 @@ export function whatIsNotAtRest(cluster: SimCluster): string | null {
 
 const restingStates: ReadonlySet<string> = new Set(['Empty', 'Stable', 'Dead']);
 
-/** A group that loads, writes or rebalances, or null. */
+/** Describes a group that is loading, writing or rebalancing, or returns null. */
 export function groupNotAtRest({ running }: SimCluster): string | null {
   for (const { id, services } of running) {
     for (const shard of services?.groups.shards() ?? []) {
@@ -35,7 +35,7 @@ export function groupNotAtRest({ running }: SimCluster): string | null {
   return null;
 }
 
-/** A transaction that is open or on its way to its end, or null (C11). */
+/** Describes a transaction that is open or completing, or returns null (C11). */
 export function transactionNotAtRest({ image, running }: SimCluster): string | null {
   const partitions = image?.topicByName('__transaction_state')?.partitions.size ?? 0;
   if (partitions === 0) return null;

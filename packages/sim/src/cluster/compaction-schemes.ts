@@ -1,6 +1,5 @@
 /**
- * Schemes around compaction: a log that is compacted all the time, by brokers that die in the midst of it, on disks that are
- * full or fail, while leaders change.
+ * Compaction scenarios: a log is compacted continuously while brokers crash, disks fill up or fail, and leaders change.
  */
 import type { FaultKind } from '../faults/actions.ts';
 import { pick } from '../faults/context.ts';
@@ -11,7 +10,7 @@ const settings = {
   ...covered,
   'log.cleaner.backoff.ms': '50',
   'log.cleaner.min.cleanable.ratio': '0',
-  // Segments of a few batches.
+  // Keep segments to a few batches each.
   'log.index.interval.bytes': '0',
   'log.index.size.max.bytes': '32',
 };
@@ -24,9 +23,9 @@ const compactionsCutShort: Scheme = (prng) => {
     faults: faultsOf(prng, faults),
     settings: {
       ...settings,
-      // Longer than any replica is away: one that missed a tombstone would keep the record.
+      // Longer than any replica's downtime, because a replica that missed a tombstone would keep the record.
       'log.cleaner.delete.retention.ms': '86400000',
-      // Some keys' worth.
+      // Room for only a few keys.
       ...(prng.chance(0.2) ? { 'log.cleaner.dedupe.buffer.size': '100' } : {}),
     },
     topics: topicsOf(prng, 3, 1),
@@ -45,7 +44,7 @@ const kinds: readonly FaultKind[] = [
   'full-disk',
 ];
 
-/** Nobody is away, and tombstones go soon. */
+/** No faults, so that tombstones can safely expire quickly. */
 const tombstonesThatGo: Scheme = (prng) => ({
   faults: [],
   settings: { ...settings, 'log.cleaner.delete.retention.ms': '500' },

@@ -1,5 +1,5 @@
 /**
- * The setup of a run: a client that creates the planned topics, and tries again until all of them are there.
+ * Sets up a run with a client that creates the planned topics, retrying until they all exist.
  */
 import { createTopics, describeTopics, updateFeatures } from '@jackdaw/client';
 import { SimClient } from '../node/sim-client.ts';
@@ -7,7 +7,7 @@ import type { SimCluster } from './sim-cluster.ts';
 
 export interface TopicSetup {
   readonly isDone: boolean;
-  /** What it waits for. */
+  /** Describes what the setup is waiting for. */
   readonly pending: string;
 }
 
@@ -41,7 +41,7 @@ export function createPlannedTopics(cluster: SimCluster): TopicSetup {
     setup.pending = `topics ${missing.join(', ')}: ${outcomes.map(({ error }) => error?.message ?? 'ok').join('; ')}`;
     setup.isDone = missing.length === 0;
     const { transactionVersion: level } = plan.workload;
-    // New clusters begin with the newest protocol.
+    // A new cluster starts at the latest transaction version, so downgrade it.
     if (setup.isDone && level !== undefined && level < 2) {
       setup.isDone = false;
       await updateFeatures(connection, [{ name: 'transaction.version', level, downgrade: 'safe' }]);

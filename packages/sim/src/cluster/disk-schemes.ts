@@ -1,10 +1,10 @@
 /**
- * Schemes around disks: recovery points that are late, syncs in the middle of which a disk fails, followers that start over on a
- * full disk, damage that is found twice. The steps are in faults/storage-schemes.ts and faults/rot-schemes.ts.
+ * Disk scenarios: delayed recovery point checkpoints, failures during a sync, followers that restart their log on a full disk,
+ * and a crash right after corruption is detected. The steps are in faults/storage-scenarios.ts and faults/rot-scenarios.ts.
  */
 import { alert, busy, covered, faultsOf, topicsOf, type Scheme } from './schemes.ts';
 
-/** Nothing is written of where recovery begins, and no file goes, while a run lasts. */
+/** Settings under which no recovery point is checkpointed and no file is deleted during a run. */
 const late = { 'log.flush.offset.checkpoint.interval.ms': '60000', 'log.segment.delete.delay.ms': '60000' };
 const manyWriters = { ...busy, plainSenders: 2, weakSenders: 2, compression: 0, pauseMs: 25, maxRecords: 300, hasTrimmer: false };
 
@@ -14,7 +14,7 @@ const cutsAndRolls: Scheme = (prng) => ({
     ['cut-and-roll', 'any', 2_200, 2_600],
   ]),
   settings: { ...alert, ...covered, 'log.flush.offset.checkpoint.interval.ms': '400', 'replica.fetch.max.bytes': '200' },
-  // One log, for a cut in another lowers the points of all; small answers, so that its new segments are small.
+  // Use one log, because truncating another would rewrite the checkpoint. Small fetches keep the new segments small.
   topics: topicsOf(prng, 3, 1),
   workload: { ...manyWriters, maxBurst: 1, recordBytes: 60 },
   isControllerApart: true,
@@ -33,7 +33,7 @@ const failuresInSyncs: Scheme = (prng) => ({
 });
 
 const trimmedAndFull: Scheme = (prng) => ({
-  // At once: the less its follower has, the sooner more than that is deleted.
+  // Start immediately: the less the follower has, the sooner the leader's log start offset passes it.
   faults: faultsOf(prng, [['trim-and-fill', 'any', 5, 40]]),
   settings: { ...alert, ...covered, ...late, 'replica.lag.time.max.ms': '300' },
   topics: topicsOf(prng, 3, 1),
@@ -52,7 +52,7 @@ const rotTwice: Scheme = (prng) => ({
   isControllerApart: true,
 });
 
-/** For extra-schemes.ts: it was thought of after all others. */
+/** Corrupts a broker's records during a brief outage. Used by extra-scenarios.ts. */
 export const rotDown: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['rot-down', 'any', 500, 900],
@@ -64,7 +64,7 @@ export const rotDown: Scheme = (prng) => ({
   isControllerApart: true,
 });
 
-/** A broker that stops waits for its disk, while a topic of which it holds a log is deleted. */
+/** A topic is deleted while a broker that hosts it is shutting down and waiting for its disk. */
 const stopsOnHungDisks: Scheme = (prng) => ({
   faults: faultsOf(
     prng,

@@ -1,13 +1,12 @@
 /**
- * Logins and access control, for runs in which nothing else is provoked. They are drawn from numbers of their own, as the schemes
- * of `extra-schemes.ts`.
+ * Adds authentication and ACLs to runs that have no scenario. Uses a separate random stream, so it does not affect other seeds.
  */
 import type { Prng } from '@jackdaw/base';
 import { loginSettings } from '../node/logins.ts';
 import type { RunPlan } from './plan.ts';
 
 const loginsChance = 0.6;
-/** Of a login to end after a while, so that clients have to log in again. */
+/** The probability that SASL sessions expire, which forces clients to reauthenticate. */
 const shortLoginsChance = 0.3;
 
 export function withLogins(prng: Prng, plan: RunPlan): RunPlan {

@@ -1,8 +1,8 @@
 /**
- * The plan of a seed: every knob is drawn for each run, "off" among its values (swarm testing), because faults that are
- * always there together hide what each of them would show alone.
+ * Generates the plan for a seed. Every knob is drawn per run and may be off (swarm testing), because faults that always occur
+ * together can mask each other's effects.
  *
- * Some runs have no network faults, some none of disks, some nothing but kills, some nothing at all.
+ * Some runs have no network faults, some have no disk faults, some have only kills, and some have no faults at all.
  */
 import { Prng } from '@jackdaw/base';
 import { drawFaults } from '../faults/draw-faults.ts';
@@ -86,52 +86,52 @@ export function drawPlan(seed: number): RunPlan {
   return withScheme(ofAssigned, plan, assignedSchemes);
 }
 
-/** From here on every seed is made for records that are delivered later, so that a batch can run nothing else. */
+/** Seeds from this value on always run a delayed-delivery scenario, so that a batch can focus on those. */
 export const firstLaterSeed = 4_000_000_000;
-/** Of any other run to be made for them (later-schemes.ts). */
+/** The probability that any other seed runs a delayed-delivery scenario. */
 const deliveredLaterChance = 0.04;
-/** Of a run to be made for one thing (schemes.ts). */
+/** The probability of a scenario from the general list in scenarios.ts. */
 const schemeChance = 0.5;
-/** Of a run to be made for the quorum's log and elections (quorum-schemes.ts). */
+/** The probability of a scenario for the quorum's log and elections. */
 const quorumSchemeChance = 0.04;
-/** Of one in which consumers read from the replica in their rack, each node being one. */
+/** The probability that consumers fetch from the replica in their rack. Each node is its own rack. */
 const racksChance = 0.08;
 const rackAware = { 'replica.selector.class': 'rack-aware' };
-/** Of a run in which partitions move. */
+/** The probability that the workload reassigns partitions. */
 const moverChance = 0.1;
-/** Of a run to be made for that (move-schemes.ts). */
+/** The probability of a reassignment scenario. */
 const moveSchemeChance = 0.04;
-/** Of a run to be made for voters and brokers that come and go (member-schemes.ts). */
+/** The probability of a scenario in which voters and brokers join and leave. */
 const memberSchemeChance = 0.05;
-/** Of a run in which records are written in transactions. */
+/** The probability that the workload includes transactions. */
 const transactionsChance = 0.12;
-/** Of a run to be made for them (transaction-schemes.ts). */
+/** The probability of a transaction scenario. */
 const transactionSchemeChance = 0.06;
-/** Of one without such a scheme to get one of the later ones. */
+/** The probability that a run with no scenario so far gets one of `extraScenarios`. */
 const laterSchemeChance = 0.12;
-/** Of a run to be made for what crashes leave on disks (storage-schemes.ts). */
+/** The probability of a scenario for the disk state after a crash. */
 const storageSchemeChance = 0.03;
-/** Of a run to be made for compaction (compaction-schemes.ts). */
+/** The probability of a compaction scenario. */
 const compactionSchemeChance = 0.03;
-/** Of a run to be made for changes of the ISR (isr-schemes.ts). */
+/** The probability of an ISR change scenario. */
 const isrSchemeChance = 0.02;
-/** Of one to be made for what is known of replicas (replication-schemes.ts), where it is not made for anything else. */
+/** The probability that a run with no scenario so far gets a replication scenario. */
 const replicationSchemeChance = 0.15;
-/** Of one to be made for a disk that comes too late, fails or is full (disk-schemes.ts), where nothing else has it. */
+/** The probability that a run with no scenario so far gets one with a slow, failing or full disk. */
 const diskSchemeChance = 0.12;
 
-/** Of one in which nothing else is provoked, to get one of the last schemes (extra-schemes.ts). */
+/** The probability that a run with no scenario so far gets one of `lastScenarios`. */
 const lastSchemeChance = 0.2;
-/** Of one that is left even then, to be made for epochs that no file knows yet (epoch-schemes.ts). */
+/** The probability that a run with no scenario so far gets one for uncheckpointed leader epochs. */
 const epochSchemeChance = 0.2;
-/** Of what is left after that, to be made for copied nodes (duplicate-schemes.ts). */
+/** The probability that a run with no scenario so far gets one with duplicate node ids. */
 const duplicateSchemeChance = 0.2;
-/** Of what has no logins either, to be made for a share group (share-schemes.ts). */
+/** The probability that a run with no scenario and no authentication gets a share group scenario. */
 const shareSchemeChance = 0.5;
-/** Of what is left then, to be made for a group of KIP-848 (assigned-schemes.ts). */
+/** The probability that any remaining run gets a KIP-848 consumer group scenario. */
 const assignedSchemeChance = 0.8;
 
-/** A plan in which nothing goes wrong: three nodes, one topic, a little of every client. For tests. */
+/** Returns a fault-free plan for tests, with three nodes, one topic and a light workload. */
 export function calmPlan(seed: number): RunPlan {
   const knobs = { network: stillNetwork, rpc: stillRpc, sockets: { slicing: 0 }, disk: stillDisk };
   const nodes = [1, 2, 3].map((id): NodePlan => ({
@@ -192,7 +192,7 @@ interface Layout {
   readonly ids: readonly number[];
 }
 
-/** How many nodes there are and which of them vote; the most usual cluster is the most frequent. */
+/** Draws the number of nodes and which of them are voters. Typical layouts get the highest weights. */
 function drawLayout(prng: Prng): Layout {
   const [, voters, others, controllersOnly] = weighted(prng, [
     [45, 3, 0, false],
@@ -257,12 +257,12 @@ function drawKnobs(prng: Prng): WorldKnobs {
   };
 }
 
-/** 0 in two runs of three. */
+/** Returns 0 in two runs out of three, and otherwise a random value below `most`. */
 function sometimesUpTo(prng: Prng, most: number): number {
   return prng.chance(2 / 3) ? 0 : prng.float() * most;
 }
 
-/** `later` draws what was added later, so that all else of a seed stays as it was. */
+/** Draws a workload. Newer fields use the separate `later` stream, so that they do not change a seed's other values. */
 function drawWorkload(prng: Prng, later: Prng): WorkloadPlan {
   return {
     idempotentSenders: prng.between(0, 2),
@@ -291,7 +291,7 @@ function drawWorkload(prng: Prng, later: Prng): WorkloadPlan {
   };
 }
 
-/** One row, by the weights in the first column. */
+/** Picks a random row, weighted by its first column. */
 export function weighted<Row extends readonly [number, ...unknown[]]>(prng: Prng, rows: readonly Row[]): Row {
   let left = prng.float() * rows.reduce((sum, [weight]) => sum + weight, 0);
   for (const row of rows) {

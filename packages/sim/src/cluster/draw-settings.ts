@@ -1,15 +1,15 @@
 /**
- * Broker configuration of a run: values that make frequent what is rare with the defaults (rolled segments, snapshots of the
- * metadata, checkpoints, followers that lag), each left out in some runs.
+ * Draws a run's broker configuration. The values make events frequent that are rare with the defaults, such as segment rolls,
+ * metadata snapshots, checkpoints and lagging followers. Each is left at its default in some runs.
  */
 import type { Prng } from '@jackdaw/base';
 import type { WorldKnobs } from '../world/world.ts';
 
 export interface SettingsInput {
   readonly knobs: WorldKnobs;
-  /** That run from the start. */
+  /** The number of brokers that run from the start. */
   readonly brokers: number;
-  /** Only what a quiet test needs. */
+  /** If true, sets only what a fault-free test needs. */
   readonly isPlain?: boolean;
 }
 
@@ -17,7 +17,7 @@ export function drawSettings(prng: Prng, { knobs, brokers, isPlain = false }: Se
   const replicationFactor = Math.min(3, brokers);
   const settings: Record<string, string | number> = {
     'admin.port': -1,
-    // The machines' clocks are an hour wrong, and clients' records must still be taken.
+    // Simulated clocks can be off by an hour, and brokers must still accept the clients' timestamps.
     'log.message.timestamp.after.max.ms': 30 * 24 * 3_600_000,
     'group.initial.rebalance.delay.ms': 0,
     'group.min.session.timeout.ms': 500,
@@ -32,7 +32,7 @@ export function drawSettings(prng: Prng, { knobs, brokers, isPlain = false }: Se
   return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, String(value)]));
 }
 
-/** Short, yet long enough for the network of the run. */
+/** Draws timeouts that are short, but long enough for this run's network and disk latency. */
 function drawTimeouts(prng: Prng, { network, disk }: WorldKnobs): Record<string, number> {
   const roundTripMs = 3 * network.meanDelayMs + 2 * disk.meanSyncMs;
   const electionMs = Math.max(pick(prng, [200, 500, 500, 1_000, 1_000]), Math.ceil(6 * roundTripMs));
@@ -48,7 +48,7 @@ function drawTimeouts(prng: Prng, { network, disk }: WorldKnobs): Record<string,
 function drawStorage(prng: Prng): Record<string, string | number> {
   return {
     ...maybe(prng, 0.6, { 'log.index.interval.bytes': pick(prng, [0, 64, 300, 1_000]) }),
-    // A full index closes its segment: the way to small ones, for log.segment.bytes is a mebibyte at least.
+    // A full index rolls the segment. That is the way to get small segments, since log.segment.bytes is at least 1 MiB.
     ...maybe(prng, 0.5, { 'log.index.size.max.bytes': pick(prng, [16, 32, 64, 256]) }),
     ...maybe(prng, 0.3, { 'log.roll.ms': pick(prng, [200, 1_000, 3_000]) }),
     ...maybe(prng, 0.5, { 'log.segment.delete.delay.ms': pick(prng, [0, 100, 1_000]) }),
@@ -88,7 +88,7 @@ function drawRest(prng: Prng): Record<string, string | number> {
   };
 }
 
-/** The value, drawn or fixed, is taken with the given probability. */
+/** Returns `setting` with the given probability, and otherwise an empty object. */
 function maybe(prng: Prng, chance: number, setting: Readonly<Record<string, string | number>>): typeof setting {
   return prng.chance(chance) ? setting : {};
 }

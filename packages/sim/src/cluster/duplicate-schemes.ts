@@ -1,10 +1,10 @@
 /**
- * Plans in which somebody copies a node: a second process has its id, while the one that answers for ids changes. They have
- * numbers of their own, as those of `extra-schemes.ts`.
+ * Scenarios in which a second process starts with a running node's id while the controller changes. They use a separate random
+ * stream, so they do not affect other seeds.
  */
 import { alert, busy, covered, faultsOf, topicsOf, type Scheme } from './schemes.ts';
 
-/** The process that has the id is well all the time, so that nobody may take it for dead. */
+/** Starts duplicates while the original processes stay healthy, so that none may be presumed dead. */
 const copiedNodes: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['join', 'any', 50, 200],

@@ -1,31 +1,31 @@
 /**
- * Schemes around what a disk does not know yet: epochs of records that recovery would not walk, metadata by which a broker leads
- * already, producers of records that are about to go.
+ * Scenarios for state that is not yet on disk: uncheckpointed leader epochs, the metadata under which a broker already leads,
+ * and the producer state of records that are about to be deleted.
  */
 import { alert, busy, covered, faultsOf, topicsOf, type Scheme } from './schemes.ts';
 
-/** One for each batch or two. */
+/** Settings that roll a segment every one or two batches. */
 const shortSegments = {
   'log.index.interval.bytes': '0',
   'log.index.size.max.bytes': '16',
 };
 
-/** A log is cut, and comes to the recovery point on its disk with other records. */
+/** A log is truncated, and then grows back to its checkpointed recovery point with different records. */
 const cutsToPoints: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['cut-to-point', 'any', 200, 500],
     ['cut-to-point', 'any', 2_300, 2_600],
   ]),
-  // The epochs are not in their file yet when the log is back at its recovery point.
+  // A long interval keeps the new epochs uncheckpointed until the log is back at its recovery point.
   settings: { ...alert, ...covered, ...shortSegments, 'log.flush.offset.checkpoint.interval.ms': '1500' },
   topics: topicsOf(prng, 3, 1),
-  // Batches of one record each, so that two are often as long as each other.
+  // Single-record batches make it likely that the old and new batches end at the same offset.
   workload: { ...busy, plainSenders: 2, weakSenders: 2, maxBurst: 1, compression: 0, hasTrimmer: false, maxRecords: 300 },
   isControllerApart: true,
   always: ['log: segment rolled early'],
 });
 
-/** Whoever leads again loses its power before it has written down why. */
+/** A new leader loses power before it has persisted the metadata that elected it. */
 const cutNewLeaders: Scheme = (prng) => ({
   faults: faultsOf(
     prng,
@@ -37,7 +37,7 @@ const cutNewLeaders: Scheme = (prng) => ({
   isControllerApart: true,
 });
 
-/** A leader is asked what it knows of producers, and retention takes the files that it reads. */
+/** Retention deletes segments while a leader scans them for a follower's producer state. */
 const walksUnderRetention: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['trim-under-walk', 'any', 100, 300],
@@ -55,5 +55,5 @@ const walksUnderRetention: Scheme = (prng) => ({
   isControllerApart: true,
 });
 
-/** Drawn from numbers of their own, as the later ones are, for runs without any other scheme. */
+/** Used only in runs with no other scenario, and drawn from a separate random stream. */
 export const epochSchemes: readonly Scheme[] = [cutsToPoints, cutNewLeaders, walksUnderRetention];

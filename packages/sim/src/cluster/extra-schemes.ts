@@ -1,12 +1,12 @@
 /**
- * Schemes that are drawn from numbers of their own, and put into runs that have none: all other seeds stay what they were
- * before these were thought of.
+ * Additional scenarios for runs that would otherwise have none. They use separate random streams, so adding them did not change
+ * other seeds.
  */
 import { rotDown } from './disk-schemes.ts';
 import { cutVoters, failuresInStops } from './quorum-schemes.ts';
 import { alert, busy, covered, faultsOf, topicsOf, type Scheme } from './schemes.ts';
 
-/** A node that does not hear the leader of the quorum asks one that does for its vote. */
+/** A node that cannot hear the quorum leader requests a vote from one that can. */
 const halfDeaf: Scheme = (prng) => ({
   faults: faultsOf(prng, [['bridge', 'any', 1_600, 2_200, 2_500]]),
   settings: alert,
@@ -14,7 +14,7 @@ const halfDeaf: Scheme = (prng) => ({
   isAlone: true,
 });
 
-/** The wall clock of whoever keeps the sessions jumps, after a while in which everybody was well. */
+/** The controller's wall clock jumps after a period in which all brokers were healthy. */
 const jumpingController: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['clock-jump', 'controller', 3_200, 3_400],
@@ -26,7 +26,7 @@ const jumpingController: Scheme = (prng) => ({
   isAlone: true,
 });
 
-/** Everything but the newest records may go, while followers have not got those yet. */
+/** Aggressive retention deletes records that lagging followers have not fetched yet. */
 const hastyRetention: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['pause', 'follower', 400, 900, 700],
@@ -46,7 +46,7 @@ const hastyRetention: Scheme = (prng) => ({
   workload: { ...busy, weakSenders: 1, groupMembers: 0, roughMembers: 0, hasSeeker: false, hasTrimmer: false, pauseMs: 30 },
 });
 
-/** A topic is deleted and created again while one of its brokers is away, and nobody knows. */
+/** A topic is deleted and recreated while one of its brokers is down but not yet fenced. */
 const rebirths: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['rebirth', 'any', 300, 500],
@@ -56,7 +56,7 @@ const rebirths: Scheme = (prng) => ({
   workload: { ...busy, hasTenant: true },
 });
 
-/** Retention leaves nothing of a quiet partition, again and again, and its leader changes. */
+/** Retention repeatedly empties a low-traffic partition while its leader changes. */
 const emptiedPartition: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['stop', 'leader', 500, 900],
@@ -78,7 +78,7 @@ const emptiedPartition: Scheme = (prng) => ({
   },
 });
 
-/** Retention takes all that a producer has written, and then the power goes: only snapshots know what it wrote last. */
+/** Retention deletes all of a producer's records before a power loss, so that only snapshots hold its state. */
 const forgottenProducers: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['power-cut-all', 'any', 700, 900, 100],
@@ -106,7 +106,7 @@ const forgottenProducers: Scheme = (prng) => ({
   },
 });
 
-/** For runs in which nothing else is provoked. */
+/** The scenarios for runs that no earlier list was chosen for. */
 export const lastSchemes: readonly Scheme[] = [emptiedPartition, rotDown, cutVoters, failuresInStops, forgottenProducers];
 
 export const extraSchemes: readonly Scheme[] = [halfDeaf, jumpingController, hastyRetention, rebirths];

@@ -1,6 +1,6 @@
 /**
- * Plans that are made for changes of the ISR whose outcome a leader learns late: followers lag again and again, answers get lost,
- * and so do the quorum's messages that would tell it what was committed.
+ * A scenario in which leaders learn the outcome of ISR changes late: followers lag repeatedly, and both controller responses
+ * and quorum messages are lost.
  */
 import type { Prng } from '@jackdaw/base';
 import { alert, busy, faultsOf, planWith, type Scheme } from './schemes.ts';

@@ -1,6 +1,6 @@
 /**
- * Plans around records that are delivered later: delayed topics, schedules and retries, under clocks that jump and brokers that
- * fail at each step. They have numbers of their own, as those of `extra-schemes.ts`.
+ * Scenarios for delayed delivery: delayed topics, schedules and retries, with clock jumps and broker failures at each step.
+ * They use a separate random stream, so they do not affect other seeds.
  */
 import type { Prng } from '@jackdaw/base';
 import type { FaultAction, FaultKind } from '../faults/actions.ts';
@@ -8,7 +8,7 @@ import { pick } from '../faults/context.ts';
 import type { WorkloadPlan } from '../workload/plan.ts';
 import { alert, covered, faultsOf, topicsOf, type Change, type Scheme } from './schemes.ts';
 
-/** Next to nothing else goes on, so that a run stays cheap. */
+/** A minimal background workload, which keeps these runs cheap. */
 const quiet: Partial<WorkloadPlan> = {
   ...{ idempotentSenders: 1, plainSenders: 0, hastySenders: 0, weakSenders: 0, readers: 1, pauseMs: 200, maxRecords: 10 },
   ...{ groupMembers: 0, roughMembers: 0, transactors: 0, copiers: 0, hasEndObserver: false, hasCommitter: false },
@@ -16,7 +16,7 @@ const quiet: Partial<WorkloadPlan> = {
   hasMover: false,
 };
 
-/** None of them destroys what is committed. */
+/** Faults that cannot destroy committed data. */
 const harmless: readonly FaultKind[] = [
   ...(['kill', 'kill-at-effect', 'power-cut', 'stop', 'pause', 'isolate'] as const),
   ...(['one-way-in', 'bridge', 'reset-connections', 'slow-disk'] as const),
@@ -45,7 +45,7 @@ function changeOf(prng: Prng, workload: Partial<WorkloadPlan>, faults: readonly 
   };
 }
 
-/** Mostly the fault that waits for its step. */
+/** Returns a series of faults, most of them of the `aimed` kind, which waits for a specific step. */
 function strikes(prng: Prng, aimed: FaultKind, others: readonly FaultKind[]): FaultAction[] {
   return faultsOf(
     prng,

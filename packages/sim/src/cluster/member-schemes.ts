@@ -1,11 +1,11 @@
 /**
- * Plans in which the cluster itself changes: nodes join, become voters and stop being voters, brokers are emptied, leave and come
- * back, and logs change their disks, while others die. They have numbers of their own, as those of `extra-schemes.ts`.
+ * Scenarios in which the cluster changes while nodes fail: nodes join, voters are added and removed, brokers are drained and
+ * return, and logs move between disks. They use a separate random stream, so they do not affect other seeds.
  */
 import { pick } from '../faults/context.ts';
 import { alert, busy, covered, faultsOf, topicsOf, votersOfConfiguration, type Scheme } from './schemes.ts';
 
-/** Voters come and go, the leader of the quorum among them, and newcomers vote. */
+/** Voters, including the quorum leader, are added and removed, and new nodes become voters. */
 const changedVoters: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['join', 'any', 50, 400],
@@ -24,7 +24,7 @@ const changedVoters: Scheme = (prng) => ({
 
 const throttled = { 'leader.replication.throttled.replicas': '*', 'follower.replication.throttled.replicas': '*' };
 
-/** Operators do not empty two brokers at once. */
+/** Drains brokers one at a time, as an operator would. */
 const emptiedBrokers: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['join', 'any', 50, 300],
@@ -46,7 +46,7 @@ const emptiedBrokers: Scheme = (prng) => ({
 
 const copyLimit = 'replica.alter.log.dirs.io.max.bytes.per.second';
 
-/** Replicas move between the disks of their brokers, while leaders change and logs are cut. */
+/** Replicas move between log directories while leaders change and logs are truncated. */
 const movedLogs: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['pause', 'leader', 500, 1_000, 700],
@@ -54,7 +54,7 @@ const movedLogs: Scheme = (prng) => ({
     ['isolate', 'leader', 2_400, 2_900, 500],
     ['kill', 'any', 3_300, 3_700, 300],
   ]),
-  // Slow enough for something to happen to a log while it is copied.
+  // Throttle the copy, so that the log changes while it is being moved.
   settings: { ...alert, ...covered, 'log.dirs': '/data,/more', [copyLimit]: pick(prng, ['2000', '20000']) },
   topics: topicsOf(prng, 3, 2),
   workload: { ...busy, weakSenders: 1, movesBetweenDisks: true, hasTrimmer: prng.chance(0.5) },

@@ -1,12 +1,12 @@
 /**
- * Plans that are made for partitions that move: an operator is at it all the time, while brokers die that give, take or decide.
- * They have numbers of their own, as those of `extra-schemes.ts`.
+ * Scenarios with continuous partition reassignments, while source brokers, destination brokers and the controller fail. They
+ * use a separate random stream, so they do not affect other seeds.
  */
 import { alert, busy, covered, faultsOf, topicsOf, type Scheme } from './schemes.ts';
 
 const moving = { ...busy, hasMover: true, groupMembers: 2, hasCommitter: true };
 
-/** Brokers die and come back under the moves. */
+/** Brokers crash and restart during reassignments. */
 const killedMoves: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['kill', 'follower', 600, 1_000, 600],
@@ -19,7 +19,7 @@ const killedMoves: Scheme = (prng) => ({
   workload: moving,
 });
 
-/** Nobody dies, but some are slow: moves end while others of the ISR have just left it. */
+/** Brokers are slow but do not crash, so that reassignments complete just after the ISR has shrunk. */
 const slowMoves: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['pause', 'follower', 500, 900, 500],

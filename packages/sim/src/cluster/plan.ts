@@ -1,7 +1,7 @@
 /**
- * Everything that a run does, drawn from its seed before it begins: who is there, how the world is, what goes wrong when.
+ * The plan of a run, drawn from its seed in advance: the nodes, the environment, the workload and the faults.
  *
- * Faults are a list with times, so that a failing run can be shortened by leaving some out (`--minimise`).
+ * Faults are a timed list, so that `--minimise` can shrink a failing run by removing some.
  */
 import type { FaultAction, FaultKind } from '../faults/actions.ts';
 import type { WorkloadPlan } from '../workload/plan.ts';
@@ -13,10 +13,10 @@ export type NodeRoles = 'broker,controller' | 'broker' | 'controller';
 
 export interface NodePlan {
   readonly id: number;
-  /** With `controller` when it votes from the start, or may be made a voter later: such a node is told where the quorum is. */
+  /** Includes `controller` if the node is a voter or may become one later. */
   readonly roles: NodeRoles;
   readonly clockFault: ClockFault;
-  /** Whether it runs from the start; the others join by a fault action. */
+  /** Whether the node runs from the start. Other nodes are started by a `join` fault. */
   readonly startsAtOnce: boolean;
 }
 
@@ -38,17 +38,17 @@ export interface RunPlan {
   readonly settings: Readonly<Record<string, string>>;
   readonly topics: readonly TopicPlan[];
   readonly workload: WorkloadPlan;
-  /** By time. */
+  /** The faults, in time order. */
   readonly faults: readonly FaultAction[];
-  /** Length of the phase in which things go wrong, virtual ms. */
+  /** The length of the fault phase, in virtual ms. */
   readonly chaosMs: number;
-  /** Probability with which each `buggify` place of the code takes its rarer way, by name drawn per run. */
+  /** The probability that each `buggify` point is enabled for this run. */
   readonly buggify: number;
-  /** `buggify` places that take it each time. */
+  /** The `buggify` points that fire on every call. */
   readonly always?: readonly string[];
 }
 
-/** Kinds of faults that take what was only in a page cache. */
+/** The fault kinds that can lose data held only in the page cache. */
 const powerFaults: ReadonlySet<FaultKind> = new Set([
   'kill-at-effect',
   'power-cut',
@@ -73,7 +73,7 @@ const powerFaults: ReadonlySet<FaultKind> = new Set([
   'fail-in-stop',
 ]);
 
-/** Whether the cluster was configured so that acknowledged records may be lost by what happens in this run. */
+/** Whether this run's configuration and faults permit the loss of acknowledged records. */
 export function mayLose({ settings, faults }: RunPlan): boolean {
   if (settings['unclean.leader.election.enable'] === 'true') return faults.length > 0;
   return settings['jackdaw.durability'] === 'page-cache' && faults.some(({ kind }) => powerFaults.has(kind));

@@ -1,5 +1,6 @@
 /**
- * Plans that are made for one coincidence in the quorum of the metadata, with few clients: what is looked at is its log.
+ * Scenarios that each provoke one rare situation in the metadata quorum. They have few clients, since the subject is the
+ * quorum's log.
  */
 import type { Prng } from '@jackdaw/base';
 import { alert, busy, covered, faultsOf, planWith, topicsOf, type Scheme } from './schemes.ts';
@@ -9,7 +10,7 @@ export function withQuorumScheme(prng: Prng, plan: RunPlan): RunPlan {
   return planWith(prng, plan, schemes[prng.below(schemes.length)] as Scheme);
 }
 
-/** Appends and snapshots in the smallest pieces that there are. */
+/** Forces the smallest possible appends, and keeps no entries behind a snapshot. */
 const always = ['raft: one entry in each append', 'broker: no entries kept behind a snapshot'];
 const quiet = {
   ...busy,
@@ -22,7 +23,7 @@ const quiet = {
 };
 const settings = { ...alert, ...covered, 'broker.session.timeout.ms': '5000' };
 
-/** For extra-schemes.ts, as the next one: they were thought of after all others. */
+/** Voters lose power right after granting a vote. This scenario and the next are used by extra-scenarios.ts. */
 export const cutVoters: Scheme = (prng) => ({
   faults: faultsOf(prng, [
     ['cut-voter', 'controller', 200, 500],
@@ -58,7 +59,7 @@ const schemes: readonly Scheme[] = [
   }),
   (prng) => ({
     faults: faultsOf(prng, [
-      // The other two must elect one of them before it is back: it holds what they have to be told of.
+      // Keep the leader down until the other two have elected a successor.
       ['half-told', 'controller', 200, 400, 1_300],
       ['half-told', 'controller', 2_300, 2_500, 1_300],
     ]),

@@ -1,6 +1,6 @@
 /**
- * Schemes around what leaders and the controller know of replicas: tails that nobody else has, ISR changes that are late, fenced
- * brokers that restart, a minimum that is set while nobody is in sync. The steps are in faults/replication-schemes.ts.
+ * Scenarios for what leaders and the controller know about replicas: unreplicated log tails, late ISR changes, fenced brokers
+ * that restart, and min ISR changes while the ISR is empty. The steps are in faults/replication-scenarios.ts.
  */
 import { alert, busy, covered, faultsOf, topicsOf, type Scheme } from './schemes.ts';
 

@@ -1,8 +1,8 @@
 /**
- * Plans that are made for one thing: the nodes, settings, clients and faults under which a rare coincidence is likely.
+ * Scenarios: combinations of nodes, settings, clients and faults that make one rare situation likely.
  *
- * Random faults in random settings find what nobody has thought of. What somebody has thought of, and what they meet once in
- * ten thousand runs, is provoked here instead, in a part of the runs; around the provocation everything stays as it was drawn.
+ * Random faults find unanticipated bugs, but reach some known hard cases only once in ten thousand runs. A fraction of the runs
+ * provoke those cases deliberately, and keep the rest of the randomly drawn plan.
  */
 import type { Prng } from '@jackdaw/base';
 import type { FaultAction, FaultKind, FaultTarget } from '../faults/actions.ts';
@@ -11,30 +11,30 @@ import type { NodePlan, RunPlan, TopicPlan } from './plan.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
-/** What a scheme changes in a plan. */
+/** The changes that a scenario makes to a plan. */
 export interface Change {
   readonly faults: readonly FaultAction[];
   readonly settings?: Settings;
   readonly workload?: Partial<WorkloadPlan>;
   readonly topics?: readonly TopicPlan[];
-  /** A kind world, in which the steps follow each other as they are meant to. */
+  /** Whether to use a fast network and disks, so that the scenario's steps happen in the intended order. Default: true. */
   readonly isQuick?: boolean;
-  /** Every `buggify` place is in use. */
+  /** Whether to enable every `buggify` point. */
   readonly isBuggy?: boolean;
-  /** No other faults, and no `buggify`: what a check tells by time, it tells of such runs only. */
+  /** Whether to disable all other faults and `buggify`. Some timing checks apply only to such runs. */
   readonly isAlone?: boolean;
-  /** The controller is on a machine of its own, the only voter; the other three are brokers only. */
+  /** Whether to use one dedicated controller as the sole voter, plus three broker-only nodes. */
   readonly isControllerApart?: boolean;
-  /** So many nodes more join by a fault, and may become voters. */
+  /** The number of extra nodes that join later and may become voters. */
   readonly newcomers?: number;
-  /** Raft's messages are lost, doubled and overtaken; else none is. */
+  /** The rates of lost, duplicated and reordered Raft messages. Default: none. */
   readonly rpc?: RunPlan['knobs']['rpc'];
   readonly always?: readonly string[];
 }
 
 export type Scheme = (prng: Prng, plan: RunPlan) => Change;
 
-/** The plan with one of the schemes in it. */
+/** Applies a randomly chosen scenario to the plan. */
 export function withScheme(prng: Prng, plan: RunPlan, choice: readonly Scheme[] = schemes): RunPlan {
   return planWith(prng, plan, choice[prng.below(choice.length)] as Scheme);
 }
@@ -73,7 +73,7 @@ const quickNetwork = { meanDelayMs: 0.5, stragglers: 0, stragglerMs: 0 };
 const noLoss = { loss: 0, duplicates: 0, reordering: 0 };
 const quickDisk = { meanSyncMs: 0.5, meanReadMs: 0.3, stalls: 0, stallMs: 0 };
 
-/** The most usual cluster; clocks stay as they were drawn. */
+/** Returns the standard layout of three combined nodes, keeping the clocks that were drawn. */
 function threeVoters({ nodes }: RunPlan): Pick<RunPlan, 'nodes' | 'voters'> {
   const ids = [1, 2, 3];
   const first = nodes[0] as NodePlan;
@@ -83,7 +83,7 @@ function threeVoters({ nodes }: RunPlan): Pick<RunPlan, 'nodes' | 'voters'> {
   };
 }
 
-/** They join by the fault `join`, and may become voters. */
+/** Adds nodes that are started by a `join` fault and may become voters. */
 function withNewcomers(layout: Pick<RunPlan, 'nodes' | 'voters'>, count: number): Pick<RunPlan, 'nodes' | 'voters'> {
   const last = layout.nodes.at(-1) as NodePlan;
   const added = Array.from({ length: count }, (_, at) => ({ ...last, id: last.id + 1 + at, startsAtOnce: false }));
@@ -102,13 +102,13 @@ export const alert: Settings = {
   'broker.session.timeout.ms': '600',
   'broker.disconnect.fencing.ms': '100',
 };
-/** One disk may lose everything, and nothing is lost. */
+/** Settings under which the loss of any one disk loses no data. */
 export const covered: Settings = {
   'min.insync.replicas': '2',
   'offsets.topic.replication.factor': '3',
   'jackdaw.durability': 'fsync',
 };
-/** The cluster is one that began with an old release: the configuration says who votes. */
+/** The `buggify` point that keeps the voter set static, as in a cluster created by an older release. */
 export const votersOfConfiguration = 'controller: the voters of a new cluster stay those of the configuration';
 const rebalancing: Settings = { 'auto.leader.rebalance.enable': 'true', 'leader.imbalance.check.interval.seconds': '1' };
 export const busy: Partial<WorkloadPlan> = {
@@ -192,7 +192,7 @@ const rotBehindFollowers: Scheme = (prng) => ({
   isBuggy: true,
 });
 
-/** What is hard to come by is there twice. */
+/** The general scenarios. Those that rarely reach their goal are listed twice. */
 const schemes: readonly Scheme[] = [
   (prng) => ({
     faults: faultsOf(prng, [
@@ -223,7 +223,7 @@ const schemes: readonly Scheme[] = [
     settings: { ...alert, ...covered },
     topics: topicsOf(prng, 3),
     workload: busy,
-    // A set of voters in the log reaches the others before the new disk may lead.
+    // With a dynamic voter set, the other voters would learn the new identity before the wiped voter could lead.
     always: [votersOfConfiguration],
   }),
   lostSnapshots,

@@ -1,12 +1,12 @@
 /**
- * Plans around a share group (KIP-932): leaders and share coordinators die at each step of a delivery, lose the others, stand
- * still or have clocks that jump. They have numbers of their own, as those of `extra-schemes.ts`.
+ * Scenarios for a share group (KIP-932): leaders and share coordinators crash at each step of a delivery, are isolated, pause
+ * or have clock jumps. They use a separate random stream, so they do not affect other seeds.
  */
 import type { Prng } from '@jackdaw/base';
 import { pick } from '../faults/context.ts';
 import { alert, busy, covered, faultsOf, topicsOf, type Scheme } from './schemes.ts';
 
-/** Short, as everything in a run. */
+/** Returns share group settings with intervals short enough for a simulated run. */
 function settingsOf(prng: Prng): Record<string, string> {
   return {
     ...alert,

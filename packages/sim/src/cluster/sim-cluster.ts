@@ -1,5 +1,5 @@
 /**
- * The machines of one run together, and what can be asked of them: who leads, who is up, where clients begin.
+ * The simulated machines of one run, with queries for the controller, the running nodes and the bootstrap addresses.
  */
 import type { Partition } from '@jackdaw/broker';
 import { StorageError } from '@jackdaw/log';
@@ -16,13 +16,13 @@ export class SimCluster {
   readonly world: World;
   readonly nodes: readonly SimNode[];
   readonly duplicates: { readonly node: SimNode; readonly duplicate: SimNode }[] = [];
-  /** For whatever happens while the run goes on. */
+  /** The random stream for choices made during the run. */
   readonly prng: Prng;
-  /** Nodes whose disk or identity was damaged on purpose, so that losses there are expected. */
+  /** The nodes whose disk or identity was deliberately corrupted, so that data loss there is expected. */
   readonly damaged = new Set<number>();
-  /** Nodes whose disk was made to fail: they may end by themselves for it. */
+  /** The nodes with an injected disk failure, which are allowed to exit. */
   readonly ailing = new Set<number>();
-  /** The brokers that ended by themselves, and why; `isExpected` when their disk was made to fail. */
+  /** The brokers that exited on their own. `isExpected` is true if an injected disk failure caused the exit. */
   readonly fatals: { readonly nodeId: number; readonly error: Error; readonly isExpected: boolean }[] = [];
 
   constructor(plan: RunPlan, trace: Trace) {
@@ -39,20 +39,20 @@ export class SimCluster {
       id,
       ...(host !== undefined && { host }),
       world: this.world,
-      // Two processes draw different ids for themselves.
+      // A duplicate needs a different seed, so that it generates different ids.
       seed: (plan.seed ^ (id * 0x9e3779b1) ^ (host === undefined ? 0 : 0x6475706c + this.duplicates.length)) >>> 0,
       settings: { ...plan.settings, ...quorumOf(plan, { id, roles }), 'process.roles': roles },
       clockFault: { ...clockFault },
       onFatal: (node, error) => {
         this.note(node.host, `the broker ended by itself: ${error.message}`);
         const isExpected = (this.ailing.has(id) || this.damaged.has(id)) && isOfDisk(error);
-        // What is to become of a duplicate.
+        // A duplicate is expected to exit with this error.
         if (error.name !== 'NodeIdTakenError') this.fatals.push({ nodeId: id, error, isExpected });
       },
     });
   }
 
-  /** Another machine with the configuration of a node. It is none of `nodes`: whatever it does must change nothing there. */
+  /** Creates a second machine with a node's configuration. It is not added to `nodes`, and must not affect them. */
   duplicateOf(node: SimNode): SimNode {
     const plan = this.plan.nodes.find(({ id }) => id === node.id);
     if (plan === undefined) throw new RangeError(`node ${node.id} is not planned`);
@@ -61,7 +61,7 @@ export class SimCluster {
     return duplicate;
   }
 
-  /** Addresses that clients begin with. */
+  /** The clients' bootstrap addresses. */
   get bootstrap(): string[] {
     return this.nodes.filter(({ isBroker }) => isBroker).map(({ host }) => `${host}:${clientPort}`);
   }
@@ -76,7 +76,7 @@ export class SimCluster {
     return this.nodes.filter(({ isRunning, services }) => isRunning && services !== null);
   }
 
-  /** The node whose controller is active in the highest term, if any. */
+  /** The quorum leader with the highest term, if any. */
   get controller(): SimNode | null {
     let found: SimNode | null = null;
     let highest = -1;
@@ -112,7 +112,7 @@ export class SimCluster {
   }
 }
 
-/** Where a node finds the quorum: those that may become voters later must not be told who votes. */
+/** Returns a node's quorum settings. A node that may become a voter later gets bootstrap servers instead of the voter list. */
 export function quorumOf({ voters }: RunPlan, { id, roles }: Pick<NodePlan, 'id' | 'roles'>): Record<string, string> {
   const addresses = voters.map((voter) => `node${voter}:${rpcPort}`);
   if (roles !== 'broker' && !voters.includes(id)) return { 'controller.quorum.bootstrap.servers': addresses.join(',') };

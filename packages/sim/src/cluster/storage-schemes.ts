@@ -1,5 +1,5 @@
 /**
- * Plans that are made for what a crash leaves on the disk of a broker: cuts that are undone, batches of which a part is there.
+ * Scenarios for what a crash leaves on a broker's disk: undone truncations and partly written batches.
  */
 import type { Prng } from '@jackdaw/base';
 import { alert, busy, covered, faultsOf, planWith, topicsOf, type Scheme } from './schemes.ts';
@@ -9,7 +9,7 @@ export function withStorageScheme(prng: Prng, plan: RunPlan): RunPlan {
   return planWith(prng, plan, schemes[prng.below(schemes.length)] as Scheme);
 }
 
-/** Batches of one size: what is left of a cut may begin where the new end is. */
+/** Equal-sized batches, so that a stale batch from an undone truncation can start exactly at the new log end. */
 const even = {
   ...busy,
   idempotentSenders: 1,
@@ -34,7 +34,7 @@ const cutAndCrash: Scheme = (prng) => ({
   always: prng.chance(0.5) ? ['log: segment rolled early'] : [],
 });
 
-/** Nearly each batch is a write of its own, in one file: the power may take any of them and leave the next. */
+/** Writes almost every batch separately to one segment, so that a power loss can drop any batch and keep the next. */
 const cutAndCrashByBatches: Scheme = (prng, plan) => {
   const change = cutAndCrash(prng, plan);
   return { ...change, settings: { ...change.settings, 'replica.fetch.max.bytes': '150' }, always: [] };
@@ -44,7 +44,7 @@ const schemes: readonly Scheme[] = [
   cutAndCrash,
   cutAndCrashByBatches,
   cutAndCrashByBatches,
-  // Batches of several sectors are on their way to the disks when the power goes.
+  // The power fails while multi-sector batches are being written.
   (prng) => ({
     faults: faultsOf(prng, [
       ['slow-disk', 'leader', 200, 300, 1_200],

@@ -1,6 +1,6 @@
 /**
- * Transactions in a run, and plans that are made for them: coordinators and leaders die between the steps of a transaction, its
- * requests come late, the protocol is the old one or changes. They have numbers of their own, as those of `extra-schemes.ts`.
+ * Transactional workloads and scenarios: coordinators and leaders crash between a transaction's steps, requests arrive late,
+ * and the protocol version is old or changes. They use a separate random stream, so they do not affect other seeds.
  */
 import type { Prng } from '@jackdaw/base';
 import type { FaultKind } from '../faults/actions.ts';
@@ -8,13 +8,13 @@ import { pick } from '../faults/context.ts';
 import type { WorkloadPlan } from '../workload/plan.ts';
 import { alert, busy, covered, faultsOf, topicsOf, type Scheme } from './schemes.ts';
 
-/** Some transactions beside everything else. */
+/** Draws transactional clients to add to an ordinary workload. */
 export function drawTransactions(prng: Prng): Partial<WorkloadPlan> {
   const transactors = prng.between(0, 2);
   return { transactors, copiers: transactors === 0 ? 2 : prng.below(3), ...drawProtocol(prng) };
 }
 
-/** `lateCalls` of the network: 0 in most runs. */
+/** Draws the network's `lateCalls` probability, which is 0 in most runs. */
 export function drawLateCalls(prng: Prng): number {
   return prng.chance(0.15) ? 0.05 + prng.float() * 0.3 : 0;
 }
@@ -39,7 +39,7 @@ const transacting: Partial<WorkloadPlan> = {
 
 const killers: readonly FaultKind[] = ['kill', 'kill', 'kill-at-effect', 'power-cut', 'stop', 'isolate', 'pause'];
 
-/** One after the other, so that each transaction meets one of them at another of its steps. */
+/** A series of failures, so that transactions are interrupted at different steps. */
 const killedCoordinators: Scheme = (prng) => ({
   faults: faultsOf(
     prng,
@@ -53,7 +53,7 @@ const killedCoordinators: Scheme = (prng) => ({
   workload: { ...transacting, ...drawProtocol(prng) },
 });
 
-/** Nobody dies: whatever goes wrong is owed to requests that come late. */
+/** No crashes, so that any failure is caused by late requests. */
 const lateRequests: Scheme = (prng) => ({
   faults: [],
   settings: { ...alert, ...covered, 'request.timeout.ms': '500' },
@@ -62,7 +62,7 @@ const lateRequests: Scheme = (prng) => ({
   isAlone: true,
 });
 
-/** Coordinators write their logs anew all the time, and lose them to others. */
+/** Coordinators rewrite their logs continuously while they fail over. */
 const rewrittenLogs: Scheme = (prng) => ({
   faults: faultsOf(
     prng,

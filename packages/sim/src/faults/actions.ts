@@ -1,6 +1,6 @@
 /**
- * What can go wrong, as data: a kind, a time and what it is done to. Targets are picked when the time comes, from the
- * action's own number, so that leaving one action out of a run does not move the others.
+ * Describes a fault as data: its kind, time and target. The target node is chosen when the fault fires, using the action's own
+ * seed, so that removing one action does not change the others.
  */
 
 export type FaultKind =
@@ -73,15 +73,15 @@ export type FaultKind =
   | 'fail-in-round'
   | 'duplicate';
 
-/** Who is hit: a role is looked up when the time comes. */
+/** The role of the node to hit, resolved when the fault fires. */
 export type FaultTarget = 'any' | 'controller' | 'leader' | 'follower' | 'coordinator';
 
 export interface FaultAction {
   readonly atMs: number;
   readonly kind: FaultKind;
   readonly target: FaultTarget;
-  /** How long it lasts before it is undone: a restart, an open way, space on the disk. */
+  /** How long the fault lasts before it is undone, for example by a restart or by reopening a link. */
   readonly durationMs: number;
-  /** Seeds the choices of this action alone. */
+  /** The seed for this action's random choices. */
   readonly number: number;
 }

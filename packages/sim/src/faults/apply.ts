@@ -1,5 +1,5 @@
 /**
- * Does what a fault action says, to whoever it hits at that time; each fault is undone when its duration is over.
+ * Dispatches a fault action to its implementation. Each fault undoes itself after its duration.
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { FaultAction, FaultKind } from './actions.ts';

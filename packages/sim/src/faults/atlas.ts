@@ -1,24 +1,24 @@
 /**
- * Which disks may be damaged, and when, so that the promises of the cluster must still hold (TigerBeetle's fault atlas).
+ * Decides which disks may be corrupted, and when, without exceeding what the cluster must tolerate (TigerBeetle's fault atlas).
  *
- * One machine of a run is the victim of everything that destroys what was durable: a minority of any quorum. Its records are
- * wiped or aged only while the cluster does not count on them: it is fenced and in no ISR and no ELR by the newest
- * metadata; or every partition that it holds has `min.insync.replicas` ≥ 2, so that one lossy crash may cost nothing (A17).
+ * Only one machine per run, the victim, ever loses durable data, so it is a minority of any quorum. Its records are wiped or
+ * rolled back only while the cluster does not depend on them. Either it is fenced and in no ISR or ELR, or all its partitions
+ * have `min.insync.replicas` ≥ 2 and must survive one lossy crash (A17).
  */
 import { Prng } from '@jackdaw/base';
 import type { MetadataImage, PartitionRegistration } from '@jackdaw/metadata';
 import type { RunPlan } from '../cluster/plan.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 
-/** The machine whose disk may be damaged in this run; null when the cluster cannot spare any. */
+/** Returns the node whose disk may be corrupted in this run, or null if the cluster cannot spare one. */
 export function victimOf({ seed, nodes, voters }: RunPlan): number | null {
   const ids = nodes.map(({ id }) => id).filter((id) => voters.length > 1 || !voters.includes(id));
   return ids.length === 0 ? null : (ids[new Prng(seed ^ 0x61746c73).below(ids.length)] as number);
 }
 
 /**
- * The metadata that is certainly the newest that is committed, or null while that cannot be known: a majority of the voters
- * (without `exceptId`) runs, and nobody's log goes beyond what the leader among them knows to be committed.
+ * Returns the latest committed metadata, or null if that cannot be determined. It is known when a majority of the voters other
+ * than `exceptId` are running, and none has entries beyond the leader's commit index.
  */
 export function newestImage(cluster: SimCluster, exceptId: number): MetadataImage | null {
   const { controller, plan } = cluster;
@@ -31,12 +31,12 @@ export function newestImage(cluster: SimCluster, exceptId: number): MetadataImag
   return voters.every(({ services }) => (services?.quorum.storage.lastIndex() ?? Infinity) <= commitIndex) ? image : null;
 }
 
-/** The victim is down and nothing that only it may have is still asked for. */
+/** Whether the node is down and the cluster does not depend on its data. */
 export function isDispensable(cluster: SimCluster, id: number): boolean {
   return !cluster.node(id).isRunning && isUncounted(cluster, id);
 }
 
-/** Nothing that only this node may have is still asked for; it must be down or out of everybody's reach, and stay so. */
+/** Whether the node is fenced and in no ISR or ELR. The caller must keep it down or isolated for this to stay true. */
 export function isUncounted(cluster: SimCluster, id: number): boolean {
   const image = newestImage(cluster, id);
   if (image === null || image.brokers.get(id)?.fenced === false) return false;
@@ -45,7 +45,7 @@ export function isUncounted(cluster: SimCluster, id: number): boolean {
   return true;
 }
 
-/** Everything that the victim holds survives the loss of any one disk by the rules of the ELR (KIP-966). */
+/** Whether all the node's partitions can survive the loss of any one disk under the ELR rules (KIP-966). */
 export function isCovered(cluster: SimCluster, id: number): boolean {
   const image = newestImage(cluster, -1);
   if (image === null || !image.isElrEnabled() || !isIdentityKnown(cluster, id)) return false;
@@ -56,7 +56,7 @@ export function isCovered(cluster: SimCluster, id: number): boolean {
   return true;
 }
 
-/** The quorum would notice that the victim's disk is another one: its identity is on record (E9). */
+/** Whether the quorum has recorded the node's directory id, and so would detect a replaced disk (E9). */
 export function isIdentityKnown(cluster: SimCluster, id: number): boolean {
   if (!cluster.plan.voters.includes(id)) return true;
   const status = cluster.controller?.services?.quorum.status;
@@ -65,8 +65,8 @@ export function isIdentityKnown(cluster: SimCluster, id: number): boolean {
 }
 
 /**
- * All other voters run, follow one leader, and have forgotten nothing that the victim may have promised up to
- * `promisedTerm`: what it has forgotten itself then matters to nobody.
+ * Whether all other voters are running, follow one leader and have reached `promisedTerm`, so that it is safe for this node to
+ * forget its votes and acknowledgements.
  */
 export function isPromiseKeptByOthers(cluster: SimCluster, id: number, promisedTerm: number): boolean {
   if (!cluster.plan.voters.includes(id)) return true;

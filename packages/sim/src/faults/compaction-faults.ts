@@ -1,5 +1,5 @@
 /**
- * A process dies, or a machine loses its power, while a compacted file takes the place of the segments that it was made of (B15).
+ * Kills a process or cuts a machine's power while a compacted file is replacing its segments (B15).
  */
 import { dataDirectory, type SimNode } from '../node/sim-node.ts';
 import { compactedTopic } from '../workload/plan.ts';
@@ -8,7 +8,7 @@ import { killWithin } from './process-faults.ts';
 import { when } from './scheme.ts';
 
 const directory = `${dataDirectory}/${compactedTopic}-0`;
-/** Of the disk: the file is finished, and the segments are replaced. */
+/** Enough disk calls to cover finishing the compacted file and swapping it in. */
 const calls = 24;
 
 export function cutCompaction(context: FaultContext): void {

@@ -1,5 +1,5 @@
 /**
- * What a fault is given to do its work with, and how it finds those it is done to.
+ * The context that is passed to each fault, and the selection of its target node.
  */
 import { Prng } from '@jackdaw/base';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
@@ -10,7 +10,7 @@ import { bookOf, type FaultBook } from './fault-book.ts';
 export interface FaultContext {
   readonly cluster: SimCluster;
   readonly action: FaultAction;
-  /** Of this action alone. */
+  /** The random stream of this action. */
   readonly prng: Prng;
   readonly book: FaultBook;
 }
@@ -19,7 +19,7 @@ export function contextOf(cluster: SimCluster, action: FaultAction): FaultContex
   return { cluster, action, prng: new Prng(action.number), book: bookOf(cluster) };
 }
 
-/** Who has the role now; somebody who runs when nobody has it, null when nobody runs. */
+/** Picks a running node with the target role, or any running node if none has it. Returns null if no node is running. */
 export function pickTarget(context: FaultContext): SimNode | null {
   const { cluster, action, prng } = context;
   const candidates = inRole(cluster, action.target).filter(({ isRunning }) => isRunning);
@@ -46,5 +46,5 @@ function inRole(cluster: SimCluster, target: FaultTarget): SimNode[] {
   return [...found];
 }
 
-/** Whose leaders coordinate groups and transactions. */
+/** The topics whose leaders are group and transaction coordinators. */
 const coordinatorTopics: ReadonlySet<string> = new Set(['__consumer_offsets', '__transaction_state']);

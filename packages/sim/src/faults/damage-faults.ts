@@ -1,8 +1,8 @@
 /**
- * What was durable is destroyed, on the one machine of the run that may lose it: wiped, put back to an older state, damaged.
+ * Faults that destroy durable data on the run's victim machine, by wiping, rolling back or corrupting its disk.
  *
- * The damage is done when the atlas says that the promises of the cluster must survive it; when no such moment comes in time,
- * the node just starts again.
+ * The fault waits until the atlas says that the cluster must tolerate it. If that does not happen in time, the node simply
+ * restarts.
  */
 import { sometimes } from '@jackdaw/base';
 import type { MemoryFs } from '@jackdaw/log';
@@ -12,11 +12,11 @@ import { kindOfFile } from '../sweep/file-kinds.ts';
 import { isCovered, isDispensable, isIdentityKnown, isPromiseKeptByOthers, victimOf } from './atlas.ts';
 import { pick, type FaultContext } from './context.ts';
 
-/** How often, and for how long, a moment is waited for in which the damage may be done, virtual ms. */
+/** The polling interval and the timeout, in virtual ms, when waiting for the corruption to be allowed. */
 const pollMs = 50;
 const patienceMs = 4_000;
 
-/** Kills the victim, waits for the moment, does the damage, and lets it start again. */
+/** A corruption to apply to a stopped node once `isAllowed` returns true. */
 export interface Damage {
   readonly node: SimNode;
   readonly isAllowed: () => boolean;
@@ -30,7 +30,7 @@ export function wipe(context: FaultContext): void {
   if (isSafeAtOnce) sometimes('fault: a disk is wiped while its replicas are in sync');
   damageWhenAllowed(context, {
     node,
-    // Meanwhile a partition may have come, or a minimum been lowered, so that it is safe no more.
+    // Check again, because a partition may have been added or min ISR lowered in the meantime.
     isAllowed: () => (isSafeAtOnce && isCovered(context.cluster, node.id)) || isDispensable(context.cluster, node.id),
     damage: () => {
       if (context.cluster.plan.voters.includes(node.id)) sometimes('fault: the disk of a voter is wiped');
@@ -39,7 +39,7 @@ export function wipe(context: FaultContext): void {
   });
 }
 
-/** The machine comes back with its disks as they were a while ago. */
+/** Restarts the machine from an older image of its disks. */
 export function oldImage(context: FaultContext): void {
   const { cluster, prng } = context;
   const node = victim(context);
@@ -61,7 +61,7 @@ export function oldImage(context: FaultContext): void {
   cluster.world.loop.after(killAfterMs, { owner: null, label: 'old image', callback: restore });
 }
 
-/** The quorum's database cannot be read any more, so that the node does not start; then its operator wipes the disk. */
+/** Corrupts the quorum's database so that the node cannot start, and later wipes the disk as an operator would. */
 export function damagedDatabase(context: FaultContext): void {
   const { cluster, action, book } = context;
   const node = victim(context);
@@ -80,7 +80,7 @@ export function damagedDatabase(context: FaultContext): void {
   });
 }
 
-/** Bits of one file of the victim are flipped, while it runs or while it is down. */
+/** Flips bits in the victim's files, either while it runs or while it is down. */
 export function bitRot(context: FaultContext): void {
   const { cluster, prng } = context;
   const node = victim(context);
@@ -108,7 +108,7 @@ export function damageWhenAllowed({ cluster, action, prng, book }: FaultContext,
   node.kill(prng.chance(0.5) ? 'killed' : 'power', 'random');
   const deadlineMs = loop.nowMs + patienceMs;
   const look = (): void => {
-    // What is healed is not hurt again.
+    // Inject no more faults once the cluster has been healed.
     if (network.isHealed || loop.nowMs >= deadlineMs) book.letGo(node.id);
     else if (!isAllowed()) loop.after(pollMs, { owner: null, label: 'may it be damaged?', callback: look });
     else {
@@ -126,10 +126,10 @@ export function wipeDisks(node: SimNode): void {
   node.database.wipe();
 }
 
-/** What a node does not start without is left alone: its operator would have to wipe it, which is a fault of its own. */
+/** Files that a node needs in order to start. Corrupting them would force a wipe, which is a separate fault. */
 const vital = /meta\.properties$|\.lock$/;
 
-/** Picks a kind of file first: there are many more indexes than checkpoints. */
+/** Flips bits in one file. Picks the file type first, because indexes far outnumber checkpoints. */
 function flipBits({ cluster, prng }: FaultContext, node: SimNode): void {
   const files = node.disk.files().filter(({ path, sizeBytes }) => sizeBytes > 0 && !vital.test(path));
   if (files.length === 0) return;
@@ -140,7 +140,7 @@ function flipBits({ cluster, prng }: FaultContext, node: SimNode): void {
     files.filter((file) => kindOfFile(file.path) === kind),
   );
   const flips = prng.chance(0.5) ? 1 : prng.between(2, 40);
-  // One flipped bit is recognized anywhere. Many of them can make the last batch of a log look like a torn write.
+  // A single flipped bit is always recognized, but several can make a log's last batch look like a torn write.
   const endByte = kind === '.log' && flips > 1 ? (batchesIn(node.disk, path).at(-1) ?? 0) : sizeBytes;
   if (endByte === 0) return;
   if (kind === '.log') sometimes('fault: bits flip in a log');
@@ -149,13 +149,13 @@ function flipBits({ cluster, prng }: FaultContext, node: SimNode): void {
   for (let flip = 0; flip < flips; flip++) node.disk.flipBit(path, prng.below(endByte * 8));
 }
 
-/** One bit flips in every file beside the segments, where it turns a value into another plausible one. The node must be down. */
+/** Flips one bit in most auxiliary files, where possible turning a value into another plausible one. The node must be down. */
 export function flipInEveryFile({ cluster, prng }: FaultContext, node: SimNode): void {
   sometimes('fault: a bit flips in every file beside the logs');
   for (const { path, sizeBytes } of node.disk.files()) {
     if (sizeBytes === 0 || vital.test(path) || /\.(log|swap|salvage|snapshot)$/.test(path) || !prng.chance(0.7)) continue;
     const text = Buffer.from(node.disk.contentOf(path) ?? []).toString('latin1');
-    // In a checkpoint, the first digit of an offset.
+    // In a checkpoint, target the first digit of an offset.
     const offsets = [...text.matchAll(/^(\S+ \d+ )\d+$/gm)].map(({ index, 1: prefix = '' }) => index + prefix.length);
     const byte = path.includes('checkpoint') && offsets.length > 0 ? pick(prng, offsets) : prng.below(sizeBytes);
     cluster.note(node.host, `a bit flips in byte ${byte} of ${path}`);
@@ -163,7 +163,7 @@ export function flipInEveryFile({ cluster, prng }: FaultContext, node: SimNode):
   }
 }
 
-/** Positions of the batches of a segment. */
+/** Returns the byte positions of a segment's batches. */
 export function batchesIn(disk: MemoryFs, path: string): number[] {
   const bytes = disk.contentOf(path) ?? new Uint8Array(0);
   const positions: number[] = [];

@@ -1,11 +1,11 @@
 /**
- * Disks that are slow, full, or fail: a node with a failing disk must end itself and promise nothing more (B9, B10).
+ * Slow, full and failing disks. A node whose disk fails must exit without acknowledging anything more (B9, B10).
  */
 import { sometimes } from '@jackdaw/base';
 import type { SimNode } from '../node/sim-node.ts';
 import { pickTarget, type FaultContext } from './context.ts';
 
-/** Every operation takes longer, or syncs hang until the end. */
+/** Slows every disk operation, or makes syncs hang, for the fault's duration. */
 export function slowDisk(context: FaultContext): void {
   const { cluster, action, prng, book } = context;
   const node = pickTarget(context);
@@ -44,7 +44,7 @@ export function failingSync(context: FaultContext): void {
   failDisk(context, 'sync');
 }
 
-/** Writes fail, or in some runs reads. */
+/** Makes writes fail, or in some runs reads. */
 export function failingWrite(context: FaultContext): void {
   failDisk(context, context.prng.chance(0.7) ? 'write' : 'read');
 }
@@ -80,8 +80,8 @@ export function failingDatabase(context: FaultContext): void {
 }
 
 /**
- * The disk works again after a while. A node that has ended itself meanwhile comes back after its machine was restarted:
- * of what the kernel held only what had reached the device is left.
+ * Repairs the disk after the fault's duration. If the node has exited in the meantime, its machine is rebooted, which loses its
+ * page cache.
  */
 export function replaceAfterwards({ cluster, action, prng, book }: FaultContext, node: SimNode, repair: () => void): void {
   const { process } = node;

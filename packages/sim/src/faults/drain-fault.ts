@@ -1,5 +1,5 @@
 /**
- * A broker is emptied, stopped, unregistered, and comes back, as when its machine is replaced or serviced.
+ * Drains a broker, stops and unregisters it, and later brings it back, as for hardware replacement or maintenance.
  */
 import { alterReassignments, listReassignments, type Cluster, type Reassignment } from '@jackdaw/client';
 import { sometimes } from '@jackdaw/base';
@@ -11,7 +11,7 @@ import { unregister } from './membership-faults.ts';
 const pollMs = 100;
 const patienceMs = 6_000;
 
-/** Clusters in which a broker is being emptied: two at a time would hand their replicas to each other for ever. */
+/** The clusters with a drain in progress. Two concurrent drains would move replicas back and forth forever. */
 const busy = new WeakSet<SimCluster>();
 
 export function drain(context: FaultContext): void {
@@ -47,7 +47,7 @@ export function drain(context: FaultContext): void {
   });
 }
 
-/** Partitions that have a replica on the broker, with all of them. */
+/** Returns the partitions that have a replica on the broker, each with its full replica list. */
 function replicasOn({ image }: SimCluster, id: number): Reassignment[] {
   return [...(image?.topicsById.values() ?? [])].flatMap(({ name: topic, partitions }) =>
     [...partitions].flatMap(([partition, { replicas }]) =>
@@ -70,7 +70,7 @@ async function moveAway(cluster: SimCluster, connection: Cluster, id: number): P
   if (moves.length > 0) await alterReassignments(connection, moves, { allowsOtherFactor: true });
 }
 
-/** Nothing is on it any more: it goes, and comes back as a broker that has nothing. */
+/** Stops and unregisters the drained broker, and restarts it later with no replicas. */
 function replace(context: FaultContext, id: number): void {
   const { cluster, book, action } = context;
   const node = cluster.node(id);

@@ -1,5 +1,5 @@
 /**
- * The schedule of a run's faults: first which kinds may come at all, then how many of them, when, to whom and for how long.
+ * Draws a run's fault schedule: first the enabled kinds, then the number of faults and each one's time, target and duration.
  */
 import type { Prng } from '@jackdaw/base';
 import type { NodePlan } from '../cluster/plan.ts';
@@ -32,7 +32,7 @@ const diskFaults: readonly FaultKind[] = [
 ];
 const otherFaults: readonly FaultKind[] = ['clock-jump', 'decommission'];
 
-/** Shortest and longest duration, ms; half of what is drawn lies in the lowest eighth. */
+/** The minimum and maximum duration of each kind, in ms. Half of the draws are limited to the lowest eighth of the range. */
 const durations: Readonly<Record<FaultKind, readonly [number, number]>> = {
   kill: [0, 4_000],
   'kill-at-effect': [0, 4_000],
@@ -106,7 +106,7 @@ const durations: Readonly<Record<FaultKind, readonly [number, number]>> = {
 
 const targets: readonly FaultTarget[] = ['any', 'any', 'controller', 'leader', 'leader', 'follower', 'coordinator'];
 
-/** Some runs hurt in one way only. */
+/** Draws the fault kinds for a run. Some runs use only one category. */
 function drawKinds(prng: Prng): readonly FaultKind[] {
   const profile = prng.float();
   if (profile < 0.05) return [];

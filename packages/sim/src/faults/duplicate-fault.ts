@@ -1,8 +1,9 @@
 /**
- * A configuration is copied to another machine, and `node.id` stays; or a whole machine is copied, with its disks. The second
- * process must change nothing for as long as the first one lives.
+ * Starts a second process with the same `node.id`, from a copied config or a cloned machine. It must have no effect while the
+ * original process is alive.
  *
- * It ends with the first one: who takes the place then is no question of safety, and the checks look at the first one's disk.
+ * The duplicate is killed when the original dies. Which process takes over then is not a safety matter, and the checks observe
+ * only the original's disk.
  */
 import { sometimes } from '@jackdaw/base';
 import { pickTarget, type FaultContext } from './context.ts';

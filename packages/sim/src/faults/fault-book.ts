@@ -1,25 +1,24 @@
 /**
- * What the faults of one run have to remember: what is still to be undone, who is held down, who belongs to the cluster.
+ * Tracks a run's fault state: pending undo actions, the nodes that are held down, and cluster membership.
  *
- * It is also the supervisor that any real deployment has: a node that should be there and is not gets started again, be it
- * that a fault has killed it, be it that it ended by itself.
+ * It also acts as the process supervisor of a real deployment, restarting any member node that was killed or has exited.
  */
 import type { MemoryFs } from '@jackdaw/log';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { DatabaseDisk } from '../world/sim-database.ts';
 
-/** A machine's disks as they were once. */
+/** A snapshot of a machine's disks. */
 export interface DiskImage {
   readonly disk: MemoryFs;
   readonly database: DatabaseDisk;
 }
 
-/** How often the supervisor looks, virtual ms. */
+/** The supervisor's polling interval, in virtual ms. */
 const supervisorMs = 200;
 
 export class FaultBook {
   readonly #cluster: SimCluster;
-  /** Node → faults that keep it down. */
+  /** For each node, the number of faults that are keeping it down. */
   readonly #holds = new Map<number, number>();
   readonly #present: Set<number>;
   readonly #undos = new Set<() => void>();
@@ -30,7 +29,7 @@ export class FaultBook {
     this.#supervise();
   }
 
-  /** Undoes something after a while, or as soon as everything is healed; once. */
+  /** Runs `undo` once, after the delay or when the cluster is healed, whichever comes first. */
   undoAfter(delayMs: number, undo: () => void): void {
     const once = (): void => {
       if (this.#undos.delete(once)) undo();
@@ -43,7 +42,7 @@ export class FaultBook {
     for (const undo of [...this.#undos]) undo();
   }
 
-  /** The node is not started again until it is let go as often. */
+  /** Keeps the node from being restarted until a matching `release`. */
   hold(id: number): void {
     this.#holds.set(id, (this.#holds.get(id) ?? 0) + 1);
   }
@@ -65,7 +64,7 @@ export class FaultBook {
     return this.#present.has(id);
   }
 
-  /** From now on the node belongs to the cluster. */
+  /** Adds the node to the cluster and starts it. */
   join(id: number): void {
     this.#present.add(id);
     this.#maybeStart(id);

@@ -1,6 +1,6 @@
 /**
- * The coordinator of the group of KIP-848 dies at a chosen step of a rebalance: while a change is on its way into the log, before
- * the targets are computed, while members give partitions up, or while others wait for those.
+ * Kills the coordinator of the KIP-848 group at a chosen step of a rebalance: while a change is being written, before the
+ * target assignment is computed, or while members are revoking or waiting for partitions.
  */
 import { sometimes } from '@jackdaw/base';
 import { viewOfGroup } from '../workload/assigned-owners.ts';
@@ -21,7 +21,7 @@ export function killInRebalance(context: FaultContext): void {
     pollMs: closelyMs,
     isDue: () => {
       const group = viewOfGroup(cluster);
-      // As soon as a change is stated, which the log does not have yet.
+      // Fire as soon as the change is visible in memory, before it is in the log.
       return group !== undefined && (step === 'other epoch' ? group.generationId !== epoch : group.state === step);
     },
     onDue: () => {

@@ -1,6 +1,6 @@
 /**
- * The end of all faults: everything is undone, every node of the plan runs, ways are open, disks are fast and have space.
- * Only clocks stay wrong, for no promise may depend on them.
+ * Ends all faults: starts every node in the plan, reopens all links and restores all disks. Clocks stay skewed, because no
+ * guarantee may depend on them.
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import { bookOf } from './fault-book.ts';

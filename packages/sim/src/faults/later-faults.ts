@@ -1,6 +1,7 @@
 /**
- * A broker fails at a chosen step of a later delivery: the leader of a delayed partition while its visible end moves; the leader
- * of a schedule partition, or that of its target, at each step of a round. It dies, loses its power, stands still or is cut off.
+ * Fails a broker at a chosen step of a delayed delivery: a delayed partition's leader while its visible end advances, or the
+ * leader of a schedule partition or its target at each step of a round. The broker is killed, loses power, pauses or is
+ * isolated.
  */
 import { sometimes } from '@jackdaw/base';
 import type { Partition } from '@jackdaw/broker';
@@ -20,7 +21,7 @@ interface Led {
   readonly hosted: Partition;
 }
 
-/** The last note of a partition, and the last round before it or in it. */
+/** The last control record in a schedule partition, and the most recent round. */
 interface Tail {
   readonly logEndOffset: number;
   readonly offset: number;
@@ -84,7 +85,7 @@ export function failInRound(context: FaultContext): void {
       },
     });
   };
-  // Somebody takes over only after another has failed.
+  // A takeover happens only after a leader has failed, so cause a failure first.
   strikeAt(wanted === 'taking over' ? 'at the target' : wanted);
 }
 
@@ -143,7 +144,7 @@ function hit(context: FaultContext, node: SimNode): void {
   const { cluster, prng, action, book } = context;
   const how = pick(prng, ['killed', 'killed', 'killed', 'power', 'paused', 'cut off'] as const);
   cluster.note(node.host, `is ${how}`);
-  // For long enough to be replaced.
+  // Pause or isolate the broker for long enough that it loses its leadership.
   if (how === 'paused') node.pause(3 * action.durationMs);
   else if (how === 'cut off') book.undoAfter(3 * action.durationMs, isolated(context, node));
   else {

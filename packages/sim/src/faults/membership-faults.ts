@@ -1,5 +1,5 @@
 /**
- * Brokers that join later, brokers that are decommissioned, and clocks that jump.
+ * Faults for brokers that join late, brokers that are decommissioned, and clock jumps.
  */
 import { sometimes } from '@jackdaw/base';
 import { unregisterBrokerRequest, unregisterBrokerResponse } from '@jackdaw/protocol';
@@ -16,7 +16,7 @@ export function join({ cluster, book, prng }: FaultContext): void {
   book.join(node.id);
 }
 
-/** Stopped, unregistered by an operator once nothing depends on it, and taken into use again later. */
+/** Stops a broker, unregisters it once nothing depends on it, and brings it back later. */
 export function decommission(context: FaultContext): void {
   const { cluster, action, book } = context;
   const node = pickTarget(context);
@@ -42,7 +42,7 @@ const pollMs = 50;
 const patienceMs = 4_000;
 const unregisterBroker = { request: unregisterBrokerRequest, response: unregisterBrokerResponse };
 
-/** What an operator does who thinks that a broker is gone for good. */
+/** Sends UnregisterBroker, as an operator would for a broker that is presumed gone. */
 export function unregister({ cluster, prng }: FaultContext, node: SimNode, onDone: () => void): void {
   const client = new SimClient({
     name: 'operator',
@@ -69,7 +69,7 @@ export function unregister({ cluster, prng }: FaultContext, node: SimNode, onDon
 
 const hourMs = 3_600_000;
 
-/** Of the wall clock only; it stays within an hour of the truth. */
+/** Makes a node's wall clock jump by up to about an hour. The monotonic clock is unaffected. */
 export function jumpClock(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;

@@ -1,12 +1,12 @@
 /**
- * Ways that shut, slow down or lose their connections. Every way that a fault shuts it opens again itself.
+ * Network faults that block links, slow them down or reset their connections. Each fault reopens the links that it blocked.
  */
 import { sometimes } from '@jackdaw/base';
 import { pick, pickTarget, type FaultContext } from './context.ts';
 
 type Way = readonly [from: string, to: string];
 
-/** One machine alone, sometimes together with the clients on its side. */
+/** Isolates one node from the other nodes, and sometimes from the clients too. */
 export function isolate(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
@@ -15,7 +15,7 @@ export function isolate(context: FaultContext): void {
   shutFor(context, bothWays(others.map((other) => [node.host, other])));
 }
 
-/** Two groups; each client is in one of them, or sees both. */
+/** Partitions the nodes into two groups. Each client is in one group or can reach both. */
 export function halves(context: FaultContext): void {
   const { cluster, prng } = context;
   const nodes = prng.shuffled(hosts(context));
@@ -29,7 +29,7 @@ export function halves(context: FaultContext): void {
   shutFor(context, bothWays(left.flatMap((a) => right.map((b): Way => [a, b]))));
 }
 
-/** Every node sees a majority, and no two of them the same one: each sees only its neighbours in a ring. */
+/** Arranges the nodes in a ring where each can reach only its neighbors, so that no two see the same majority. */
 export function majorityRing(context: FaultContext): void {
   const ring = context.prng.shuffled(hosts(context));
   const size = ring.length;
@@ -37,14 +37,14 @@ export function majorityRing(context: FaultContext): void {
   for (let a = 0; a < size; a++) {
     for (let b = a + 1; b < size; b++) {
       const distance = Math.min(b - a, size - (b - a));
-      // Of three, each is the others' neighbour: there, one link less makes two majorities of two.
+      // In a ring of three all nodes are neighbors, so block one link to get two different majorities.
       if (distance > 1 || (size === 3 && a === 0 && b === 1)) ways.push([ring[a] as string, ring[b] as string]);
     }
   }
   shutFor(context, bothWays(ways));
 }
 
-/** Two groups that see each other only through one node, which sees all. */
+/** Partitions the nodes into two groups, connected only by one node that can reach both. */
 export function bridge(context: FaultContext): void {
   const { prng } = context;
   const [, ...others] = prng.shuffled(hosts(context));
@@ -53,7 +53,7 @@ export function bridge(context: FaultContext): void {
   shutFor(context, bothWays(left.flatMap((a) => right.map((b): Way => [a, b]))));
 }
 
-/** The target hears nobody. */
+/** Blocks all traffic to the target node. */
 export function oneWayIn(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
@@ -64,7 +64,7 @@ export function oneWayIn(context: FaultContext): void {
   );
 }
 
-/** Nobody hears the target. */
+/** Blocks all traffic from the target node. */
 export function oneWayOut(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
@@ -75,7 +75,7 @@ export function oneWayOut(context: FaultContext): void {
   );
 }
 
-/** Isolated and back, again and again. */
+/** Repeatedly isolates and reconnects a node. */
 export function flap(context: FaultContext): void {
   const { cluster, action, prng, book } = context;
   const node = pickTarget(context);
@@ -85,11 +85,11 @@ export function flap(context: FaultContext): void {
     const shutMs = prng.between(10, 400);
     cluster.world.loop.after(atMs, { owner: null, label: 'flap', callback: () => shutWays(context, ways, shutMs) });
   }
-  // Marks the end; each shutting undoes itself.
+  // Only records the coverage point. Each blocked period undoes itself.
   book.undoAfter(action.durationMs, () => sometimes('fault: a node flaps'));
 }
 
-/** FoundationDB's swizzle: links of some nodes shut one by one and open in another order. */
+/** FoundationDB's swizzle-clogging: blocks the links of some nodes one by one, and reopens them in a different order. */
 export function clog(context: FaultContext): void {
   const { cluster, action, prng } = context;
   const nodes = prng.shuffled(hosts(context)).slice(0, prng.between(1, hosts(context).length));
@@ -114,7 +114,7 @@ export function slowLink(context: FaultContext): void {
   });
 }
 
-/** Some or all connections of a machine end at once, in the middle of whatever is on them. */
+/** Resets some or all of a machine's connections, dropping any data in flight. */
 export function resetConnections(context: FaultContext): void {
   const { cluster, prng } = context;
   const node = pickTarget(context);
@@ -127,7 +127,7 @@ export function resetConnections(context: FaultContext): void {
   for (const end of cut) cluster.world.wires.cut(end);
 }
 
-/** Clients lose sight of one node, or of all. */
+/** Blocks some clients from reaching one node, or all nodes. */
 export function cutClients(context: FaultContext): void {
   const { cluster, prng } = context;
   const clients = [...cluster.world.clientHosts].filter(() => prng.chance(0.6));

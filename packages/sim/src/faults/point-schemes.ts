@@ -1,14 +1,13 @@
 /**
- * A fault in several steps around a recovery point on the disk that a cut log comes to once more, with other records: a leader
- * alone writes a batch, and the recovery point passes it; it has to cut that off for one of its successor's that is as long, and
- * goes on from just there.
+ * A multi-step fault in which a truncated log grows back to its checkpointed recovery point with different records. An isolated
+ * leader writes a batch and checkpoints past it. It must then replace that batch with its successor's batch of the same length.
  */
 import { sometimes } from '@jackdaw/base';
 import type { FaultContext } from './context.ts';
 import { shut, when } from './scheme.ts';
 import { leadAlone, logOf, recoveryPointIn, type LoneLeader } from './storage-schemes.ts';
 
-/** How often it looks, in virtual ms: a sync takes about half a millisecond. */
+/** The polling interval, in virtual ms. A sync takes about half a millisecond. */
 const closelyMs = 0.1;
 
 export function cutToPoint(context: FaultContext): void {
@@ -36,7 +35,7 @@ export function cutToPoint(context: FaultContext): void {
   });
 }
 
-/** Nobody writes anywhere. */
+/** Blocks all clients from all nodes. Returns a function that unblocks them. */
 function shutClients(context: FaultContext): () => void {
   const { cluster } = context;
   const hosts = [...cluster.world.clientHosts];

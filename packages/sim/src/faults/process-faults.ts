@@ -1,5 +1,5 @@
 /**
- * Processes that die, stop or stand still, and machines that lose their power.
+ * Faults that kill, stop or pause processes, or cut a machine's power.
  */
 import { sometimes } from '@jackdaw/base';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
@@ -15,7 +15,7 @@ export function kill(context: FaultContext): void {
   if (context.prng.chance(0.4)) killAgain(context, node);
 }
 
-/** As soon as it is back: it dies while it starts. */
+/** Kills the node again while it is starting up. */
 function killAgain(context: FaultContext, node: SimNode): void {
   const { cluster, action, prng } = context;
   cluster.world.loop.after(action.durationMs + prng.float() * longestStartMs, {
@@ -30,16 +30,16 @@ function killAgain(context: FaultContext, node: SimNode): void {
   });
 }
 
-/** Brokers with little on their disks start within it. */
+/** The time within which a broker with little data starts. */
 const longestStartMs = 1;
 
-/** Dies at one of its next calls to the disk: a process, or the whole machine. */
+/** Kills the process, or cuts the machine's power, at one of its next disk calls. */
 export function killAtEffect(context: FaultContext): void {
   const node = pickTarget(context);
   if (node !== null) killWithin(context, node, context.prng.chance(0.5) ? 8 : 60);
 }
 
-/** After fewer than so many calls. */
+/** Kills the node at a random one of its next `calls` disk calls. */
 export function killWithin(context: FaultContext, node: SimNode, calls: number): void {
   const { cluster, action, prng, book } = context;
   const { process } = node;
@@ -61,7 +61,7 @@ export function cutPower(context: FaultContext): void {
   node.kill('power', 'random');
 }
 
-/** Every machine at once; they come back one after another. */
+/** Cuts the power of all machines at once. They restart at different times. */
 export function cutAllPower(context: FaultContext): void {
   const { cluster, action, prng, book } = context;
   if (cluster.running.some(hasUnsynced)) sometimes('fault: all power is cut while a write is not synced');
@@ -72,7 +72,7 @@ export function cutAllPower(context: FaultContext): void {
   }
 }
 
-/** SIGTERM, to one node or to all at once; started again some time after it has ended. */
+/** Sends SIGTERM to one node, or occasionally to all, and restarts them later. */
 export function stop(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;

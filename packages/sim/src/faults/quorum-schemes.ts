@@ -1,6 +1,6 @@
 /**
- * Faults in several steps around the log and the elections of the quorum: leaders that write what nobody else gets, entries of an
- * old term that are on too few disks, answers that arrive in another term than they were asked for in.
+ * Multi-step faults for the quorum's log and elections: leaders with unreplicated entries, old-term entries on a minority of
+ * disks, and vote responses that arrive in a later term.
  */
 import { sometimes } from '@jackdaw/base';
 import { incrementalAlterConfigsRequest, incrementalAlterConfigsResponse } from '@jackdaw/protocol';
@@ -17,7 +17,7 @@ const weekMs = 7 * 24 * 3_600_000;
 const betweenChangesMs = 12;
 const maxChanges = 40;
 
-/** An operator on the leader's side changes something again and again: the quorum's log grows. What is returned ends it. */
+/** Repeatedly alters a topic config through the leader, to grow the quorum's log. Returns a function that stops it. */
 export function makeChanges({ cluster, prng }: FaultContext, leader: SimNode): () => void {
   const client = new SimClient({
     name: 'operator',
@@ -34,7 +34,7 @@ export function makeChanges({ cluster, prng }: FaultContext, leader: SimNode): (
     configs: [{ name: 'segment.ms', configOperation: 0, value: String(weekMs + at) }],
   });
   client.spawn(async () => {
-    // On connections of their own: a broker takes the next request of one when it has answered the last.
+    // Use a new connection for each request, because a broker handles one request per connection at a time.
     const send = async (body: object): Promise<void> => {
       const connection = await client.connect();
       await connection.callNode(leader.id, alterConfigs, body as never);
@@ -52,9 +52,7 @@ function quorumOf(node: SimNode | null): { readonly term: number; readonly commi
   return node?.services?.quorum.status ?? { term: 0, commitIndex: 0, lastIndex: 0 };
 }
 
-/**
- * A leader alone writes more than its successor commits meanwhile; then they meet, and it may lead again.
- */
+/** Isolates the leader until it has a longer log than its successor, then reconnects it and tries to make it the leader again. */
 export function loneLeader(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const former = cluster.controller;
@@ -88,7 +86,7 @@ export function loneLeader(context: FaultContext): void {
   book.undoAfter(patienceMs, endChanges);
 }
 
-/** Whoever leads is told to hand over until the node leads, a few times. */
+/** Triggers a few leadership transfers, until `node` is the leader. */
 function leadAgain(context: FaultContext, node: SimNode): void {
   const { cluster } = context;
   let left = 4;
@@ -108,7 +106,7 @@ function leadAgain(context: FaultContext, node: SimNode): void {
 
 const handOverMs = 200;
 
-/** The leader dies when its last entries are on one other disk alone, and before it has heard of that: they are not committed. */
+/** Kills the leader when its last entries are on only one other disk and still unacknowledged, so that they are uncommitted. */
 export function halfTold(context: FaultContext): void {
   const { cluster, prng } = context;
   const leader = cluster.controller;
@@ -135,7 +133,7 @@ export function halfTold(context: FaultContext): void {
   });
 }
 
-/** What a voter grants arrives when the term it was asked for is over. */
+/** Delays a voter's grant until the term that it was requested for is over. */
 export function lateGrant(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const leader = cluster.controller;
@@ -169,7 +167,7 @@ export function lateGrant(context: FaultContext): void {
 
 const lateMs = 2_000;
 
-/** A voter loses its power when it has just granted its vote, and may be asked for it again in the same term. */
+/** Cuts a voter's power right after it grants a vote, so that it may be asked again in the same term. */
 export function cutVoter(context: FaultContext): void {
   const { cluster } = context;
   const leader = cluster.controller;
@@ -196,7 +194,7 @@ function hasGranted({ id, services }: SimNode, sinceTerm: number): boolean {
   return status !== undefined && status.term > sinceTerm && status.vote !== null && status.vote !== id;
 }
 
-/** The database of the controller fails while it is being stopped, and it cannot do any more what it waits for. */
+/** Fails the controller's database during its shutdown, so that the writes that it is waiting for cannot complete. */
 export function failInStop(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const { loop } = cluster.world;

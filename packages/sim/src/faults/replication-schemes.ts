@@ -1,6 +1,6 @@
 /**
- * Faults in several steps around what a leader and the controller know of replicas: tails that nobody else has, ISR changes that
- * are late, brokers that restart between a report and what is decided by it, a minimum that changes while nobody is in sync.
+ * Multi-step faults for what the leader and the controller know about replicas: unreplicated log tails, late ISR changes,
+ * restarts between a follower's report and the resulting decision, and min ISR changes while the ISR is empty.
  */
 import { sometimes } from '@jackdaw/base';
 import { alterConfigs } from '@jackdaw/client';
@@ -12,7 +12,7 @@ import type { FaultContext } from './context.ts';
 import { holdDown } from './process-faults.ts';
 import { pickPartition, shut, when, type Placed } from './scheme.ts';
 
-/** Both ways between two machines; what is returned opens them, once. */
+/** Blocks both directions between two nodes. Returns a function that reopens them. */
 function cut(context: FaultContext, a: SimNode, b: SimNode): () => void {
   return shut(context, [
     [a.host, b.host],
@@ -39,7 +39,7 @@ interface Pair {
   readonly controller: SimNode;
 }
 
-/** A partition with two replicas in sync, neither of them on the controller's node. */
+/** Picks a partition with two in-sync replicas, neither of which is on the controller's node. */
 function pickPair(context: FaultContext): Pair | null {
   const { cluster, book } = context;
   const { controller } = cluster;
@@ -57,8 +57,8 @@ function pickPair(context: FaultContext): Pair | null {
 }
 
 /**
- * A leader dies with records of its epoch that its follower lacks, and leads again after that has led alone, and has written
- * beyond their end: the follower's own part of the epoch is shorter than the leader's, and its log is longer.
+ * Kills a leader that has unreplicated records, lets its follower lead and write past them, and then makes the first replica
+ * the leader again. The follower then has fewer records in the first epoch, but a longer log.
  */
 export function relayTail(context: FaultContext): void {
   const { cluster, book } = context;
@@ -92,10 +92,10 @@ export function relayTail(context: FaultContext): void {
   });
 }
 
-/** So many records, which are several batches. */
+/** The number of unreplicated records, which is enough for several batches. */
 const tail = 6;
 
-/** The only replica of a partition is away, and an operator sets the minimum of its topic. */
+/** Changes a topic's min ISR while its partition's only replica is down. */
 export function clearElr(context: FaultContext): void {
   const { cluster, action, book } = context;
   const { controller } = cluster;
@@ -134,8 +134,8 @@ function setMinimum({ cluster, prng }: FaultContext, topic: string): void {
 }
 
 /**
- * A follower that the controller has fenced goes on to report to its leader; then it restarts, and the controller takes it in
- * again before the leader hears from it.
+ * Gets a follower fenced while it keeps reporting to its leader, and then restarts it. The controller unfences it before the
+ * leader hears from the new process.
  */
 export function fencedRestart(context: FaultContext): void {
   const { cluster, book } = context;
@@ -167,12 +167,12 @@ export function fencedRestart(context: FaultContext): void {
   });
 }
 
-/** The leader looks at its followers more often than that. */
+/** Longer than the interval at which the leader checks its followers. */
 const unheardMs = 500;
 
 /**
- * A leader asks for a follower to be taken in, and what it says is late; until it arrives, the controller has fenced another
- * member and trusts it again, and this one is not back with the leader.
+ * Delays a leader's request to add a follower to the ISR. Before it arrives, the controller fences and unfences another ISR
+ * member, which is still cut off from the leader.
  */
 export function lateIsrChange(context: FaultContext): void {
   const { cluster } = context;
@@ -195,7 +195,7 @@ function delayJoin(context: FaultContext, placed: Placed, controller: SimNode): 
   const leader = cluster.node(placed.state.leader);
   const [joining, lost] = placed.state.replicas.filter((id) => id !== leader.id).map((id) => cluster.node(id));
   if (joining === undefined || lost === undefined) return;
-  // The quorum stays whole without the leader and the lost one.
+  // The quorum needs a majority without the leader and the fenced follower.
   const left = cluster.plan.voters.filter((id) => id !== leader.id && id !== lost.id);
   if (left.length * 2 <= cluster.plan.voters.length) return;
   cluster.note('scheme', `${leader.host} says too late that ${joining.host} is in sync, and ${lost.host} is not`);
@@ -240,12 +240,12 @@ function fenceForAWhile(context: FaultContext, placed: Placed, { lost, leader, c
   });
 }
 
-/** Longer than it takes the controller to see that nobody answers at the lost one, and to trust it again. */
+/** Longer than the controller takes to fence an unreachable broker and unfence it again. */
 export const lateMs = 3_000;
 
 /**
- * A leader dies, and the machine of its successor loses its power as soon as that leads: the metadata by which it led may not be
- * on its disk, and it must not go by the older ones that are.
+ * Kills a leader, and cuts its successor's power as soon as it leads. The metadata that elected the successor may not be on its
+ * disk yet, and it must not act on the older metadata after the restart.
  */
 export function cutNewLeader(context: FaultContext): void {
   const { cluster, book } = context;
@@ -270,5 +270,5 @@ export function cutNewLeader(context: FaultContext): void {
   });
 }
 
-/** In virtual ms; metadata are on a disk half a millisecond after they are known. */
+/** The polling interval, in virtual ms. Metadata reaches the disk about half a millisecond after it is received. */
 const closelyMs = 0.1;

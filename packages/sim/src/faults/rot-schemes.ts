@@ -1,7 +1,7 @@
 /**
- * Bits that flip where it hurts: in an index, in the epoch of a batch, in records that nobody else has at hand.
+ * Targeted bit flips: in an index, in a batch's leader epoch, or in records for which no other replica is currently available.
  *
- * As all damage of a run it is done to one machine, and to records that others have, too (atlas.ts).
+ * As with all corruption, only the run's victim machine loses records, and only those that other replicas also have (atlas.ts).
  */
 import { sometimes } from '@jackdaw/base';
 import { batchSizeInBytes } from '@jackdaw/protocol';
@@ -13,7 +13,7 @@ import { cutAllPower } from './process-faults.ts';
 import { logOf } from './storage-schemes.ts';
 import { isolated, pickPartition, readAll, shut, when, type Placed } from './scheme.ts';
 
-/** Where the epoch of a batch begins; the CRC does not cover it. */
+/** The position of the leader epoch in a batch. The CRC does not cover it. */
 const epochByte = 12;
 /** The first byte of a batch that its CRC covers. */
 const coveredByte = 21;
@@ -23,7 +23,7 @@ function victim({ cluster, book }: FaultContext): SimNode | null {
   return id !== null && book.isPresent(id) && !book.isHeld(id) ? cluster.node(id) : null;
 }
 
-/** Entries of indexes flip while a broker is stopped, which finds its logs clean when it comes back. Any machine may be hit. */
+/** Flips bits in index files while a broker is cleanly stopped, so that recovery does not rebuild them. Any broker may be hit. */
 export function rotIndex(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const running = cluster.nodes.filter(({ id, isBroker, broker }) => isBroker && broker !== null && !book.isHeld(id));
@@ -36,7 +36,7 @@ export function rotIndex(context: FaultContext): void {
     onDue: () => {
       const indexes = node.disk.files().filter(({ path, sizeBytes }) => path.endsWith('.index') && sizeBytes > 0);
       for (const { path, sizeBytes } of indexes) {
-        // The low bits of a position: an index whose entries do not even ascend is found out when it is opened.
+        // Flip a low bit of a position. An index whose entries are out of order would be detected when it is loaded.
         const entry = prng.below(Math.max(1, sizeBytes >> 3));
         if (prng.chance(0.8)) node.disk.flipBit(path, Math.min(8 * entry + 7, sizeBytes - 1) * 8 + prng.below(5));
       }
@@ -53,7 +53,7 @@ export function rotIndex(context: FaultContext): void {
   });
 }
 
-/** What a broker leads when it is back is read by pieces, each of which is looked for in the index. */
+/** After the broker is back, reads one of the partitions that it leads in small fetches, which exercise the index. */
 function readLater(context: FaultContext, node: SimNode): void {
   const { loop, network } = context.cluster.world;
   const callback = (): void => {
@@ -63,13 +63,12 @@ function readLater(context: FaultContext, node: SimNode): void {
   loop.after(context.action.durationMs + rebalancedMs, { owner: null, label: 'read later', callback });
 }
 
-/** Until then it has registered, caught up and been elected as the preferred leader. */
+/** The time that a restarted broker needs to register, catch up and be elected as the preferred leader. */
 const rebalancedMs = 1_300;
 
 /**
- * The epoch of one batch flips while its broker is down: of any, of the last one of a log that it then has to lead, or of the
- * last one of which there is no other copy, and which has to be led with all the same. Sometimes the files beside the logs are
- * damaged instead.
+ * Corrupts one batch's leader epoch while its broker is down. The batch is a random one, the last of a log that the broker must
+ * then lead, or the last of an unreplicated partition. Sometimes the auxiliary files are corrupted instead.
  */
 export function rotEpoch(context: FaultContext): void {
   if (rotOnlyCopy(context)) return;
@@ -92,7 +91,7 @@ export function rotEpoch(context: FaultContext): void {
   });
 }
 
-/** False when the victim leads no partition that nobody else is a replica of. */
+/** Corrupts an epoch in an unreplicated partition. Returns false if the victim leads no such partition. */
 function rotOnlyCopy(context: FaultContext): boolean {
   const node = victim(context);
   if (node === null || node.broker === null) return false;
@@ -100,7 +99,7 @@ function rotOnlyCopy(context: FaultContext): boolean {
   if (placed === null || batchCount(node, placed) === 0) return false;
   const directory = logOf(node, placed)?.directory ?? '';
   sometimes('fault: the epoch of a batch is damaged in the only copy');
-  // No record goes with it, so that it may be done to the only copy; with an epoch that seems older it would go.
+  // Raising the epoch loses no records, so it is safe on a sole replica. Lowering it would truncate the batch.
   const damage = (): void => flipEpoch(context, node, { directory, isUpwards: true });
   damageWhenAllowed(context, { node, isAllowed: () => true, damage });
   return true;
@@ -116,7 +115,7 @@ function rotLastEpoch(context: FaultContext, node: SimNode, placed: Placed): voi
     onDue: () => {
       damageWhenAllowed(context, {
         node,
-        // Without it there may be no quorum: nothing changes until it is back.
+        // There may be no quorum without this node, so nothing changes until it is back.
         isAllowed: () => true,
         damage: () => flipEpoch(context, node, { directory }),
       });
@@ -127,9 +126,9 @@ function rotLastEpoch(context: FaultContext, node: SimNode, placed: Placed): voi
 }
 
 interface Flip {
-  /** Of the log whose last batch it is; else any batch of any log. */
+  /** The log whose last batch is corrupted. By default, a random batch of any log is chosen. */
   readonly directory?: string;
-  /** To a later epoch than any of the run. */
+  /** Whether to raise the epoch above any that occurs in the run. */
   readonly isUpwards?: boolean;
 }
 
@@ -145,12 +144,12 @@ function flipEpoch({ cluster, prng }: FaultContext, node: SimNode, { directory, 
   const position = directory !== undefined || prng.chance(0.3) ? (batches.at(-1) as number) : pick(prng, batches);
   sometimes('fault: the epoch of a batch is damaged');
   cluster.note(node.host, `the epoch of the batch at ${position} of ${path} is damaged`);
-  // Far from any epoch of a run: one that is near could be true for all that a replica alone can know.
+  // An epoch close to the true one would be plausible, and a single replica could not detect it.
   const bit = isUpwards ? prng.between(8, 15) : prng.below(16);
   node.disk.flipBit(path, (position + epochByte) * 8 + bit);
 }
 
-/** A leader's records are damaged while all other replicas are away: it is the last hope, and has to go on with what is valid. */
+/** Corrupts a leader's records while all other replicas are isolated, so that it must keep leading with its valid data. */
 export function rotAlone(context: FaultContext): void {
   whenLeading(context, {
     isFit: ({ replicas }, others) => replicas.length > 1 && mayBeAway(context, others),
@@ -174,7 +173,7 @@ function cutOffAndRot(context: FaultContext, node: SimNode, placed: Placed): voi
   });
 }
 
-/** A leader's records are damaged before one of its followers, which was away, has fetched them. */
+/** Corrupts a leader's records before a follower that was down has fetched them. */
 export function rotBehind(context: FaultContext): void {
   whenLeading(context, {
     isFit: ({ isr }, others) => isr.length > 2 && others.some((other) => mayBeAway(context, [other])),
@@ -189,11 +188,11 @@ function rotUnfetched(context: FaultContext, node: SimNode, placed: Placed): voi
     othersOf(context, node, placed.state).filter((other) => mayBeAway(context, [other])),
   );
   const from = endOn(follower, placed);
-  // Down, and not only cut off: what was sent to it would be on its way.
+  // Kill the follower rather than isolate it, or the data already sent to it would still arrive.
   book.hold(follower.id);
   follower.kill('killed', 'processOnly');
   when(context, {
-    // Committed without the follower: others have these records as well.
+    // Wait until the records are committed without the follower, so that another replica has them.
     isDue: () => (node.services?.replicas.getById(placed.topicId, placed.partition)?.highWatermark ?? 0) > from + unfetched,
     onDue: () => {
       sometimes('fault: records are damaged before a follower has them');
@@ -205,8 +204,8 @@ function rotUnfetched(context: FaultContext, node: SimNode, placed: Placed): voi
 }
 
 /**
- * A broker whose records are damaged cuts them off when it starts, and is killed before it could tell anybody; when it starts
- * again, its log is sound and short, and the only other replica is away: it must not lead.
+ * Kills a broker after recovery has truncated its corrupt log, but before it has reported the loss. At the next start its log
+ * is valid but short, and the only other replica is unreachable. The broker must not become the leader.
  */
 export function rotTwice(context: FaultContext): void {
   whenOneOfTwo(context, {
@@ -216,8 +215,8 @@ export function rotTwice(context: FaultContext): void {
 }
 
 /**
- * A broker's records are damaged while it is down so shortly that it is still in sync, or at least may lead: it must say when
- * it registers that it has lost some.
+ * Corrupts a broker's records during an outage so short that it is still in the ISR or ELR. It must report the loss when it
+ * registers.
  */
 export function rotDown(context: FaultContext): void {
   const { book, prng } = context;
@@ -233,7 +232,7 @@ export function rotDown(context: FaultContext): void {
   });
 }
 
-/** Waits until the victim is one of two in sync and has some batches, and everything that it has is somewhere else, too. */
+/** Waits until the victim is one of two in-sync replicas, has a few batches, and holds no data that exists only there. */
 function whenOneOfTwo(context: FaultContext, { isFit, onDue }: Opportunity<(others: readonly SimNode[]) => boolean>): void {
   const { cluster } = context;
   whenFound(context, {
@@ -250,7 +249,7 @@ function whenOneOfTwo(context: FaultContext, { isFit, onDue }: Opportunity<(othe
   });
 }
 
-/** Enough that the first damaged one is not among the last. */
+/** Enough batches that the first corrupt one is not near the log end. */
 const fewBatches = 4;
 
 function batchCount(node: SimNode, placed: Placed): number {
@@ -281,7 +280,9 @@ function rotAndKill(context: FaultContext, node: SimNode, placed: Placed): void 
   });
 }
 
-/** It does not hear the other replica, and when it is registered, nobody does. */
+/**
+ * Keeps the restarting node from reaching the other replica, and isolates that replica completely once the node has registered.
+ */
 function comeBackAlone(context: FaultContext, node: SimNode, { state }: Placed): void {
   const { cluster, book } = context;
   const others = othersOf(context, node, state);
@@ -303,10 +304,10 @@ function comeBackAlone(context: FaultContext, node: SimNode, { state }: Placed):
   });
 }
 
-/** The controller misses the other replica within it. */
+/** Long enough for the controller to fence the other replica. */
 const aloneMs = 1_200;
 
-/** Records that the follower shall miss. */
+/** The number of records that the follower should miss. */
 const unfetched = 10;
 
 function endOn(node: SimNode, placed: Placed): number {
@@ -320,7 +321,7 @@ interface Opportunity<Fit> {
 
 type FitOfPartition = (state: Placed['state'], others: readonly SimNode[]) => boolean;
 
-/** Waits until the victim leads a fitting partition, and everything that it has is somewhere else, too. */
+/** Waits until the victim leads a suitable partition and holds no data that exists only there. */
 function whenLeading(context: FaultContext, { isFit, onDue }: Opportunity<FitOfPartition>): void {
   whenFound(context, {
     find: () => {
@@ -356,7 +357,7 @@ function othersOf({ cluster }: FaultContext, node: SimNode, { replicas }: Placed
   return replicas.filter((id) => id !== node.id).map((id) => cluster.node(id));
 }
 
-/** There is a controller, and a quorum, without them. */
+/** Whether the controller and a majority of the voters remain without these nodes. */
 function mayBeAway({ cluster }: FaultContext, away: readonly SimNode[]): boolean {
   const { voters } = cluster.plan;
   if (cluster.controller === null || away.includes(cluster.controller)) return false;
@@ -369,7 +370,10 @@ interface Damage {
   readonly fromOffset: number;
 }
 
-/** One bit in each batch from an offset on, at most so many; not in the last one, for that could have been torn as well. */
+/**
+ * Flips one bit in each batch from `fromOffset`, up to a limit. Skips a segment's last batch, which could look like a torn
+ * write.
+ */
 function damageBatches({ cluster, prng }: FaultContext, node: SimNode, { placed, fromOffset }: Damage): void {
   const log = logOf(node, placed);
   if (log === null) return;

@@ -1,6 +1,5 @@
 /**
- * What faults in several steps are made of: waiting for the cluster to come somewhere, cutting machines off, choosing a
- * partition, reading it.
+ * Building blocks for multi-step faults: waiting for a condition, isolating nodes, and picking and reading a partition.
  */
 import { Consumer } from '@jackdaw/client';
 import type { PartitionRegistration } from '@jackdaw/metadata';
@@ -10,14 +9,14 @@ import type { SimNode } from '../node/sim-node.ts';
 import { compactedTopic } from '../workload/plan.ts';
 import { pick, type FaultContext } from './context.ts';
 
-/** How often a scheme looks whether its next step is due, and for how long, virtual ms. */
+/** The polling interval and the timeout, in virtual ms, when waiting for a step's condition. */
 export const pollMs = 10;
 export const patienceMs = 3_000;
 
 export interface Step {
   readonly isDue: () => boolean;
   readonly onDue: () => void;
-  /** The cluster never came there, or the world was healed. */
+  /** Called instead of `onDue` if the wait times out or the cluster is healed first. */
   readonly otherwise?: () => void;
   readonly pollMs?: number;
 }
@@ -33,7 +32,7 @@ export function when({ cluster }: FaultContext, { isDue, onDue, otherwise, pollM
   look();
 }
 
-/** Shuts all ways between the nodes and the others; what is returned opens them, once. */
+/** Isolates `nodes` from all other nodes. Returns a function that reconnects them. */
 export function isolated(context: FaultContext, ...nodes: readonly SimNode[]): () => void {
   const { cluster } = context;
   const others = cluster.nodes.filter((other) => !nodes.includes(other));
@@ -44,7 +43,7 @@ export function isolated(context: FaultContext, ...nodes: readonly SimNode[]): (
   );
 }
 
-/** What is returned opens the ways, once. */
+/** Blocks the given links. Returns an idempotent function that reopens them. */
 export function shut({ cluster, book }: FaultContext, ways: readonly (readonly [from: string, to: string])[]): () => void {
   const { network } = cluster.world;
   for (const [from, to] of ways) network.shut(from, to);
@@ -65,7 +64,7 @@ export interface Placed {
   readonly state: PartitionRegistration;
 }
 
-/** A partition of a planned topic, or of the compacted one, that is led and for which `isFit` holds. */
+/** Picks a random partition that has a leader and satisfies `isFit`, from the planned topics or the compacted topic. */
 export function pickPartition({ cluster, prng }: FaultContext, isFit: (state: PartitionRegistration) => boolean): Placed | null {
   const fit: Placed[] = [];
   const { topics, workload } = cluster.plan;
@@ -80,7 +79,10 @@ export function pickPartition({ cluster, prng }: FaultContext, isFit: (state: Pa
   return fit.length === 0 ? null : pick(prng, fit);
 }
 
-/** Somebody reads the partition from its beginning, by small pieces. Errors may come, but no batch that is damaged (B3). */
+/**
+ * Starts a client that reads the partition from the beginning in small fetches. Errors are allowed, but a corrupt batch is not
+ * (B3).
+ */
 export function readAll({ cluster, prng }: FaultContext, { topic, partition }: Placed): void {
   const client = new SimClient({
     name: 'stranger',

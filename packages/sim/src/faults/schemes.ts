@@ -1,8 +1,8 @@
 /**
- * Faults in several steps, each of which waits until the cluster has come to where the next one hurts.
+ * Multi-step faults, in which each step waits until the cluster is in the state where the next one matters.
  *
- * What they lead to takes a coincidence that single faults almost never make: an operator unregisters a broker that still runs, a
- * leader's tail survives two others' leaderships, a voter on a new disk is told to lead before others know it.
+ * They produce coincidences that independent faults almost never do: a running broker is unregistered, a leader's unreplicated
+ * tail survives two other leaderships, or a wiped voter is made the leader before the others know its new identity.
  */
 import { sometimes } from '@jackdaw/base';
 import type { PartitionRegistration } from '@jackdaw/metadata';
@@ -15,7 +15,7 @@ import { unregister } from './membership-faults.ts';
 import { holdDown } from './process-faults.ts';
 import { isolated, patienceMs, pickPartition, readAll, shut, when } from './scheme.ts';
 
-/** A broker is off for a moment: it is back before the controller has noticed that it was gone. */
+/** Cuts a broker's power so briefly that it is back before the controller notices. */
 export function blink(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const brokers = cluster.running.filter((one) => one.isBroker && one !== cluster.controller);
@@ -25,7 +25,7 @@ export function blink(context: FaultContext): void {
   holdDown(context, node, prng.between(1, 40));
   node.kill('power', 'random');
   if (controller === null) return;
-  // As soon as it knows where to register: the controller's question whether its former process is there takes too long.
+  // Once the broker can register, delay the controller's probe for its previous process until it times out.
   when(context, {
     pollMs: 1,
     isDue: () => node.services?.quorum.softState.leaderId === controller.id,
@@ -37,7 +37,7 @@ export function blink(context: FaultContext): void {
   });
 }
 
-/** An operator unregisters a broker that is cut off and fenced, in the belief that it is gone; then it is back. */
+/** Unregisters a broker that is isolated and fenced but still running, and then reconnects it. */
 export function unregisterAway(context: FaultContext): void {
   const { cluster, action, book } = context;
   const node = pickTarget(context);
@@ -53,7 +53,7 @@ export function unregisterAway(context: FaultContext): void {
   });
 }
 
-/** Two leaders of the quorum follow each other while a former one is away, whose last entries nobody else has. */
+/** Causes two quorum elections while the former leader, which has unreplicated entries, is isolated. */
 export function twoElections(context: FaultContext): void {
   const { cluster, book } = context;
   const former = cluster.controller;
@@ -83,8 +83,8 @@ export function twoElections(context: FaultContext): void {
 }
 
 /**
- * Two replicas lead in turns, each alone and without having heard of the other's records: in the end a follower's log has an
- * epoch that its leader lacks, and lacks the leader's one below it.
+ * Makes two replicas lead alternately, each without the other's records. In the end, the follower has an epoch that the leader
+ * lacks, and lacks the leader's preceding epoch.
  */
 export function relay(context: FaultContext): void {
   const { cluster, book } = context;
@@ -96,7 +96,7 @@ export function relay(context: FaultContext): void {
   const second = nodes.find(({ id }) => id !== placed.state.leader);
   if (first === undefined || second === undefined || nodes.some(({ id, broker }) => book.isHeld(id) || broker === null)) return;
   cluster.note('scheme', `${first.host} and ${second.host} lead ${placed.topic}-${partition} in turns`);
-  /** It leads, and has records of its own epoch. */
+  /** Whether the node is the leader and has written records in its own epoch. */
   const hasLed = (node: SimNode): boolean => {
     const hosted = node.services?.replicas.getById(topicId, partition);
     const log = hosted?.log ?? null;
@@ -128,8 +128,8 @@ export function relay(context: FaultContext): void {
 }
 
 /**
- * The only replica in sync loses its leadership and gets it back, and is the last to hear of it: its follower knows the new epoch
- * before it does.
+ * Makes the only in-sync replica lose and regain leadership, with delayed metadata, so that its follower learns the new epoch
+ * first.
  */
 export function laggingLeader(context: FaultContext): void {
   const { cluster, book } = context;
@@ -172,7 +172,7 @@ export function laggingLeader(context: FaultContext): void {
 
 const lateUpdateMs = 600;
 
-/** A broker is away while a topic of which it has a replica is deleted, and one of the same name is made on it. */
+/** Keeps a broker down while a topic that it hosts is deleted and recreated with the same name. */
 export function rebirth(context: FaultContext): void {
   const { cluster, book, prng } = context;
   const topicOf = () => cluster.image?.topicByName(tenantTopic) ?? null;
@@ -203,8 +203,8 @@ export function rebirth(context: FaultContext): void {
 }
 
 /**
- * A voter comes back on a new disk, is taken in again, and is at once told to lead, while news from the leader to the others are
- * slow: these do not know its new identity yet.
+ * Wipes a voter, and triggers a leadership transfer as soon as it is re-admitted. The leader's other links are slow, so the
+ * other voters do not know the new identity yet.
  */
 export function promoteWiped(context: FaultContext): void {
   const { cluster, book } = context;
@@ -253,7 +253,7 @@ function watchAdmission(context: FaultContext, node: SimNode): void {
 
 const slowMs = 150;
 
-/** A voter is down until it needs a snapshot, and the connection breaks over which it is sent. */
+/** Keeps a voter away until it needs a snapshot, and then resets the connection during the transfer. */
 export function cutSnapshots(context: FaultContext): void {
   const { cluster, action, prng, book } = context;
   const { loop, network, wires } = cluster.world;
@@ -261,7 +261,7 @@ export function cutSnapshots(context: FaultContext): void {
   const followers = cluster.running.filter((one) => one !== leader && cluster.plan.voters.includes(one.id));
   if (leader === null || followers.length === 0) return;
   const follower = pick(prng, followers);
-  // Slow enough to be hit on its way.
+  // Slow the link, so that the reset can hit the snapshot in flight.
   network.slow(leader.host, follower.host, transferMs);
   book.undoAfter(action.durationMs + patienceMs, () => network.slow(leader.host, follower.host, 0));
   const cutAll = (): void => {
@@ -273,7 +273,7 @@ export function cutSnapshots(context: FaultContext): void {
     holdDown(context, follower);
     follower.kill('killed', 'processOnly');
   } else {
-    // What is under way to it is lost, too.
+    // Also drop the messages in flight to the follower.
     const undo = isolated(context, follower);
     book.undoAfter(action.durationMs, () => {
       cutAll();
@@ -295,7 +295,7 @@ export function cutSnapshots(context: FaultContext): void {
 
 const transferMs = 30;
 
-/** Everything that is read from a disk takes long; meanwhile its broker loses its leaderships for a moment. */
+/** Slows a broker's disk reads, and usually isolates it briefly so that it loses leadership while reads are pending. */
 export function slowReads(context: FaultContext): void {
   const { cluster, action, prng, book } = context;
   const node = pickTarget(context);

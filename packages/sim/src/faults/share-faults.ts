@@ -1,6 +1,6 @@
 /**
- * A broker dies at a chosen step of a delivery to the share group: the leader that hands out records, or the share coordinator
- * that keeps what became of them, while records are locked, while an acknowledgement is on its way, or while a new leader asks.
+ * Kills the partition leader or the share coordinator at a chosen step of a share group delivery: while records are acquired,
+ * while an acknowledgement is being written, or while a new leader loads the state.
  */
 import { sometimes } from '@jackdaw/base';
 import type { SimNode } from '../node/sim-node.ts';

@@ -1,7 +1,9 @@
 /**
- * Faults in several steps around what a disk holds of a log: a leader alone writes what nobody else gets, has to cut it off for
- * its successor's fewer records, and loses its power, or hangs in a sync, meanwhile; a disk fails while the files of a log are
- * synced one by one; a follower's disk is full when it has to start over inside a batch.
+ * Multi-step faults for a log's state on disk:
+ *
+ * - An isolated leader writes unreplicated records, and loses power or hangs in a sync while it truncates them.
+ * - A disk fails while a log's files are being synced one by one.
+ * - A follower's disk is full when it must restart its log in the middle of a batch.
  */
 import { sometimes } from '@jackdaw/base';
 import type { PartitionLog } from '@jackdaw/log';
@@ -16,16 +18,16 @@ import { makeChanges } from './quorum-schemes.ts';
 import { tenantTopic } from '../workload/plan.ts';
 import { isolated, patienceMs, pickPartition, shut, when, type Placed } from './scheme.ts';
 
-/** Of each operation of its disk, when it is to lose its power in the midst of some. */
+/** The added latency of each disk operation, so that a fault can hit while one is in progress. */
 const slowMs = 250;
 
-/** A leader that nobody else hears, but for some clients. */
+/** A leader that is isolated from the other nodes, but still reachable by some clients. */
 export interface LoneLeader {
   readonly former: SimNode;
   readonly placed: Placed;
-  /** Where its followers' logs ended when it was cut off. */
+  /** The followers' highest log end offset at the time of the isolation. */
   readonly sharedEnd: number;
-  /** Records that its successor has written; 0 while it has none. */
+  /** Returns the number of records that the new leader has written, or 0 if there is no new leader yet. */
   readonly successorRecords: () => number;
   readonly undo: () => void;
 }
@@ -39,7 +41,7 @@ export function leadAlone(context: FaultContext): LoneLeader | null {
   const former = cluster.node(id);
   if (logOf(former, placed) === null) return null;
   const undoNodes = isolated(context, former);
-  // Some go on to write to it, the others look for its successor.
+  // Some clients keep writing to the old leader, and the others move to its successor.
   const clients = [...cluster.world.clientHosts].filter((host) => prng.chance(0.5) && !host.includes('weak'));
   const undoClients = shut(
     context,
@@ -74,12 +76,12 @@ export function cutAndCrash(context: FaultContext): void {
   });
 }
 
-/** A broker that is stopped waits for its disk to close a log, and the log's topic is deleted meanwhile. */
+/** Stops a broker with a slow disk, so that a topic is deleted while its log is being closed. */
 export function stopWhileHung(context: FaultContext): void {
   const former = context.cluster.image?.topicByName(tenantTopic)?.id;
   let found: Hosting | null = null;
   when(context, {
-    // A new one: the broker shall be about to close its logs before it is deleted.
+    // Wait for a newly created topic, so that the broker starts closing its logs before the deletion.
     isDue: () => (found = tenanted(context)) !== null && found.placed.topicId !== former,
     onDue: () => {
       if (found !== null) slowDownAndStop(context, found);
@@ -110,7 +112,7 @@ interface Hosting {
   readonly placed: Placed;
 }
 
-/** A broker with a replica of the tenant's topic, which will be deleted soon. */
+/** Picks a broker with a replica of the tenant's topic, which will soon be deleted. */
 function tenanted({ cluster, book, prng }: FaultContext): Hosting | null {
   const topic = cluster.image?.topicByName(tenantTopic) ?? null;
   const state = topic?.partitions.get(0);
@@ -131,7 +133,7 @@ export function slowDown({ cluster, book }: FaultContext, node: SimNode): void {
   book.undoAfter(2_000, () => void slowDisks.delete(node.id));
 }
 
-/** After one append or several, each of which the power may take on its own. */
+/** Cuts the node's power after a truncation and a few unsynced appends, any of which may be lost independently. */
 function crashAfterCut(context: FaultContext, node: SimNode, placed: Placed): void {
   const { cluster, prng } = context;
   const truncations = logOf(node, placed)?.truncations ?? 0;
@@ -154,8 +156,8 @@ function crashAfterCut(context: FaultContext, node: SimNode, placed: Placed): vo
 }
 
 /**
- * Syncs of its disk hang when it has synced what nobody else has, and a recovery point that says so is on its way; that gets
- * through when the log was cut below it and has rolled, and while nothing of what is new there is synced.
+ * Hangs an isolated leader's syncs while it is checkpointing a recovery point that covers unreplicated records. The checkpoint
+ * completes only after the log has been truncated below it and rolled, while the new records are still unsynced.
  */
 export function cutAndRoll(context: FaultContext): void {
   const { cluster, book } = context;
@@ -179,7 +181,7 @@ export function cutAndRoll(context: FaultContext): void {
     pollMs: 2,
     isDue: () => (logOf(former, placed)?.recoveryPoint ?? 0) >= sharedEnd + cutRecords,
     onDue: () => {
-      // One that is on the disk already is lowered by any cut.
+      // A checkpoint that is already on disk would simply be lowered by the truncation.
       if (recoveryPointIn(former, placed, '') > sharedEnd) return undo();
       disk.holdSyncs = true;
       cluster.note(former.host, 'its syncs hang');
@@ -194,7 +196,7 @@ export function cutAndRoll(context: FaultContext): void {
   });
 }
 
-/** So many records are cut, and as many are there instead. */
+/** The number of records that are truncated and replaced. */
 const cutRecords = 3;
 
 function rollAfterCut(context: FaultContext, { former, placed }: LoneLeader, goOn: () => void): void {
@@ -208,7 +210,7 @@ function rollAfterCut(context: FaultContext, { former, placed }: LoneLeader, goO
     },
     onDue: () => {
       sometimes('fault: a log is cut and rolls while its recovery point is written');
-      // What hangs now is done, and the syncs that follow hang again for a moment.
+      // Release the pending syncs. Later syncs keep hanging for a moment.
       former.disk.releaseSyncs();
       loop.after(20, { owner: null, label: 'syncs go on', callback: goOn });
     },
@@ -216,7 +218,7 @@ function rollAfterCut(context: FaultContext, { former, placed }: LoneLeader, goO
   });
 }
 
-/** What the file of the recovery points, or its successor, says of a log. */
+/** Reads a log's recovery point from the checkpoint file or from its temporary replacement. */
 export function recoveryPointIn(node: SimNode, { topic, partition }: Placed, suffix: '' | '.tmp'): number {
   const bytes = node.disk.contentOf(`${dataDirectory}/recovery-point-offset-checkpoint${suffix}`);
   const lines = Buffer.from(bytes ?? [])
@@ -227,8 +229,8 @@ export function recoveryPointIn(node: SimNode, { topic, partition }: Placed, suf
 }
 
 /**
- * A disk is slow, and a log has many files that are not synced; then a write fails, the broker gives itself up while a sync of
- * some of them is under way, and the machine loses its power.
+ * Slows a disk until a log has many unsynced segments, and then fails its writes. The broker shuts down during a sync, and the
+ * machine then loses power.
  */
 export function failInSync(context: FaultContext): void {
   const { cluster, book } = context;
@@ -237,7 +239,7 @@ export function failInSync(context: FaultContext): void {
   if (placed === null || controller === null || book.isHeld(placed.state.leader)) return;
   const node = cluster.node(placed.state.leader);
   const { slowDisks } = cluster.world;
-  // Its quorum has something to write as well, so that it does not end at once.
+  // Keep the quorum writing too, so that the broker does not exit immediately.
   const endChanges = makeChanges(context, controller);
   slowDisks.set(node.id, slowMs);
   const over = (): void => {
@@ -265,8 +267,8 @@ function unsyncedSegments(log: PartitionLog | null): number {
 }
 
 /**
- * The oldest records are deleted while a follower is down that has not even those; when it is back, its leader slowly reads what
- * it knows of their producers, from files that retention takes meanwhile.
+ * Keeps a follower down until the leader's log start offset has passed its end. When it returns, the leader slowly reads
+ * producer state from segments that retention deletes concurrently.
  */
 export function trimUnderWalk(context: FaultContext): void {
   const { cluster, book } = context;
@@ -301,8 +303,8 @@ function pickFollower({ cluster, prng }: FaultContext, { state }: Placed): SimNo
 }
 
 /**
- * The oldest records are deleted up to the middle of a batch while a follower is down that has not even those; its disk is full
- * when it hears its leader again, has to begin there, and is sent the whole batch.
+ * Keeps a follower down until the leader's log starts in the middle of a batch beyond its end. The follower's disk is then full
+ * when it restarts its log there and receives the whole batch.
  */
 export function trimAndFill(context: FaultContext): void {
   const { cluster } = context;
@@ -359,7 +361,7 @@ function fillDisk({ cluster, action, book }: FaultContext, { id, disk }: SimNode
   });
 }
 
-/** Whether the log's first offset is none at which a batch begins. */
+/** Whether the log start offset is in the middle of a batch. */
 function isInsideBatch({ disk }: SimNode, { directory, logStartOffset, segmentBaseOffsets }: PartitionLog): boolean {
   const segment = segmentBaseOffsets.findLast((baseOffset) => baseOffset <= logStartOffset) ?? 0;
   const path = segmentPath(directory, segment);
