@@ -119,6 +119,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^pairs of fields within the messages of a Protobuf file$/, 'schemas/maxComparisons'],
   [/^steps to parse an Avro schema$/, 'schemas/maxSteps/avro/budget.ts'],
   [/^steps to compare two Avro or JSON schemas$/, 'schemas/maxSteps/compare-schemas.ts'],
+  [/^length of a path in an incompatibility message$/, 'schemas/maxQuotedLength'],
   [/^time to parse or compare one schema$/, 'broker/workTimeoutMs'],
   [/^time for all comparisons of a request$/, 'registry/maxWorkMs'],
   [/^size of a list from the registry$/, 'registry/maxListLength'],

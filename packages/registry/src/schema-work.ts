@@ -2,7 +2,7 @@
  * Long work with schemas, as tasks for another thread: parsing large ones, and comparing those whose rules are complex. The
  * thread keeps the schemas that it has parsed last.
  */
-import { InvalidSchemaError, type Formats, type ParsedSchema, type SchemaFormat } from '@jackdaw/schemas';
+import { InvalidSchemaError, shortened, type Formats, type ParsedSchema, type SchemaFormat } from '@jackdaw/schemas';
 
 export interface SchemaSource {
   readonly type: string;
@@ -22,6 +22,9 @@ export interface WorkResult {
   readonly invalid: string | null;
 }
 
+/** Normalizing spells out names, so a schema's text can grow far beyond the size at which it can be stored. */
+const maxResultLength = 8 * 1024 * 1024;
+const maxMessageLength = 4_000;
 const maxKept = 20;
 /** Characters of the cached schemas, beyond the two that a comparison needs. A parsed schema takes about 20 times as much. */
 const maxKeptLength = 512 * 1024;
@@ -38,9 +41,9 @@ export class SchemaWorker {
 
   do(work: SchemaWork): WorkResult {
     try {
-      return { value: this.#valueOf(work), invalid: null };
+      return { value: bounded(this.#valueOf(work)), invalid: null };
     } catch (error) {
-      if (error instanceof InvalidSchemaError) return { value: '', invalid: error.message };
+      if (error instanceof InvalidSchemaError) return { value: '', invalid: shortened(error.message, maxMessageLength) };
       throw error;
     }
   }
@@ -78,6 +81,13 @@ export class SchemaWorker {
     if (format === undefined) throw new InvalidSchemaError(`there is no format ${type}`);
     return format.parse(text, new Map(imports));
   }
+}
+
+/** The result is copied to the event loop, and cached there. */
+function bounded(value: WorkResult['value']): WorkResult['value'] {
+  if (typeof value !== 'string') return value.map((problem) => shortened(problem, maxMessageLength));
+  if (value.length <= maxResultLength) return value;
+  throw new InvalidSchemaError(`the schema expands to ${value.length} characters, and the limit is ${maxResultLength}; split it`);
 }
 
 function isSame(a: SchemaSource, b: SchemaSource): boolean {

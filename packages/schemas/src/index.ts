@@ -55,3 +55,4 @@ export {
 } from './registry/subject-name.ts';
 export { jsonSchemaFormat, storedJsonSchemaFormat } from './json-schema/json-schema-format.ts';
 export { protobufFormat, storedProtobufFormat, type ProtobufSchema } from './protobuf/protobuf-format.ts';
+export { shortened } from './shortened.ts';

@@ -9,12 +9,15 @@
 import { Worker } from 'node:worker_threads';
 import type { Clock, Timer, Timers } from '@jackdaw/base';
 import { unavailable } from '@jackdaw/http';
+import { outOfMemoryCode, TaskProcess } from './task-process.ts';
 
 export interface TaskThreadOptions<Task, Answer> {
   readonly clock: Clock;
   readonly timers: Timers;
   /** The worker's self-contained bundle, built by `npm run build`. */
   readonly program: URL;
+  /** Runs the thread in a child process, which costs memory and time for each task, but cannot abort the broker. */
+  readonly isIsolated?: boolean;
   /** The timeout for one task. */
   readonly timeoutMs: number;
   /** Builds the message and the transfer list for a task. By default the task itself is sent. */
@@ -44,7 +47,7 @@ const idleMs = 30_000;
 const maxQueueMs = 30_000;
 /**
  * Node can stop a worker that reaches this limit gradually. A single allocation that exceeds it by more than 16 MiB ends the
- * whole process, so tasks must limit the size of each string and array that they build.
+ * whole process, so tasks that are not isolated must limit the size of each string and array that they build.
  */
 const maxThreadHeapBytes = 64 * 1024 * 1024;
 const youngGenerationMb = 6;
@@ -59,7 +62,7 @@ export class TaskThread<Task, Answer> {
   #virtualMs = 0;
   #running: Job<Task, Answer> | null = null;
   #startedMs = 0;
-  #worker: Worker | null = null;
+  #worker: Worker | TaskProcess | null = null;
   /** Whether earlier tasks may have filled the worker's caches. */
   #isWorkerUsed = false;
   #timer: Timer | null = null;
@@ -144,15 +147,18 @@ export class TaskThread<Task, Answer> {
     }
   }
 
-  #startWorker(): Worker {
+  #startWorker(): Worker | TaskProcess {
+    const { program, isIsolated = false } = this.#options;
     const resourceLimits = { maxOldGenerationSizeMb: maxThreadHeapBytes / 2 ** 20, maxYoungGenerationSizeMb: youngGenerationMb };
     // Do not inherit this process's options. Under a test runner they would make the worker load the runner.
-    const worker = new Worker(this.#options.program, { execArgv: [], env: {}, resourceLimits });
+    const worker = isIsolated
+      ? new TaskProcess(program, resourceLimits)
+      : new Worker(program, { execArgv: [], env: {}, resourceLimits });
     worker.unref();
     worker.on('message', (answer: Answer) => {
       if (worker === this.#worker) this.#onAnswer(answer);
     });
-    worker.on('error', (error) => {
+    worker.on('error', (error: Error) => {
       if (worker === this.#worker) this.#onWorkerError(error);
     });
     return worker;
@@ -172,7 +178,7 @@ export class TaskThread<Task, Answer> {
   }
 
   #onWorkerError(error: Error): void {
-    const isOutOfMemory = 'code' in error && error.code === 'ERR_WORKER_OUT_OF_MEMORY';
+    const isOutOfMemory = 'code' in error && error.code === outOfMemoryCode;
     if (isOutOfMemory && this.#isWorkerUsed) {
       // What other users' tasks have cached may be the cause, so the task is retried once in a new thread.
       this.#stopWorker();

@@ -74,6 +74,7 @@ class BrokerRegistryHost implements RegistryHost {
       clock: options.clock,
       timers: options.timers,
       program,
+      isIsolated: true,
       timeoutMs: workTimeoutMs,
       tooLong: () => new RegistryError(errorCodes.timeout, `The schema takes more than ${workTimeoutMs} ms`),
       failed: ({ message }) => new RegistryError(errorCodes.store, `The schema cannot be worked with: ${message}`),

@@ -10,6 +10,7 @@ import {
   NotQuickError,
   parseExactJson,
   schemaLengthOf,
+  shortened,
   type DataCodec,
   type Effort,
   type StoredSchema,
@@ -38,8 +39,6 @@ const maxCachedLength: Readonly<Record<Effort, number>> = { quick: 256 * 1024, f
 const maxQuickBytes = 8 * 1024;
 /** Larger data could need arrays or strings that are too large for the worker thread. */
 const maxConvertedBytes = 2 * 1024 * 1024;
-/** Error messages quote names from the schema, which can be very long. */
-const maxProblemLength = 1_000;
 
 export class DataConverter {
   readonly #effort: Effort;
@@ -102,12 +101,6 @@ function expectReadable(codec: DataCodec, record: Uint8Array, effort: Effort): v
     if (!(error instanceof InvalidDataError)) throw error;
     throw new InvalidDataError(`the record could not be read over HTTP: ${error.message}; split it, or use a Kafka client`);
   }
-}
-
-/** Keeps both ends: the path of the field, and what is wrong with it. */
-function shortened(problem: string): string {
-  const half = maxProblemLength / 2;
-  return problem.length <= maxProblemLength ? problem : `${problem.slice(0, half)}…${problem.slice(-half)}`;
 }
 
 export function textOf(bytes: Uint8Array): string {

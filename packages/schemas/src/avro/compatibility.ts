@@ -6,6 +6,7 @@
  * other difference can make it incompatible.
  */
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
+import { shortened } from '../shortened.ts';
 import { Budget, BudgetExceededError } from './budget.ts';
 import { excerpt } from './names.ts';
 import { isPrimitiveName, type AvroSchema, type EnumType, type Field, type NamedType, type RecordType } from './schema.ts';
@@ -97,7 +98,7 @@ function pathOf(place: Place | null): string {
   for (let inner = place; inner !== null; inner = inner.outer) {
     steps.push(typeof inner.step === 'number' ? `fields/${inner.step}/type` : inner.step);
   }
-  return `/${steps.toReversed().join('/')}`;
+  return shortened(`/${steps.toReversed().join('/')}`);
 }
 
 function judge(pair: Pair, comparison: Comparison): Verdict {

@@ -3,6 +3,9 @@
  * and rules are those of Confluent's `SchemaDiff`, so both registries accept the same schemas. The other modules find
  * differences, and only this table classifies them.
  */
+import { maxQuotedLength, shortened } from '../shortened.ts';
+
+const maxStepLength = 200;
 
 /** Compatible differences map to `null`. Incompatible ones map to the user-facing message that follows the path. */
 export const differenceKinds = {
@@ -116,20 +119,27 @@ export interface Difference {
   readonly kind: DifferenceKind;
   /** The location of the difference, as keywords and names joined by `/`. Empty for the root schema. */
   readonly path: string;
+  /** Whether the outer steps of the path were left out, because it is too long. */
+  readonly isTruncated?: boolean;
 }
 
 export function isAllowed({ kind }: Difference): boolean {
   return differenceKinds[kind] === null;
 }
 
-export function describeDifference({ kind, path }: Difference): string {
-  return `#/${path} ${differenceKinds[kind] ?? 'differs'} (${kind})`;
+export function describeDifference({ kind, path, isTruncated = false }: Difference): string {
+  return `#/${isTruncated ? '…/' : ''}${shortened(path)} ${differenceKinds[kind] ?? 'differs'} (${kind})`;
 }
 
-/** Prefixes each difference's path with `path`. */
+/** Prefixes each difference's path with `path`. Recursive schemas can repeat a long name hundreds of times in a path. */
 export function below(path: string, differences: readonly Difference[]): readonly Difference[] {
   if (differences.length === 0) return differences;
-  return differences.map((found) => ({ kind: found.kind, path: found.path === '' ? path : `${path}/${found.path}` }));
+  const step = shortened(path, maxStepLength);
+  return differences.map((found) => {
+    if (found.isTruncated === true) return found;
+    if (step.length + found.path.length >= maxQuotedLength) return { ...found, isTruncated: true };
+    return { kind: found.kind, path: found.path === '' ? step : `${step}/${found.path}` };
+  });
 }
 
 type BoundKind<K extends string> = `${K}_${'ADDED' | 'REMOVED' | 'INCREASED' | 'DECREASED'}`;

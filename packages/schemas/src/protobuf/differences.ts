@@ -2,6 +2,7 @@
  * The kinds of difference between two .proto files, and whether the new file can still read old data after each. The names and
  * rules are those of Confluent's `SchemaDiff` for Protobuf.
  */
+import { shortened } from '../shortened.ts';
 
 /** Compatible differences map to `null`. Incompatible ones map to the user-facing message that follows the path. */
 export const differenceKinds = {
@@ -46,5 +47,5 @@ export function isAllowed({ kind }: Difference): boolean {
 }
 
 export function describeDifference({ kind, path }: Difference): string {
-  return `#/${path} ${differenceKinds[kind] ?? 'differs'} (${kind})`;
+  return `#/${shortened(path)} ${differenceKinds[kind] ?? 'differs'} (${kind})`;
 }

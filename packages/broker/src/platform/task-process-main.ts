@@ -1,0 +1,19 @@
+/**
+ * The child process of a `TaskProcess`. It runs the worker thread that its arguments describe, and relays its messages. The main
+ * thread stays idle, so that the process ends with the broker even if a task never finishes.
+ */
+import { Worker, type ResourceLimits } from 'node:worker_threads';
+import type { TaskProcessMessage } from './task-process.ts';
+
+const [program = '', limits = '{}'] = process.argv.slice(2);
+const worker = new Worker(program, { resourceLimits: JSON.parse(limits) as ResourceLimits });
+
+function send(message: TaskProcessMessage): void {
+  process.send?.(message);
+}
+
+worker.on('message', (answer: unknown) => send({ answer }));
+worker.on('error', ({ message, code }: NodeJS.ErrnoException) => send({ error: { message: message.slice(0, 1_000), code } }));
+process.on('message', (task) => worker.postMessage(task));
+// `process.exit` would wait for the worker.
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
