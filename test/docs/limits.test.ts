@@ -80,6 +80,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^heap of a worker thread$/, 'broker/maxThreadHeapBytes'],
   [/^time that a request waits for a worker thread$/, 'broker/maxQueueMs'],
   [/^decompressed size of a batch that is read over HTTP$/, 'console/maxScannedBatchBytes'],
+  [/^stored size of a batch that is read together with others$/, 'http/maxDirectBatchBytes'],
   [/^time to decompress and search one fetch$/, 'broker/defaultTimeoutMs/scan-thread.ts'],
   [/^size of a request with records$/, 'gateway/maxBodyBytes'],
   [/^records in such a request$/, 'gateway/maxRequestRecords'],

@@ -4,7 +4,7 @@
 import type { Buffer } from 'node:buffer';
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
 import type { BrokerSocket } from '@jackdaw/client';
-import type { BrokerState, ClusterState, PartitionState, TopicState } from '@jackdaw/http';
+import type { BrokerState, ClusterState, LargeBatches, PartitionState, TopicState } from '@jackdaw/http';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
 import type { SeenEvents } from './timeline/missed-events.ts';
@@ -129,6 +129,7 @@ export interface ConsoleHost {
    * the records are damaged, or take too long.
    */
   scan(request: ScanRequest, owner: string): Promise<ScannedPart[]>;
+  readonly largeBatches: LargeBatches;
   /** Null where the broker serves no schema registry. */
   readonly schemas: SchemaAccess | null;
   /** Opens the way to a broker's stats, this one's included. */

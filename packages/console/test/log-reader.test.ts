@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from '@jackdaw/client';
+import type { LargeBatches } from '@jackdaw/http';
 import type { ScanRequest } from '../src/messages/scan.ts';
 import { LogReader, type Step } from '../src/messages/log-reader.ts';
 
@@ -17,6 +18,7 @@ const cluster = {
     return Promise.resolve({ errorCode: 0, responses: [{ partitions: [part] }] });
   },
 } as unknown as Cluster;
+const largeBatches = {} as LargeBatches;
 
 function step(contains: string, signal: AbortSignal, owner = 'anna'): Step {
   const wanted = [{ partition: 0, from: 0, to: 9, offset: 0 }];
@@ -43,7 +45,7 @@ test('four steps are taken at once, the others follow in turn, and none for whoe
     await new Promise<void>((resolve) => void ends.push(resolve));
     return [];
   };
-  const logs = new LogReader({ scan });
+  const logs = new LogReader({ scan, largeBatches });
   const gone = new AbortController();
   const here = new AbortController().signal;
   const steps = ['1', '2', '3', '4', 'gone', '5', '6'].map((name) =>
@@ -72,7 +74,7 @@ test('the first step of a user starts at once, however many steps another user h
     await new Promise(setImmediate);
     return [];
   };
-  const logs = new LogReader({ scan });
+  const logs = new LogReader({ scan, largeBatches });
   const { signal } = new AbortController();
   const owners = [...Array.from({ length: 20 }, () => 'anna'), 'ben'];
   await Promise.all(owners.map((owner) => logs.take(cluster, step('', signal, owner))));

@@ -4,7 +4,7 @@
  * Metadata is read where it is, in the broker's image. Records go by a Kafka client that speaks for the caller.
  */
 import type { IncomingMessage } from 'node:http';
-import type { ClientsHost, ClusterState, HttpUser } from '@jackdaw/http';
+import type { ClientsHost, ClusterState, HttpUser, LargeBatches } from '@jackdaw/http';
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import type { ConversionTask, Converted } from './records/data-conversion.ts';
 
@@ -60,6 +60,7 @@ export interface GatewayHost extends ClientsHost {
    * printed as `recordData` does it.
    */
   decodeLarge(batch: LargeBatch): Promise<DecodedPart>;
+  readonly largeBatches: LargeBatches;
   /** Runs `DataConverter` in a separate thread. */
   convertLarge(task: ConversionTask, owner: string): Promise<Converted>;
   onError(error: unknown): void;

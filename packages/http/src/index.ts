@@ -19,6 +19,7 @@ export {
 } from './fields.ts';
 export { expectOwnHost, expectOwnPage, isPrivateName, type NamedApplication, type OwnNames } from './guards.ts';
 export { readJson, writeJson, writeJsonText } from './json.ts';
+export { batchPrefixOf, isBatchPrefix, largeBatchBusy, LargeBatches, maxDirectBatchBytes } from './large-batches.ts';
 export { pageOf, type Columns } from './listing.ts';
 export { ApiError, badRequest, methodNotAllowed, notFound, problemOf, setErrorHeaders, unavailable } from './problem.ts';
 export { onClosed, ownerOf, RequestScopes, type Exchange, type RequestScope } from './request-scope.ts';

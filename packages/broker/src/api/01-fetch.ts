@@ -13,6 +13,7 @@ import { apis, bodySize, ErrorCode, type FetchRequest, type FetchResponseDraft }
 import type { BrokerServices } from './broker-services.ts';
 import { seeDelayed } from '../fetch/delayed-records.ts';
 import { partitionKey, type FetchPartition, type FetchPlan } from '../fetch/fetch-sessions.ts';
+import { firstBatchLimitOf } from '../fetch/first-batch-limit.ts';
 import { failed, readPartition, type PartitionRead } from '../fetch/read-partition.ts';
 import { withinMemory } from '../fetch/within-memory.ts';
 import type { Connection } from '../net/connection.ts';
@@ -113,6 +114,7 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
   const place = { rack: request.rackId, listenerName: context.connection.listenerName };
   const consumer = context.version >= firstVersionWithRacks ? place : undefined;
   const delayedReader = request.withDelayed ? context.access : null;
+  const maxFirstBatchBytes = firstBatchLimitOf(context.connection, request.maxBytes);
   let leftBytes = maxBytes;
   let hasData = false;
   const reads: Read[] = [];
@@ -120,7 +122,14 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
   for (const wanted of plan.partitions) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     const result = mayRead(wanted)
-      ? readPartition(broker, wanted, { maxBytes: leftBytes, minOneBatch: !hasData, isCommittedOnly, consumer, delayedReader })
+      ? readPartition(broker, wanted, {
+          maxBytes: leftBytes,
+          minOneBatch: !hasData,
+          maxFirstBatchBytes,
+          isCommittedOnly,
+          consumer,
+          delayedReader,
+        })
       : failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     const read = result instanceof Promise ? await result : result;
     leftBytes -= read.sizeBytes;

@@ -5,6 +5,7 @@
  */
 import { setRepeating, type Timer } from '@jackdaw/base';
 import { Console, HistoryRing, historyStepMs } from '@jackdaw/console';
+import { LargeBatches } from '@jackdaw/http';
 import type { BrokerServices } from '../api/broker-services.ts';
 import { addressText } from '../config/endpoints.ts';
 import { rpcAddressOf } from '../quorum/rpc-address.ts';
@@ -49,6 +50,7 @@ export class ConsoleCore {
   readonly console: Console | null;
   /** Shared with the HTTP gateway. */
   readonly conversions: ConversionThread;
+  readonly largeBatches: LargeBatches;
   readonly #options: ConsoleCoreOptions;
   readonly #history = new HistoryRing();
   readonly #clients: ClientLinks;
@@ -86,6 +88,7 @@ export class ConsoleCore {
     this.#stats = new StatsLinks({ ...links, timers: platform.scheduler, sources });
     this.#scans = new ScanThread({ clock: platform.clock, timers: platform.scheduler });
     this.conversions = newConversionThread(platform.clock, platform.scheduler);
+    this.largeBatches = new LargeBatches(platform.scheduler, services.responseMemory);
     const isOn = config.admin !== null && config.roles.broker && config.view.string('jackdaw.console') !== 'off';
     this.console = isOn ? this.#newConsole() : null;
     this.#timer = isOn ? setRepeating(platform.scheduler, historyStepMs, () => this.#noteHistory()) : null;
@@ -156,6 +159,7 @@ export class ConsoleCore {
       stats: this.#stats,
       scans: this.#scans,
       conversions: this.conversions,
+      largeBatches: this.largeBatches,
       logins,
       onError,
     };

@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import type { NodeId } from '@jackdaw/base';
 import { softwareVersion } from '@jackdaw/client';
 import type { ConsoleHost, ConsoleSettings, MayDo } from '@jackdaw/console';
+import type { LargeBatches } from '@jackdaw/http';
 import { brokerConfigKeys, brokerKeyNamed, brokerOfLink, effectiveTopicConfigText, topicConfigKeys } from '@jackdaw/metadata';
 import type { BrokerServices } from '../api/broker-services.ts';
 import { isLoopbackHost } from '../config/endpoints.ts';
@@ -38,6 +39,7 @@ export interface ConsoleHostParts {
   readonly stats: StatsLinks;
   readonly logins: ConsoleLogins;
   readonly scans: ScanThread;
+  readonly largeBatches: LargeBatches;
   readonly conversions: ConversionThread;
   readonly onError: (error: unknown) => void;
 }
@@ -87,6 +89,7 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
     userOfCertificate: (certificate, address) => parts.logins.userOfCertificate(certificate, address),
     connect: (brokerId, user) => parts.clients.connect(brokerId, user),
     brokerAt: brokerOfLink,
+    largeBatches: parts.largeBatches,
     scan: (request, owner) => parts.scans.scan(request, owner),
     schemas: config.api === null ? null : consoleSchemas(services, parts.conversions),
     statsOf: (brokerId) => parts.stats.sourceOf(brokerId),

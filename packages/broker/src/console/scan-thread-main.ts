@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { MessageChannel, parentPort } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
-import { codecGzip, type Codecs } from '@jackdaw/protocol';
+import { codecGzip, DecompressedTooLargeError, type Codecs } from '@jackdaw/protocol';
 import { Scanner, type ScannedPart, type ScanRequest } from '@jackdaw/console';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
@@ -13,6 +13,8 @@ export interface ScanAnswer {
   readonly parts: ScannedPart[];
   /** What is wrong with the records; null: nothing. */
   readonly error: string | null;
+  /** The HTTP status for `error`. */
+  readonly status?: number;
   /** On the processor. */
   readonly busyMs: number;
 }
@@ -64,6 +66,10 @@ function answerTo(request: ScanRequest): Omit<ScanAnswer, 'busyMs'> {
   try {
     return { parts: scanner.scan(request), error: null };
   } catch (error) {
+    if (error instanceof DecompressedTooLargeError) {
+      const problem = `a batch of ${request.topic} has more than ${error.maxBytes} bytes after decompression, which is the limit for HTTP`;
+      return { parts: [], error: `${problem}; read it with a Kafka client`, status: 422 };
+    }
     return { parts: [], error: error instanceof Error ? error.message : String(error) };
   }
 }

@@ -41,8 +41,8 @@ export class ScanThread {
   }
 
   async scan(request: ScanRequest, owner: string): Promise<ScannedPart[]> {
-    const { parts, error } = await this.#thread.run(request, owner);
-    if (error !== null) throw new ApiError(500, 'CORRUPT_MESSAGE', error);
+    const { parts, error, status = 500 } = await this.#thread.run(request, owner);
+    if (error !== null) throw new ApiError(status, status === 500 ? 'CORRUPT_MESSAGE' : 'MESSAGE_TOO_LARGE', error);
     return parts;
   }
 

@@ -25,6 +25,7 @@ export interface StreamEndOptions {
 
 /** Received while nothing may be handed on; a peer that sends more does not wait for answers as Kafka's clients do. */
 const maxHeldBytes = 128 * 1024 * 1024;
+const maxPieceBytes = 4 * 1024 * 1024;
 
 interface Listeners {
   data: ((chunk: Buffer) => void)[];
@@ -155,7 +156,15 @@ export class StreamEnd implements ClientSocket, BrokerSocket {
       const queued = this.#queue;
       this.#queue = [];
       this.#queuedBytes = 0;
-      this.#isBlocked = !this.#carrier.send(joined(queued.map(({ chunk }) => chunk)));
+      try {
+        for (const piece of piecesOf(queued.map(({ chunk }) => chunk))) this.#isBlocked = !this.#carrier.send(piece);
+      } catch (error) {
+        // A failed allocation ends only this connection.
+        if (!(error instanceof RangeError)) throw error;
+        for (const listener of this.#listeners.error) listener(error);
+        this.destroy();
+        return;
+      }
       for (const { taken } of queued) taken?.();
     }
     if (this.#queue.length > 0) return;
@@ -185,9 +194,15 @@ export class StreamEnd implements ClientSocket, BrokerSocket {
   }
 }
 
-function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  const [first] = chunks;
-  return first !== undefined && chunks.length === 1 ? first : Buffer.concat(chunks);
+/** Joins small writes. Large ones are sent as views, so that neither this end nor gRPC needs a copy of their size. */
+function piecesOf(chunks: readonly Uint8Array[]): Uint8Array[] {
+  const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
+  if (bytes <= maxPieceBytes) return chunks.length === 1 ? [...chunks] : [Buffer.concat(chunks)];
+  return chunks.flatMap((chunk) =>
+    Array.from({ length: Math.ceil(chunk.length / maxPieceBytes) }, (_, i) =>
+      chunk.subarray(i * maxPieceBytes, (i + 1) * maxPieceBytes),
+    ),
+  );
 }
 
 /** Both ends of a stream within this process. */

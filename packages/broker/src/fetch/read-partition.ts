@@ -7,6 +7,7 @@
  * Consumers with a rack may be redirected to a follower, which applies the same rules (`nearest-replica.ts`).
  */
 import { sometimes } from '@jackdaw/base';
+import { batchPrefixOf } from '@jackdaw/http';
 import type { AbortedTransaction, ReadResult } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { ReadingBroker } from './reading-broker.ts';
@@ -40,6 +41,8 @@ export interface ReadBudget {
   readonly maxBytes: number;
   /** True while the fetch has no data yet, so that the first batch may exceed `maxBytes` (KIP-74). */
   readonly minOneBatch: boolean;
+  /** Of a larger first batch, only the offset and the length are returned. */
+  readonly maxFirstBatchBytes?: number | undefined;
   /** True for read_committed, which stops at the first open transaction. */
   readonly isCommittedOnly: boolean;
   /** Absent for clients that do not support follower fetching. */
@@ -114,13 +117,17 @@ function readFrom(
       broker.replicas.onCorrupt(hosted, Math.min(read.baseOffset, wanted.fetchOffset));
       return failed(ErrorCode.KAFKA_STORAGE_ERROR);
     }
-    return dataRead(bounds, read, maxOffset);
+    const firstBytes = read.unreadBatchBytes ?? read.sizeBytes;
+    if (firstBytes <= (budget.maxFirstBatchBytes ?? Infinity)) return dataRead(bounds, read, maxOffset);
+    const prefix = batchPrefixOf(wanted.fetchOffset, firstBytes);
+    return dataRead(bounds, { ...read, chunks: [prefix], sizeBytes: prefix.length, nextOffset: wanted.fetchOffset }, maxOffset);
   };
   const options = {
     fetchOffset: wanted.fetchOffset,
     maxOffset,
     maxBytes,
     minOneBatch: budget.minOneBatch,
+    maxFirstBatchBytes: budget.maxFirstBatchBytes,
     skipsEmptyBatches: true,
     withAborted: budget.isCommittedOnly,
     buffers: broker.responseMemory.buffers,

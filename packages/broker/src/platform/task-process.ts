@@ -14,12 +14,12 @@ export type TaskProcessMessage =
 export const outOfMemoryCode = 'ERR_WORKER_OUT_OF_MEMORY';
 const relay = new URL('../../task-process.cjs', import.meta.url);
 
-/** Emits `message` and `error`, like a `Worker`. */
-export class TaskProcess extends EventEmitter {
+/** Its `events` are `message` and `error`, like those of a `Worker`. */
+export class TaskProcess {
+  readonly events = new EventEmitter();
   readonly #child: ChildProcess;
 
   constructor(program: URL, resourceLimits: ResourceLimits) {
-    super();
     this.#child = fork(fileURLToPath(relay), [fileURLToPath(program), JSON.stringify(resourceLimits)], {
       execArgv: [],
       env: { ...process.env, NODE_OPTIONS: '' },
@@ -27,10 +27,10 @@ export class TaskProcess extends EventEmitter {
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     });
     this.#child.on('message', (message: TaskProcessMessage) => {
-      if ('answer' in message) this.emit('message', message.answer);
+      if ('answer' in message) this.events.emit('message', message.answer);
       else this.#fail(message.error.message, message.error.code);
     });
-    this.#child.on('error', (error) => this.emit('error', error));
+    this.#child.on('error', (error) => this.events.emit('error', error));
     this.#child.on('exit', (status, signal) => {
       const isAborted = signal === 'SIGABRT' || signal === 'SIGTRAP';
       this.#fail(`the worker process has ended with ${signal ?? `status ${status}`}`, isAborted ? outOfMemoryCode : undefined);
@@ -51,6 +51,6 @@ export class TaskProcess extends EventEmitter {
   }
 
   #fail(message: string, code: string | undefined): void {
-    this.emit('error', Object.assign(new Error(message), { code }));
+    this.events.emit('error', Object.assign(new Error(message), { code }));
   }
 }

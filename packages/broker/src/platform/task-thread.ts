@@ -155,10 +155,11 @@ export class TaskThread<Task, Answer> {
       ? new TaskProcess(program, resourceLimits)
       : new Worker(program, { execArgv: [], env: {}, resourceLimits });
     worker.unref();
-    worker.on('message', (answer: Answer) => {
+    const events = worker instanceof TaskProcess ? worker.events : worker;
+    events.on('message', (answer: Answer) => {
       if (worker === this.#worker) this.#onAnswer(answer);
     });
-    worker.on('error', (error: Error) => {
+    events.on('error', (error: Error) => {
       if (worker === this.#worker) this.#onWorkerError(error);
     });
     return worker;

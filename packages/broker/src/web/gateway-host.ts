@@ -3,6 +3,7 @@
  */
 import { compilePattern } from '@jackdaw/coordinator';
 import { Gateway, type DecodedPart, type GatewayHost, type LargeBatch, type MayDo } from '@jackdaw/gateway';
+import type { LargeBatches } from '@jackdaw/http';
 import { brokerOfLink, isInternalTopic } from '@jackdaw/metadata';
 import { controllerFor } from '../api/03-metadata.ts';
 import type { BrokerServices } from '../api/broker-services.ts';
@@ -18,6 +19,7 @@ export interface GatewayParts {
   readonly platform: Platform;
   readonly clients: ClientLinks;
   readonly scans: ScanThread;
+  readonly largeBatches: LargeBatches;
   readonly conversions: ConversionThread;
   readonly callers: WebCallers;
   readonly onError: (error: unknown) => void;
@@ -36,7 +38,8 @@ const needs = {
 /** Checks without an API are not written to the audit log. */
 const noApi = -1;
 
-function gatewayHostOf({ services, platform, clients, scans, conversions, callers, onError }: GatewayParts): GatewayHost {
+function gatewayHostOf(parts: GatewayParts): GatewayHost {
+  const { services, platform, clients, scans, largeBatches, conversions, callers, onError } = parts;
   const { config, access, image, registry } = services;
   return {
     nodeId: services.nodeId,
@@ -60,6 +63,7 @@ function gatewayHostOf({ services, platform, clients, scans, conversions, caller
     authorize: ({ principal, address }, { operation, resourceType, name }) =>
       access.guardFor({ principal, remoteAddress: address }, 'gateway').allows(to(operation, resourceType), name),
     userOf: (request) => callers.userOf(request),
+    largeBatches,
     decodeLarge: (batch) => decodeLarge(scans, batch),
     convertLarge: (task, owner) => conversions.run(task, owner),
     schemas: {

@@ -113,9 +113,9 @@ export class WebCore {
   async #newGateway(): Promise<Gateway> {
     const { newGateway } = await import('./gateway-host.ts');
     const { services, platform, console: consoleCore, log } = this.#options;
-    const { clients, scans, conversions } = consoleCore;
+    const { clients, scans, largeBatches, conversions } = consoleCore;
     const onError = (error: unknown): void => log.error(error, 'request to the HTTP gateway failed');
-    return newGateway({ services, platform, clients, scans, conversions, onError, callers: this.#callers });
+    return newGateway({ services, platform, clients, scans, largeBatches, conversions, onError, callers: this.#callers });
   }
 
   #newCallers(): WebCallers {

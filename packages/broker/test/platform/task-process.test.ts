@@ -17,9 +17,10 @@ test('a result far beyond the heap limit is reported as out of memory', async (c
   const program = join(directory, 'worker.cjs');
   writeFileSync(program, source);
   const worker = new TaskProcess(pathToFileURL(program), { maxOldGenerationSizeMb: 16, maxYoungGenerationSizeMb: 2 });
-  context.after(() => worker.on('error', () => undefined).terminate());
+  worker.events.on('error', () => undefined);
+  context.after(() => worker.terminate());
   worker.postMessage(1);
-  assert.deepEqual(await once(worker, 'message'), [['a', 'b', 'c', 'd', 'e', 'f']]);
+  assert.deepEqual(await once(worker.events, 'message'), [['a', 'b', 'c', 'd', 'e', 'f']]);
   worker.postMessage(100_000_000);
-  await assert.rejects(once(worker, 'message'), { code: outOfMemoryCode });
+  await assert.rejects(once(worker.events, 'message'), { code: outOfMemoryCode });
 });

@@ -5,7 +5,7 @@
  * people can search, the memory for it has a limit, and a search ends with its step when nobody waits for it any more.
  */
 import { fetchBatches, listOffsets, type Cluster, type FetchedRange } from '@jackdaw/client';
-import { ApiError } from '@jackdaw/http';
+import { ApiError, isBatchPrefix } from '@jackdaw/http';
 import type { ConsoleHost } from '../host.ts';
 import type { Stretch } from './positions.ts';
 import type { ScannedPart, ScanRequest } from './scan.ts';
@@ -37,13 +37,13 @@ const maxSteps = 4;
 const maxStepsWithFirst = 16;
 
 export class LogReader {
-  readonly #host: Pick<ConsoleHost, 'scan'>;
+  readonly #host: Pick<ConsoleHost, 'scan' | 'largeBatches'>;
   /** By owner, in the order of their turns. */
   readonly #waiting = new Map<string, (() => void)[]>();
   /** The owner of each step in progress. */
   readonly #running: string[] = [];
 
-  constructor(host: Pick<ConsoleHost, 'scan'>) {
+  constructor(host: Pick<ConsoleHost, 'scan' | 'largeBatches'>) {
     this.#host = host;
   }
 
@@ -56,11 +56,8 @@ export class LogReader {
       this.#startWaiting();
     });
     try {
-      if (step.signal.aborted) {
-        const reason: unknown = step.signal.reason;
-        throw reason instanceof ApiError ? reason : new ApiError(503, 'CANCELLED', 'nobody waits for the answer any more');
-      }
-      return await this.#look(cluster, step);
+      expectWanted(step);
+      return await this.#fetch(cluster, step);
     } finally {
       this.#running.splice(this.#running.indexOf(step.owner), 1);
       this.#startWaiting();
@@ -77,10 +74,23 @@ export class LogReader {
     }
   }
 
-  async #look(cluster: Cluster, { wanted, isCommittedOnly, owner, signal: _signal, ...request }: Step): Promise<SteppedPart[]> {
-    const { topic, isBackward } = request;
+  async #fetch(cluster: Cluster, step: Step): Promise<SteppedPart[]> {
+    const { topic, wanted, isCommittedOnly, owner } = step;
     const isolationLevel = isCommittedOnly ? 'read_committed' : 'read_uncommitted';
     const fetched = await fetchBatches(cluster, { topic, from: wanted, isolationLevel, maxBytes });
+    const large = fetched.find(({ bytes }) => isBatchPrefix(bytes));
+    if (large === undefined) return this.#look(cluster, step, fetched);
+    // One step reads one large batch. Those of other leaders are left for the next.
+    const rest = fetched.map((range): FetchedRange => (isBatchPrefix(range.bytes) ? { ...range, kind: 'later' } : range));
+    const reader = { cluster, owner, expectWanted: () => expectWanted(step) };
+    return this.#host.largeBatches.read({ ...large, topic, fromOffset: large.offset }, reader, (whole) =>
+      this.#look(cluster, step, rest.with(fetched.indexOf(large), whole)),
+    );
+  }
+
+  async #look(cluster: Cluster, step: Step, fetched: readonly FetchedRange[]): Promise<SteppedPart[]> {
+    const { wanted, isCommittedOnly: _isCommittedOnly, owner, signal: _signal, ...request } = step;
+    const { topic, isBackward } = request;
     const withData = wanted.flatMap((stretch, i) => {
       const { kind, bytes, aborted } = fetched[i] as FetchedRange;
       return kind === 'data' ? [{ ...stretch, bytes, aborted }] : [];
@@ -98,6 +108,12 @@ export class LogReader {
       return { ...untouched, ...(isBackward ? { to: Math.max(from, Math.min(to, offset)) } : { from: to }) };
     });
   }
+}
+
+function expectWanted({ signal }: Step): void {
+  if (!signal.aborted) return;
+  const reason: unknown = signal.reason;
+  throw reason instanceof ApiError ? reason : new ApiError(503, 'CANCELLED', 'nobody waits for the answer any more');
 }
 
 /** The characters that a step has found, which its caller holds until they are sent. */

@@ -94,6 +94,7 @@ export class ConsumerInstance {
   constructor({ host, cluster, prefetch }: InstanceContext, options: InstanceOptions) {
     this.#buffer = prefetch.open({
       owner: ownerOf(options.user),
+      cluster,
       isIdle: () => !this.isBusy,
       lastActiveMs: () => this.usedMs,
       onEvicted: () => this.#dropPrefetched(),

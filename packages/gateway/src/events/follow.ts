@@ -117,6 +117,7 @@ class Following {
     const limits = { maxBytes, maxPartitionBytes, maxWaitMs };
     const buffer = prefetch.open({
       owner: scope.owner,
+      cluster: this.#cluster,
       isIdle: () => this.#isWriting && host.clock.monotonicMs() - this.#lastWriteMs >= slowWriteMs,
       lastActiveMs: () => this.#lastWriteMs,
       hasProgressed: () => this.#turnLength >= minTurnLength,
@@ -176,6 +177,7 @@ class Following {
       do {
         await sleepUnlessAborted(host.scheduler, memoryBackoffMs, signal).catch(() => undefined);
         signal.throwIfAborted();
+        if (host.clock.monotonicMs() - this.#lastWriteMs >= heartbeatMs) await this.#writePosition();
       } while (!buffer.tryReserveAhead() && host.clock.monotonicMs() < endMs);
     }
   }

@@ -6,8 +6,8 @@
  * that do not fit are dropped and fetched again later, so nothing is lost.
  */
 import { FairBudget, type Lease } from '@jackdaw/base';
-import type { ConsumedRecord, FetchedBytes, FetchedRecords, TopicPartition } from '@jackdaw/client';
-import { ApiError, unavailable } from '@jackdaw/http';
+import type { Cluster, ConsumedRecord, FetchedBytes, FetchedRecords, TopicPartition } from '@jackdaw/client';
+import { ApiError, largeBatchBusy, unavailable } from '@jackdaw/http';
 import type { RecordDecoder } from './record-decoder.ts';
 
 const maxPrefetchBytes = 32 * 1024 * 1024;
@@ -19,6 +19,7 @@ const decodeMarginBytes = 256 * 1024;
 
 export interface PrefetchReader {
   readonly owner: string;
+  readonly cluster: Cluster;
   /** True while the client does not ask for records or does not read them, so the buffer is only a cache. */
   readonly isIdle: () => boolean;
   /** When the client last took records. The idle reader that has waited longest is evicted first. */
@@ -76,7 +77,7 @@ export class PrefetchBuffer {
 
   /** For `ConsumerOptions`. Rejects with status 503 if a client is waiting and there is no memory for any of its records. */
   readonly decode = async (fetched: FetchedBytes): Promise<FetchedRecords> => {
-    const { owner, isIdle } = this.#reader;
+    const { owner, cluster, isIdle } = this.#reader;
     const skipped = { records: [], nextOffset: fetched.fromOffset };
     this.discard(fetched);
     this.#ahead?.release();
@@ -85,7 +86,10 @@ export class PrefetchBuffer {
     const lease = this.#pool.budget.open(owner, () => this.#evict());
     try {
       const reserve = (bytes: number): void => this.#reserve(lease, bytes);
-      const decoded = await this.#pool.decoder.decode(fetched, { owner, reserve, targetBytes });
+      const expectWanted = (): void => {
+        if (!this.#pool.buffers.has(this)) throw unavailable('the reader was closed');
+      };
+      const decoded = await this.#pool.decoder.decode(fetched, { owner, reserve, targetBytes, cluster, expectWanted });
       const last = decoded.records.at(-1);
       this.discard(fetched);
       if (last === undefined || !this.#pool.buffers.has(this)) lease.release();
@@ -181,7 +185,7 @@ export class PrefetchBuffer {
 const prefetchFull = 'PREFETCH_MEMORY_FULL';
 
 export function isPrefetchFull(error: unknown): boolean {
-  return error instanceof ApiError && error.code === prefetchFull;
+  return error instanceof ApiError && (error.code === prefetchFull || error.code === largeBatchBusy);
 }
 
 function keyOf({ topic, partition }: TopicPartition): string {

@@ -50,6 +50,7 @@ async function readFrom(call: Call, cluster: Cluster, place: Place): Promise<Con
   const { host, decoder, scope } = call;
   const { topic, partition, timeoutMs } = place;
   const endMs = host.clock.monotonicMs() + timeoutMs;
+  const expectWanted = (): void => scope.signal.throwIfAborted();
   let { offset } = place;
   const maxBytes = Math.min(place.maxBytes, maxAnswerBytes);
   for (;;) {
@@ -67,7 +68,7 @@ async function readFrom(call: Call, cluster: Cluster, place: Place): Promise<Con
         reservedBytes += more;
       };
       const fetched = { topic, partition, bytes, fromOffset: offset, aborted };
-      const { records, nextOffset } = await decoder.decode(fetched, { owner: scope.owner, reserve });
+      const { records, nextOffset } = await decoder.decode(fetched, { owner: scope.owner, reserve, cluster, expectWanted });
       scope.tryReserveAhead(Math.min(2 * reservedBytes, Math.max(0, readCostBytes - reservedBytes)));
       if (records.length > 0) return within(records, maxBytes);
       // Markers of transactions, or what compaction has left.

@@ -5,11 +5,13 @@
 import { Slices } from '@jackdaw/base';
 import {
   eachFetchedBatch,
+  type Cluster,
   type ConsumedRecord,
   type FetchedBatch,
   type FetchedBytes,
   type FetchedRecords,
 } from '@jackdaw/client';
+import { isBatchPrefix, maxDirectBatchBytes } from '@jackdaw/http';
 import { DecompressedTooLargeError, readHeaders, RecordCursor, uncompressedRecords } from '@jackdaw/protocol';
 import type { GatewayHost } from '../host.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
@@ -41,6 +43,10 @@ const recordsPerLook = 64;
 export interface DecodeMemory {
   /** Whose share of the worker thread is used. */
   readonly owner: string;
+  /** For fetching a large batch, of which the leader has sent only the size. */
+  readonly cluster: Cluster;
+  /** Throws if nobody waits for the records any more. */
+  readonly expectWanted: () => void;
   /** Called for the memory that the result keeps alive. Throws if there is none. */
   readonly reserve: (bytes: number) => void;
   /** No further batch is decoded once the records take this much. */
@@ -71,8 +77,15 @@ export class RecordDecoder {
   }
 
   /** Rejects with CorruptRecordError, a codec's error, or the error of `memory`. */
-  async decode(fetched: FetchedBytes, memory: DecodeMemory): Promise<FetchedRecords> {
-    memory.reserve(fetched.bytes.length);
+  decode(fetched: FetchedBytes, memory: DecodeMemory): Promise<FetchedRecords> {
+    if (!isBatchPrefix(fetched.bytes)) return this.#decodeWhole(fetched, memory);
+    return this.#host.largeBatches.read(fetched, memory, ({ bytes, aborted }) =>
+      this.#decodeWhole({ ...fetched, bytes, aborted }, memory),
+    );
+  }
+
+  async #decodeWhole(fetched: FetchedBytes, memory: DecodeMemory): Promise<FetchedRecords> {
+    if (!isLarge(fetched)) memory.reserve(fetched.bytes.length);
     const found: Found = { records: [], nextOffset: fetched.fromOffset, bytes: 0 };
     const slices = new Slices('records for HTTP', this.#host, { owner: memory.owner });
     for (const { header, isHidden } of eachFetchedBatch(fetched)) {
@@ -91,10 +104,11 @@ export class RecordDecoder {
 
   /** False when there is no room for all of it. */
   async #readBatch(source: Source, found: Found): Promise<boolean> {
-    const { batch, header, slices, memory } = source;
+    const { fetched, batch, header, slices, memory } = source;
+    const maxDecompressedBytes = Math.max(maxInflatedBytes, Math.min(batch.length, maxDirectBatchBytes));
     let bytes: Uint8Array;
     try {
-      bytes = uncompressedRecords(batch, this.#host.codecs, { maxDecompressedBytes: Math.max(maxInflatedBytes, batch.length) });
+      bytes = uncompressedRecords(batch, this.#host.codecs, { maxDecompressedBytes });
     } catch (error) {
       if (!(error instanceof DecompressedTooLargeError)) throw error;
       return this.#readLarge(source, found);
@@ -108,8 +122,9 @@ export class RecordDecoder {
       if (offset < found.nextOffset) continue;
       if (isFull(found)) return false;
       const record = recordAt(cursor, source);
-      memory.reserve(objectBytes * (1 + record.headers.length));
-      found.records.push(record);
+      const isCopied = isLarge(fetched) && header.codec === 0;
+      memory.reserve(isCopied ? retainedBytesOf(record) : objectBytes * (1 + record.headers.length));
+      found.records.push(isCopied ? copyOf(record) : record);
       found.bytes += cursor.recordEnd - cursor.recordStart + objectBytes * record.headers.length;
       found.nextOffset = offset + 1;
     }
@@ -146,6 +161,18 @@ interface Source {
   readonly batch: Uint8Array;
   readonly slices: Slices;
   readonly memory: DecodeMemory;
+}
+
+/** The records of a large batch are copied, so that the few that are returned do not keep all of it in memory. */
+function isLarge({ bytes }: FetchedBytes): boolean {
+  return bytes.length > maxDirectBatchBytes;
+}
+
+function copyOf(record: ConsumedRecord): ConsumedRecord {
+  const copy = (bytes: Uint8Array | null): Uint8Array | null =>
+    bytes === null || bytes === tooLargeData ? bytes : Buffer.from(bytes);
+  const headers = record.headers.map(({ key, value }) => ({ key, value: copy(value) }));
+  return { ...record, key: copy(record.key), value: copy(record.value), headers };
 }
 
 function isFull({ records, bytes }: Found): boolean {

@@ -30,6 +30,8 @@ export interface ReadOptions {
   maxBytes: number;
   /** Return the first batch even when it alone is larger than `maxBytes` (KIP-74). */
   minOneBatch: boolean;
+  /** A larger first batch is not read from disk; the result has only its `unreadBatchBytes`. Default: no limit. */
+  maxFirstBatchBytes?: number | undefined;
   /** Whether to skip leading empty batches, unless only empty ones remain. Default: false. */
   skipsEmptyBatches?: boolean;
   /** Whether to include the aborted transactions in the result, for `read_committed`. Default: false. */
@@ -50,6 +52,8 @@ export type ReadResult =
       startPositionOffset: Offset;
       /** With `withAborted`: every aborted transaction that overlaps what was returned (C9). */
       aborted?: readonly AbortedTransaction[];
+      /** The size of a first batch that exceeds `maxFirstBatchBytes`. */
+      unreadBatchBytes?: number;
     }
   | { kind: 'outOfRange' }
   /** A batch on disk is corrupt. It is not served, and the log records its offset (B3). */
@@ -222,6 +226,8 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
     if (start === null) return null;
     if (start.isDamaged) return { kind: 'corrupt', baseOffset: start.baseOffset };
     if (start.sizeBytes > options.maxBytes && !options.minOneBatch) return emptyAt(options.fetchOffset);
+    if (start.sizeBytes > (options.maxFirstBatchBytes ?? Infinity) && start.position + start.sizeBytes <= view.endPosition)
+      return { ...emptyAt(options.fetchOffset), unreadBatchBytes: start.sizeBytes };
     // A damaged length must not lead to a large allocation.
     if (start.sizeBytes > maxDiskReadBytes && !(await isSound(view, start)))
       return { kind: 'corrupt', baseOffset: start.baseOffset };
@@ -273,6 +279,6 @@ function checkedBatches(view: SegmentView, found: { bytes: Uint8Array; baseOffse
   return { kind: 'data', chunks: [bytes.subarray(0, end)], sizeBytes: end, nextOffset, startPositionOffset: found.baseOffset };
 }
 
-function emptyAt(fetchOffset: Offset): ReadResult {
+function emptyAt(fetchOffset: Offset): ReadData {
   return { kind: 'data', chunks: [], sizeBytes: 0, nextOffset: fetchOffset, startPositionOffset: fetchOffset };
 }

@@ -1,0 +1,111 @@
+/**
+ * Lets the HTTP applications of a broker fetch large record batches one at a time.
+ *
+ * A Kafka fetch returns its first batch whole, so a reader cannot know in advance how much memory it needs. For these
+ * applications, a leader returns only the offset and the length of a batch above {@link maxDirectBatchBytes}, unless the fetch
+ * allows that many bytes. The reader then waits for its turn here, and fetches again. Users take turns.
+ */
+import type { Timers } from '@jackdaw/base';
+import { fetchBatches, type Cluster, type FetchedBytes, type FetchedRange } from '@jackdaw/client';
+import { unavailable } from './problem.ts';
+
+export const maxDirectBatchBytes = 2 * 1024 * 1024;
+/** A batch's base offset and length. */
+const prefixBytes = 12;
+const lengthPosition = 8;
+const maxTurnWaitMs = 20_000;
+export const largeBatchBusy = 'LARGE_BATCH_BUSY';
+
+/** The start of a batch of this size, which a leader sends in its place. */
+export function batchPrefixOf(offset: number, sizeBytes: number): Uint8Array {
+  const prefix = Buffer.alloc(prefixBytes);
+  prefix.writeBigInt64BE(BigInt(offset));
+  prefix.writeInt32BE(sizeBytes - prefixBytes, lengthPosition);
+  return prefix;
+}
+
+export function isBatchPrefix(bytes: Uint8Array): boolean {
+  return bytes.length === prefixBytes;
+}
+
+/** The broker's total that the batch counts against while it is read. */
+export interface BatchMemory {
+  overdraw(bytes: number): void;
+  release(bytes: number): void;
+}
+
+export interface LargeBatchReader {
+  readonly cluster: Cluster;
+  readonly owner: string;
+  /** Called when it is the reader's turn. Throws if nobody waits for the batch any more. */
+  readonly expectWanted: () => void;
+}
+
+export class LargeBatches {
+  readonly #timers: Timers;
+  readonly #memory: BatchMemory;
+  /** By owner, in the order of their turns. */
+  readonly #waiting = new Map<string, Set<() => void>>();
+  #isBusy = false;
+
+  constructor(timers: Timers, memory: BatchMemory) {
+    this.#timers = timers;
+    this.#memory = memory;
+  }
+
+  /** Fetches the batch whose prefix is in `fetched`. The result of `use` must not refer to its bytes. */
+  async read<T>(fetched: FetchedBytes, reader: LargeBatchReader, use: (range: FetchedRange) => Promise<T>): Promise<T> {
+    const { topic, partition, fromOffset: offset, bytes, aborted } = fetched;
+    const maxBytes = prefixBytes + new DataView(bytes.buffer, bytes.byteOffset).getInt32(lengthPosition);
+    if (this.#isBusy) await this.#turn(reader.owner);
+    this.#isBusy = true;
+    let countedBytes = 0;
+    try {
+      reader.expectWanted();
+      const isolationLevel = aborted === null ? 'read_uncommitted' : 'read_committed';
+      const fetching = fetchBatches(reader.cluster, { topic, from: [{ partition, offset }], isolationLevel, maxBytes });
+      const range = (await fetching)[0] as FetchedRange;
+      countedBytes = range.bytes.length;
+      this.#memory.overdraw(countedBytes);
+      // Compaction or a new leader may have put a larger batch there.
+      return await use(isBatchPrefix(range.bytes) ? { ...range, kind: 'later', bytes: new Uint8Array(0) } : range);
+    } catch (error) {
+      if (!(error instanceof RangeError) || !error.message.includes('allocation failed')) throw error;
+      throw unavailable(`the broker has no memory for a batch of ${maxBytes} bytes; retry, or use a Kafka client`);
+    } finally {
+      this.#memory.release(countedBytes);
+      this.#passTurn();
+    }
+  }
+
+  #turn(owner: string): Promise<void> {
+    const waiters = this.#waiting.get(owner) ?? new Set();
+    this.#waiting.set(owner, waiters);
+    return new Promise((resolve, reject) => {
+      const timer = this.#timers.setTimer(maxTurnWaitMs, () => {
+        waiters.delete(start);
+        if (waiters.size === 0) this.#waiting.delete(owner);
+        const problem = `batches above ${maxDirectBatchBytes} bytes are read one at a time, and this one waited ${maxTurnWaitMs} ms`;
+        reject(unavailable(`${problem}; retry, or use a Kafka client`, largeBatchBusy));
+      });
+      const start = (): void => {
+        timer.cancel();
+        resolve();
+      };
+      waiters.add(start);
+    });
+  }
+
+  #passTurn(): void {
+    for (const [owner, waiters] of this.#waiting) {
+      for (const start of waiters) {
+        waiters.delete(start);
+        this.#waiting.delete(owner);
+        if (waiters.size > 0) this.#waiting.set(owner, waiters);
+        start();
+        return;
+      }
+    }
+    this.#isBusy = false;
+  }
+}
