@@ -104,6 +104,8 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^idle time of such a consumer$/, 'gateway/idleMs'],
   [/^size of a request to the console or the registry$/, 'http/maxJsonBodyBytes'],
   [/^JSON values in such a request$/, 'http/maxJsonValues'],
+  [/^nesting of such a request$/, 'http/maxJsonLevels'],
+  [/^time to convert all records of such a request$/, 'gateway/maxEncodingMs'],
   [/^live views in the console, shared$/, 'console/maxEventStreams'],
   [/^part of a key or a value that a filter searches$/, 'console/maxSearchedBytes'],
   [/^headers of a record in the console$/, 'console/maxScannedHeaders'],

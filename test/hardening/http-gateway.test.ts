@@ -127,5 +127,5 @@ test('records that decompress to 80 MiB do not block the event loop', async () =
     await broker.expectServing();
     if (found.length === values.length) break;
   }
-  assert.deepEqual(found, ['1', 'this value is in a record of more than 2097152 bytes of key ', '2', '"yyyy', '3']);
+  assert.deepEqual(found, ['1', 'this record has more than 2097152 bytes of key or value, 419', '2', '"yyyy', '3']);
 });

@@ -9,7 +9,7 @@ import { after, before, describe, test } from 'node:test';
 import { codecGzip } from '@jackdaw/protocol';
 import { jsonRecords, plainJson } from '../gateway/http-client.ts';
 import { mebibyte, skipUnlessLinux } from './capped-broker.ts';
-import { batchOf, headOf, HttpBroker, times } from './http-broker.ts';
+import { batchOf, headOf, HttpBroker, times, type User } from './http-broker.ts';
 
 let broker: HttpBroker;
 const json = `content-type: ${plainJson}`;
@@ -76,6 +76,19 @@ function bodyTests(): void {
       await expectError(stream, `{"headers":[${'{"name":""},'.repeat(300_000)}{}]}`, /more than 10000 headers/);
       await expectError('/subjects/s/versions', `[${'[],'.repeat(600_000)}0]`, /200000 are allowed/);
     });
+  });
+}
+
+function burstTests(): void {
+  test('16 concurrent requests of 10,000 records wait while a second user writes', async () => {
+    const post = (user: User, count: number) => {
+      const body = JSON.stringify({ records: times(count, (value) => ({ value })) });
+      return broker.api(user).ask('POST', '/topics/small', { body, type: jsonRecords });
+    };
+    const state = { isDone: false };
+    const burst = Promise.all(times(16, () => post('mallory', 10_000))).finally(() => (state.isDone = true));
+    while (!state.isDone) assert.equal((await post('alice', 1_000)).status, 200);
+    for (const { status, text } of await burst) assert.equal(status, 200, text.slice(0, 300));
   });
 
   test('200 concurrent requests of 10,000 records', async (context) => {
@@ -166,7 +179,7 @@ function decompressionTests(): void {
     const pages = await broker.console('mallory');
     await broker.expectBounded(context, async () => {
       const read = await broker.api('mallory').ask('GET', '/topics/inflating/partitions/0/records');
-      assert.match(read.text, /more than 2097152 bytes/);
+      assert.match(read.text, /the record of inflating-0 at offset 0 has more than 2097152 bytes/);
       for (const query of ['', '?contains=%C3%A4', '?where=a%3D1']) {
         assert.equal((await pages.ask('GET', `/api/v1/topics/inflating/messages${query}`)).status, 200);
       }
@@ -218,6 +231,7 @@ describe('HTTP on a broker with 1 GiB', { skip: skipUnlessLinux }, () => {
   });
   after(() => broker.stop());
   bodyTests();
+  burstTests();
   readerTests();
   decompressionTests();
   connectionTests();

@@ -36,3 +36,15 @@ test('a record that could not be read is not written', () => {
     /could not be read over HTTP: it has 24/,
   );
 });
+
+test('writing a sparse Protobuf record does not spell out its defaults', () => {
+  // With their defaults, these messages have more JSON than a quick converter may build.
+  const wide = Array.from({ length: 10 }, (_, i) => `string ${'f'.repeat(300)}${i} = ${i + 1};`).join(' ');
+  const text = `syntax = "proto3"; message L { repeated M m = 1; } message M { ${wide} }`;
+  const task = (count: number) => {
+    const bytes = Buffer.from(JSON.stringify({ m: Array.from({ length: count }, () => ({})) }));
+    return { schema: { ...schema, id: 2, text }, to: 'write', bytes } as const;
+  };
+  assert.equal(new DataConverter('quick').convert(task(100))?.problem, '');
+  assert.match(converter.convert(task(3_000))?.problem ?? '', /could not be read over HTTP/);
+});

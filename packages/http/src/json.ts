@@ -10,6 +10,8 @@ import type { RequestScope } from './request-scope.ts';
 const maxJsonBodyBytes = 2 * 1024 * 1024;
 /** `JSON.parse` cannot be interrupted, and its time and memory depend on the number of values more than on their size. */
 const maxJsonValues = 200_000;
+/** Routes compare and serialize parts of a body recursively. */
+const maxJsonLevels = 500;
 const bytesPerValue = 64;
 
 /** Undefined without a body. */
@@ -17,7 +19,10 @@ export async function readJson(scope: RequestScope, maxBytes = maxJsonBodyBytes)
   const bytes = await readBody(scope, maxBytes);
   if (bytes.length === 0) return undefined;
   await scope.nextTurn();
-  const values = countValues(bytes);
+  const { values, levels } = measure(bytes);
+  if (levels > maxJsonLevels) {
+    throw badRequest(`the body is nested ${levels} levels deep, and ${maxJsonLevels} are allowed; flatten it`);
+  }
   if (values > maxJsonValues) {
     throw badRequest(`the body has ${values} JSON values, and ${maxJsonValues} are allowed; send less in each request`);
   }
@@ -29,19 +34,26 @@ export async function readJson(scope: RequestScope, maxBytes = maxJsonBodyBytes)
   }
 }
 
-const [quote, backslash, comma, openBrace, openBracket] = Buffer.from('"\\,{[');
+const [quote, backslash, comma, openBrace, openBracket, closeBrace, closeBracket] = Buffer.from('"\\,{[}]');
 
-/** An upper bound: every value but the outermost follows a comma or an opening bracket. */
-function countValues(bytes: Buffer): number {
-  let count = 1;
+/** `values` is an upper bound: every value but the outermost follows a comma or an opening bracket. */
+function measure(bytes: Buffer): { readonly values: number; readonly levels: number } {
+  let values = 1;
+  let depth = 0;
+  let levels = 0;
   let isInString = false;
   for (let at = 0; at < bytes.length; at++) {
     const byte = bytes[at];
     if (byte === quote) isInString = !isInString;
     else if (isInString) at += byte === backslash ? 1 : 0;
-    else if (byte === comma || byte === openBrace || byte === openBracket) count++;
+    else if (byte === comma) values++;
+    else if (byte === closeBrace || byte === closeBracket) depth--;
+    else if (byte === openBrace || byte === openBracket) {
+      values++;
+      levels = Math.max(levels, ++depth);
+    }
   }
-  return count;
+  return { values, levels };
 }
 
 export function writeJson(

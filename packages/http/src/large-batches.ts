@@ -85,7 +85,7 @@ export class LargeBatches {
       const timer = this.#timers.setTimer(maxTurnWaitMs, () => {
         waiters.delete(start);
         if (waiters.size === 0) this.#waiting.delete(owner);
-        const problem = `batches above ${maxDirectBatchBytes} bytes are read one at a time, and this one waited ${maxTurnWaitMs} ms`;
+        const problem = `batches above ${maxDirectBatchBytes} bytes are read one at a time, and this one waited too long`;
         reject(unavailable(`${problem}; retry, or use a Kafka client`, largeBatchBusy));
       });
       const start = (): void => {

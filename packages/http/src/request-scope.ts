@@ -39,6 +39,8 @@ interface Shared extends RequestScopesOptions {
   readonly progress: SendProgress;
   /** By owner: requests whose client has read nothing for `stalledMs`. */
   readonly stalled: Map<string, Set<RequestScope>>;
+  /** The open requests that `admitStep` has admitted. */
+  readonly admitted: Set<RequestScope>;
 }
 
 /** Charged for every request. Covers its headers, its objects and a small response. */
@@ -68,6 +70,7 @@ export class RequestScopes {
       turns: new RequestTurns(clock, scheduler),
       progress: new SendProgress(clock),
       stalled: new Map(),
+      admitted: new Set(),
     };
   }
 
@@ -206,12 +209,34 @@ export class RequestScope {
 
   /** `reserveAhead` for the first step of a request. It leaves room for the later steps of those in progress. */
   async admit(bytes: number): Promise<void> {
+    await this.#waitFor(bytes, () => this.#hasRoom(bytes) && this.tryReserveAhead(bytes));
+  }
+
+  /**
+   * `admit` for a step that needs much more than the request's body. If one user's requests took all of the memory, any request
+   * of another user would abort some of them. One step of each user is always admitted, because the waiting bodies alone may
+   * fill the room.
+   */
+  async admitStep(bytes: number): Promise<void> {
+    const { admitted } = this.#shared;
+    const isOnlyStep = (): boolean => {
+      for (const { owner } of admitted) if (owner === this.owner) return false;
+      return true;
+    };
+    await this.#waitFor(bytes, () => {
+      if (!(this.#hasRoom(bytes) || isOnlyStep()) || !this.tryReserveAhead(bytes)) return false;
+      admitted.add(this);
+      return true;
+    });
+  }
+
+  #hasRoom(bytes: number): boolean {
     const { budget } = this.#shared;
-    const hasRoom = (): boolean =>
+    return (
       bytes <= requestOverheadBytes ||
       budget.used + bytes <= budget.capacity * admissionFraction ||
-      budget.usedBy(this.owner) + bytes <= budget.capacity * lightUserFraction;
-    await this.#waitFor(bytes, () => hasRoom() && this.tryReserveAhead(bytes));
+      budget.usedBy(this.owner) + bytes <= budget.capacity * lightUserFraction
+    );
   }
 
   /**
@@ -268,6 +293,7 @@ export class RequestScope {
   }
 
   close(): void {
+    this.#shared.admitted.delete(this);
     this.#lease.release();
   }
 
@@ -276,6 +302,7 @@ export class RequestScope {
    * read it. False if a read has no memory. The result of a write is always sent, because the write has happened.
    */
   #tryReserveResponse(bytes: number): boolean {
+    this.#shared.admitted.delete(this);
     this.#aheadBytes = 0;
     const missing = Math.max(bytes, requestOverheadBytes) - this.#lease.amount;
     if (missing <= 0) this.release(-missing);

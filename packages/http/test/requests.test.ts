@@ -84,3 +84,10 @@ test('a body with too many JSON values is rejected before it is parsed', async (
   assert.equal(quoted.status, 200);
   await quoted.text();
 });
+
+test('a deeply nested body is rejected with its depth and the limit', async (context) => {
+  const url = await echo(context);
+  const deep = await fetch(url, { method: 'POST', body: `${'{"a":['.repeat(10_000)}${']}'.repeat(10_000)}` });
+  assert.equal(deep.status, 400);
+  assert.match(await deep.text(), /nested 20000 levels deep, and 500 are allowed/);
+});

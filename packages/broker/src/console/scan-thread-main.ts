@@ -67,8 +67,8 @@ function answerTo(request: ScanRequest): Omit<ScanAnswer, 'busyMs'> {
     return { parts: scanner.scan(request), error: null };
   } catch (error) {
     if (error instanceof DecompressedTooLargeError) {
-      const problem = `a batch of ${request.topic} has more than ${error.maxBytes} bytes after decompression, which is the limit for HTTP`;
-      return { parts: [], error: `${problem}; read it with a Kafka client`, status: 422 };
+      const problem = `a batch of ${request.topic} has more than ${error.maxBytes} bytes after decompression`;
+      return { parts: [], error: `${problem}, the limit for HTTP; read it with a Kafka client`, status: 422 };
     }
     return { parts: [], error: error instanceof Error ? error.message : String(error) };
   }

@@ -7,7 +7,7 @@ import { EventEmitter } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { ResourceLimits } from 'node:worker_threads';
 
-export type TaskProcessMessage =
+type TaskProcessMessage =
   | { readonly answer: unknown }
   | { readonly error: { readonly message: string; readonly code: string | undefined } };
 

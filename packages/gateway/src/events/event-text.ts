@@ -35,7 +35,7 @@ async function dataText(
   { format, shown: { slices, schemas } }: { readonly format: DataFormat; readonly shown: ShownFormats },
 ): Promise<string> {
   try {
-    return `"${name}":${await decodeData(format, bytes, { what: `this ${name}`, slices, schemas })}`;
+    return `"${name}":${await decodeData(format, bytes, { what: `this ${name}`, record: 'this record', slices, schemas })}`;
   } catch (error) {
     const isTooExpensive = error instanceof ApiError && error.code === 'CONVERSION_FAILED';
     if (!(error instanceof RestError) && !isTooExpensive) throw error;

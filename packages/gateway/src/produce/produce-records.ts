@@ -3,7 +3,7 @@
  */
 import { Slices } from '@jackdaw/base';
 import type { Cluster, ProducerRecord } from '@jackdaw/client';
-import { readBody } from '@jackdaw/http';
+import { readBody, unavailable } from '@jackdaw/http';
 import { maxBodyBytes } from '../http/bodies.ts';
 import type { Answer, Call, Route } from '../http/call.ts';
 import { sentFormat } from '../http/media-types.ts';
@@ -21,6 +21,9 @@ interface Place {
   readonly error: string | null;
 }
 
+/** For converting all keys and values of a request. */
+const maxEncodingMs = 60_000;
+
 export const produceRoutes: readonly Route[] = [
   { method: 'POST', path: '/topics/:topic', answer: produce },
   { method: 'POST', path: '/topics/:topic/partitions/:partition', answer: produce },
@@ -33,13 +36,17 @@ async function produce(call: Call): Promise<Answer> {
   const { partition: wanted } = call.parameters;
   const partition = wanted === undefined ? null : partitionIn(wanted, count);
   const slices = new Slices('records sent over HTTP', call.host, { owner: call.scope.owner });
-  await call.scope.reserveAhead(produceCostOf(body.length));
+  await call.scope.admitStep(produceCostOf(body.length));
   const request = await recordRequestOf(body, slices, call.scope);
   call.scope.tryReserveAhead(produceCostOf(body.length, request.records.length));
   const writers = await writersFor(call, format, request);
   const encoded: ProducerRecord[] = [];
+  const endMs = call.host.clock.monotonicMs() + maxEncodingMs;
   for (const record of request.records) {
     if (slices.isOver) await new Promise<void>(slices.next);
+    if (call.host.clock.monotonicMs() > endMs) {
+      throw unavailable(`only ${encoded.length} records were converted in ${maxEncodingMs} ms, and none was written; send fewer`);
+    }
     const place = partition ?? record.partition;
     if (place !== null && place >= count) throw noPartition(String(place), count);
     const key = record.key === null ? null : await writers.key.write(record.key, slices);

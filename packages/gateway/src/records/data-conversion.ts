@@ -96,7 +96,7 @@ function expectReadable(codec: DataCodec, record: Uint8Array, effort: Effort): v
     if (record.length > maxConvertedBytes) {
       throw new InvalidDataError(`it has ${record.length} bytes, and ${maxConvertedBytes} are converted`);
     }
-    limitedJsonText(codec.decode(record), effort);
+    codec.expectReadable(record);
   } catch (error) {
     if (!(error instanceof InvalidDataError)) throw error;
     throw new InvalidDataError(`the record could not be read over HTTP: ${error.message}; split it, or use a Kafka client`);

@@ -25,6 +25,8 @@ export const schemaTypes: ReadonlyMap<DataFormat, SchemaType> = new Map<DataForm
 export interface DataSource {
   /** For errors: "the value of orders-0 at offset 12". */
   readonly what: string;
+  /** For errors: "the record of orders-0 at offset 12". */
+  readonly record: string;
   readonly slices: Slices;
   readonly schemas: SchemaCodecs;
 }
@@ -34,11 +36,8 @@ export async function decodeData(format: DataFormat, bytes: Uint8Array | null, s
   const { what, slices } = source;
   if (bytes === null) return 'null';
   if (bytes === tooLargeData) {
-    const problem = `${what} is in a record of more than ${maxDataBytes} bytes of key or value, or ${maxRecordBytes} in total`;
-    throw new RestError(
-      restCodes.jsonConversion,
-      `${problem}; read it with a Kafka client (also with more than ${maxRecordHeaders} headers)`,
-    );
+    const limits = `${maxDataBytes} bytes of key or value, ${maxRecordBytes} bytes in total or ${maxRecordHeaders} headers`;
+    throw new RestError(restCodes.jsonConversion, `${source.record} has more than ${limits}; read it with a Kafka client`);
   }
   if (format === 'binary') return `"${base64Of(bytes)}"`;
   if (format === 'text') {

@@ -34,8 +34,9 @@ async function fittingRows(call: Call, records: readonly ConsumedRecord[], forma
   for (const { topic, partition, offset, key, value } of records) {
     if (slices.isOver) await new Promise<void>(slices.next);
     const place = `of ${topic}-${partition} at offset ${offset}`;
-    const keyText = await decodeData(format, key, { what: `the key ${place}`, slices, schemas });
-    const valueText = await decodeData(format, value, { what: `the value ${place}`, slices, schemas });
+    const source = { record: `the record ${place}`, slices, schemas };
+    const keyText = await decodeData(format, key, { what: `the key ${place}`, ...source });
+    const valueText = await decodeData(format, value, { what: `the value ${place}`, ...source });
     const data = `"key":${keyText},"value":${valueText}`;
     const row = `{"topic":${JSON.stringify(topic)},${data},"partition":${partition},"offset":${offset}}`;
     const size = Buffer.byteLength(row) + 1;

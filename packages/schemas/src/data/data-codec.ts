@@ -8,8 +8,8 @@ import type { Imports, SchemaType } from '../format.ts';
 import { decodeAvro } from './avro-decode.ts';
 import { encodeAvro } from './avro-encode.ts';
 import type { DataForm } from './data-form.ts';
-import { NotQuickError, type Effort } from './data-limits.ts';
-import { exactJsonText, parseExactJson } from './exact-json.ts';
+import { maxDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
+import { exactJsonText, limitedJsonText, parseExactJson } from './exact-json.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 import { checkOf, type Check } from './json-schema-validator.ts';
 import { protobufData } from './protobuf-data.ts';
@@ -34,6 +34,8 @@ export interface DataCodec {
    * bigints otherwise.
    */
   decode(record: Uint8Array): unknown;
+  /** Throws an {@link InvalidDataError} if a record that `encode` has returned is too large to decode to JSON text. */
+  expectReadable(record: Uint8Array): void;
 }
 
 const headerSize = 5;
@@ -58,6 +60,14 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
       if (found === null) throw new InvalidDataError('the data has no schema');
       if (found !== id) throw new InvalidDataError(`the data has the schema ${found}, not ${id}`);
       return form.decode(record.subarray(headerSize));
+    },
+    expectReadable(record) {
+      const data = record.subarray(headerSize);
+      // Spelling out the defaults of a wide message costs far more than encoding it, so it is done only near the limit.
+      const sparse = form.decodeSparse?.(data);
+      if (sparse !== undefined && limitedJsonText(sparse.json, effort).length + sparse.maxDefaultsLength <= maxDecodedLength)
+        return;
+      limitedJsonText(form.decode(data), effort);
     },
   };
 }

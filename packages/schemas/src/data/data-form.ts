@@ -6,4 +6,6 @@ export interface DataForm {
   encode(json: unknown): Uint8Array;
   /** Throws only InvalidDataError for invalid bytes, however malformed they are. */
   decode(bytes: Uint8Array): unknown;
+  /** Like `decode`, for a format that fills in defaults. It leaves them out, and returns an upper bound of their JSON length. */
+  decodeSparse?(bytes: Uint8Array): { readonly json: unknown; readonly maxDefaultsLength: number };
 }

@@ -40,6 +40,21 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
   const expectAffordable = (messageCount: number): void => {
     if (effort === 'quick' && messageCount * messages.mostFields > maxQuickFields) throw new NotQuickError();
   };
+  const decoded = (bytes: Uint8Array): { readonly type: protobuf.Type; readonly json: unknown } => {
+    // A nested message takes at least two bytes.
+    expectAffordable(1 + bytes.length / 2);
+    const reader = new ByteReader(bytes);
+    const type = messages.at(readPath(reader));
+    return declared(() => {
+      const data = reader.rest();
+      if (messages.hasPackedFields && data.length > maxPackedItems && packedItemsIn(type, data) > maxPackedItems) {
+        throw new InvalidDataError(`the message's lists have more than ${maxPackedItems} numbers`);
+      }
+      const message = type.decode(data);
+      if (fieldsIn(type, message) > maxFields) throw new InvalidDataError(`the message has more than ${maxFields} fields`);
+      return { type, json: protojson.toJson(type, message) as unknown };
+    });
+  };
   return {
     encode(json) {
       expectAffordable(objectsIn(json));
@@ -51,19 +66,12 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
       });
     },
     decode(bytes) {
-      // A nested message takes at least two bytes.
-      expectAffordable(1 + bytes.length / 2);
-      const reader = new ByteReader(bytes);
-      const type = messages.at(readPath(reader));
-      return declared(() => {
-        const data = reader.rest();
-        if (messages.hasPackedFields && data.length > maxPackedItems && packedItemsIn(type, data) > maxPackedItems) {
-          throw new InvalidDataError(`the message's lists have more than ${maxPackedItems} numbers`);
-        }
-        const message = type.decode(data);
-        if (fieldsIn(type, message) > maxFields) throw new InvalidDataError(`the message has more than ${maxFields} fields`);
-        return new Defaults().added(type, protojson.toJson(type, message));
-      });
+      const { type, json } = decoded(bytes);
+      return declared(() => new Defaults().added(type, json));
+    },
+    decodeSparse(bytes) {
+      const { json } = decoded(bytes);
+      return { json, maxDefaultsLength: objectsIn(json) * messages.mostDefaultsLength };
     },
   };
 }
@@ -72,6 +80,8 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
 class Messages {
   /** The number of fields in the largest message type. */
   readonly mostFields: number;
+  /** The most characters that defaults add to the JSON of one message. */
+  readonly mostDefaultsLength: number;
   readonly hasPackedFields: boolean;
   readonly #root = new protobuf.Root();
   readonly #space: string;
@@ -88,6 +98,7 @@ class Messages {
       this.#root.resolveAll();
       const types = typesIn(this.#root);
       this.mostFields = types.reduce((most, { fieldsArray }) => Math.max(most, fieldsArray.length), 0);
+      this.mostDefaultsLength = types.reduce((most, type) => Math.max(most, defaultsLengthOf(type)), 0);
       this.hasPackedFields = types.some(({ fieldsArray }) => fieldsArray.some(mayBePacked));
     } catch (error) {
       throw new InvalidSchemaError(`the schema cannot be used to read data: ${textOf(error)}`);
@@ -218,6 +229,10 @@ class Defaults {
     if (!map || typeof value !== 'object' || value === null) return this.added(resolvedType, value);
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, this.added(resolvedType, item)]));
   }
+}
+
+function defaultsLengthOf({ fieldsArray }: protobuf.Type): number {
+  return fieldsArray.reduce((sum, field) => sum + JSON.stringify([field.jsonName ?? field.name, defaultOf(field)]).length, 0);
 }
 
 /** Returns a field's default JSON value, or undefined if the field has explicit presence. */

@@ -1,14 +1,13 @@
 /**
- * The child process of a `TaskProcess`. It runs the worker thread that its arguments describe, and relays its messages. The main
- * thread stays idle, so that the process ends with the broker even if a task never finishes.
+ * The child process of the broker's `TaskProcess`. It runs the worker thread that its arguments name, and relays its messages.
+ * The main thread stays idle, so that the process ends with the broker even if a task never finishes.
  */
 import { Worker, type ResourceLimits } from 'node:worker_threads';
-import type { TaskProcessMessage } from './task-process.ts';
 
 const [program = '', limits = '{}'] = process.argv.slice(2);
 const worker = new Worker(program, { resourceLimits: JSON.parse(limits) as ResourceLimits });
 
-function send(message: TaskProcessMessage): void {
+function send(message: object): void {
   process.send?.(message);
 }
 
