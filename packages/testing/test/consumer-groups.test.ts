@@ -18,12 +18,15 @@ async function clusterFor(t: TestContext, options: ClusterOptions): Promise<Test
 
 /** Sends heartbeats until each member has its expected number of partitions, asserting that none has two owners. */
 async function settle(cluster: TestCluster, expected: readonly (readonly [AssignedMember, number])[]): Promise<void> {
+  // waitFor retries after an exception, so a violation is recorded here and asserted afterwards.
+  const overlaps: string[] = [];
   await cluster.waitFor(`assignments of ${expected.map(([, count]) => count).join()}`, async () => {
     for (const [member] of expected) await member.beat();
     const owned = expected.flatMap(([member]) => member.partitions.map(({ topic, partition }) => `${topic}-${partition}`));
-    assert.equal(new Set(owned).size, owned.length, `a partition has two owners: ${owned.toSorted().join()}`);
+    if (new Set(owned).size < owned.length) overlaps.push(owned.toSorted().join());
     return expected.every(([member, count]) => member.partitions.length === count);
   });
+  assert.deepEqual(overlaps, [], 'a partition had two owners');
 }
 
 test('members share the partitions and keep them when their coordinator is killed', async (t) => {
