@@ -1,6 +1,6 @@
 /**
- * What a client is told when the append that its request needed has failed: retry here, look for the coordinator again, or
- * give up. As Kafka's CoordinatorOperationExceptionHelper, with the codes that only our replication reports added.
+ * Maps a failed append to the error that the client receives, so that it retries, rediscovers the coordinator or gives up.
+ * Follows Kafka's CoordinatorOperationExceptionHelper, plus the codes that only Jackdaw's replication returns.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 

@@ -1,9 +1,9 @@
 /**
- * Appends that are on their way into the log: nothing becomes visible, and no reply leaves, before the log says committed.
+ * Tracks in-flight appends. No change becomes visible, and no response is sent, until its records are committed.
  *
- * Results take effect in the order of the appends, whatever order they come in, so that an older commit never overwrites a
- * newer one. A client is not kept waiting for longer than `commitTimeoutMs`; its append stays in the queue and takes effect
- * when it is committed after all, since it is in the log. (Kafka's CoordinatorRuntime and its deferred events.)
+ * Results are applied in append order, even if they arrive out of order, so an older commit never overwrites a newer one. A
+ * client waits at most `commitTimeoutMs`, but its append stays queued and still takes effect if it commits later. This
+ * corresponds to the deferred events of Kafka's CoordinatorRuntime.
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -12,25 +12,25 @@ import type { Append, CoordinatorRecord, TransactionPart } from './types.ts';
 
 export interface Write {
   readonly records: readonly CoordinatorRecord[];
-  /** By default the records stand for themselves. */
+  /** The transaction that the records belong to, if any. */
   readonly transaction?: TransactionPart;
-  /** Called as soon as the log refuses, before anything else is submitted; `onRefused` waits for its turn. */
+  /** Called as soon as the log rejects the append, before anything else is submitted. `onFailed` follows in append order. */
   readonly onRejected?: () => void;
-  /** The records are committed: make them the state. */
+  /** Called when the records are committed, to apply them to the state. */
   readonly onCommitted: () => void;
-  /** The records are not in the log and will never be: forget them. */
+  /** Called when the append has failed for good, to discard its pending state. */
   readonly onRefused: () => void;
-  /** Answer: 0, or the error of the append, or REQUEST_TIMED_OUT. Called exactly once, after one of the two above unless late. */
+  /** Called exactly once with 0, the append's error or REQUEST_TIMED_OUT. Unless it timed out, it follows the callbacks above. */
   readonly onDone: (errorCode: number) => void;
 }
 
 interface Pending {
   readonly write: Write;
   readonly timeout: Deadline;
-  /** Null while the log has not said. */
+  /** The append's error code, or null while it is in flight. */
   result: number | null;
   isAnswered: boolean;
-  /** Appends nothing; its result is that of the append before it. */
+  /** A barrier appends nothing and takes the result of the preceding append. */
   isBarrier: boolean;
 }
 
@@ -54,7 +54,7 @@ export class AppendQueue {
     return this.#pending.length;
   }
 
-  /** Something that was refused still counts as on its way, because the log has not said what became of those before it. */
+  /** Whether a failed append is still queued behind appends that have no result yet. */
   get hasRefusals(): boolean {
     return this.#pending.some(({ result }) => result !== null && result !== ErrorCode.NONE);
   }
@@ -71,7 +71,7 @@ export class AppendQueue {
     else this.#append(write.records, onResult, write.transaction);
   }
 
-  /** Calls back when all that was submitted so far has its result: with the last of these, or REQUEST_TIMED_OUT. */
+  /** Calls back once all appends submitted so far have completed, with the last one's result or REQUEST_TIMED_OUT. */
   afterPending(callback: (errorCode: number) => void): void {
     if (this.#pending.length === 0) {
       callback(ErrorCode.NONE);
@@ -81,7 +81,7 @@ export class AppendQueue {
     this.#enqueue({ records: [], onCommitted: nothing, onRefused: nothing, onDone: callback }).isBarrier = true;
   }
 
-  /** Answers everything that waits with this error and ignores all results from now on: the partition is another's. */
+  /** Fails all pending appends with this error and ignores later results. Called when the coordinator resigns. */
   close(errorCode: number): void {
     this.#isClosed = true;
     const pending = this.#pending;
@@ -102,7 +102,7 @@ export class AppendQueue {
   }
 
   #drain(): void {
-    // A callback may submit, and its append may have a result at once; the outer loop takes it.
+    // A callback may submit an append that completes synchronously. The outer loop will process it.
     if (this.#isDraining) return;
     this.#isDraining = true;
     let done = 0;
@@ -119,7 +119,7 @@ export class AppendQueue {
         this.#answer(first, result);
       }
     } finally {
-      // Whatever a callback throws, what is behind it still takes effect.
+      // Remove the processed entries even if a callback throws, so that later appends still take effect.
       this.#pending.splice(0, done);
       this.#isDraining = false;
     }

@@ -1,8 +1,9 @@
 /**
- * What consumers of the classic protocol put into their JoinGroup and get with their SyncGroup: an int16 version and a body.
+ * Encodes and decodes the subscriptions and assignments that classic consumers embed in JoinGroup and SyncGroup: an int16
+ * version followed by a body (Kafka's ConsumerProtocol).
  *
- * The topics in a subscription decide what offset expiry and OffsetDelete may touch. The rest is opaque to classic groups, and
- * read when such a consumer shares a group with those of KIP-848. Later versions begin like ours (Kafka's ConsumerProtocol).
+ * The subscribed topics determine which offsets may expire or be deleted. The rest is only read when a classic consumer is in a
+ * KIP-848 group. Newer versions only append fields.
  */
 import {
   consumerProtocolAssignment,
@@ -16,13 +17,13 @@ import {
 } from '@jackdaw/protocol';
 import { withPrefix } from './record-prefix.ts';
 
-/** The protocol type of consumer groups, and the only one whose metadata the broker looks into. */
+/** The protocol type of consumers. The broker treats the metadata of all other types as opaque. */
 export const consumerProtocolType = 'consumer';
 
-/** The newest version that is read whole. */
+/** The latest version that we understand. Newer ones are decoded as this version. */
 const newestVersion = 3;
 
-/** The subscribed topics, or null when the bytes are no subscription. */
+/** Returns the subscribed topics, or null if the subscription is malformed. */
 export function subscribedTopicsOf(metadata: Uint8Array): string[] | null {
   return readVersioned(metadata, (reader) => decodeBody(consumerProtocolSubscription, 0, reader).topics);
 }
@@ -32,7 +33,7 @@ export interface VersionedSubscription {
   readonly subscription: ConsumerProtocolSubscription;
 }
 
-/** Null when the bytes are no subscription. */
+/** Decodes a subscription. Returns null if it is malformed. */
 export function subscriptionOf(metadata: Uint8Array): VersionedSubscription | null {
   return readVersioned(metadata, (reader, version) => ({
     version,
@@ -40,7 +41,7 @@ export function subscriptionOf(metadata: Uint8Array): VersionedSubscription | nu
   }));
 }
 
-/** Null when the bytes are no assignment. A member that has none yet has no bytes at all. */
+/** Decodes an assignment. Returns null if it is malformed. Empty bytes mean an empty assignment. */
 export function assignmentOf(bytes: Uint8Array): ConsumerProtocolAssignment | null {
   if (bytes.length === 0) return { assignedPartitions: [], userData: null };
   return readVersioned(bytes, (reader, version) => decodeBody(consumerProtocolAssignment, version, reader));

@@ -1,20 +1,20 @@
 /**
- * Deadlines of sessions and rebalances: a heap with lazy re-arming, on a clock that stands still while the broker stalls.
+ * Timers for session and rebalance timeouts, kept in a heap with lazy rescheduling.
  *
- * A heartbeat only moves a number, so it costs no heap operation; a node that comes up early is put back. The clock is
- * the monotonic one minus all stalls: when the broker was away (a long event-loop turn, a paused process) for longer than
- * it should have been, every deadline moves back by that time, because members could not be heard meanwhile (D7).
+ * A heartbeat only updates a timestamp; a heap node that comes due too early is reinserted. Timers use the monotonic clock
+ * minus all broker stalls (a long event-loop turn, a paused process). A stall thus postpones every deadline, because no
+ * heartbeats could be received during it (D7).
  */
 import { sometimes } from '@jackdaw/base';
 import { maxTickIntervalMs, stallThresholdMs } from './limits.ts';
 
-/** One deadline that can be armed, moved and cancelled. `callback` runs from `Deadlines.runDue`, after disarming. */
+/** A timer that can be armed, rescheduled and canceled. `Deadlines.runDue` disarms it and then runs `callback`. */
 export class Deadline {
   readonly #owner: Deadlines;
   readonly callback: () => void;
-  /** Time at which it fires, on the stall-free clock; Infinity while it is not armed. */
+  /** The firing time on the stall-adjusted clock, or Infinity if not armed. */
   atMs = Number.POSITIVE_INFINITY;
-  /** Its live node in the heap, never later than `atMs`; others are leftovers. */
+  /** This timer's current heap node, whose time is never later than `atMs`. */
   node: HeapNode | null = null;
 
   constructor(owner: Deadlines, callback: () => void) {
@@ -26,7 +26,7 @@ export class Deadline {
     return this.atMs !== Number.POSITIVE_INFINITY;
   }
 
-  /** Fires `delayMs` from now, instead of whenever it was to fire before. */
+  /** Schedules the timer to fire in `delayMs`, replacing any earlier schedule. */
   arm(delayMs: number): void {
     this.#owner.armAt(this, this.#owner.nowMs + delayMs);
   }
@@ -38,11 +38,11 @@ export class Deadline {
 
 interface HeapNode {
   readonly atMs: number;
-  /** Null for a leftover node, which must not keep the callback and all that it captures alive until `atMs`. */
+  /** Null for a stale node, so that it does not keep the callback's closure alive until `atMs`. */
   deadline: Deadline | null;
 }
 
-/** Leftover nodes are swept out when they are more than this many and more than half of the heap. */
+/** Stale nodes are swept when the heap exceeds this size and more than half of it is stale. */
 const sweepThreshold = 1_024;
 
 export class Deadlines {
@@ -50,7 +50,7 @@ export class Deadlines {
   #armed = 0;
   #stalledMs = 0;
   #lastSeenMs: number | null = null;
-  /** The stall-free time of the call in progress. */
+  /** The stall-adjusted time of the current call. */
   nowMs = 0;
 
   create(callback: () => void): Deadline {
@@ -58,8 +58,8 @@ export class Deadlines {
   }
 
   /**
-   * Moves the clock to this monotonic time. Returns by how much the broker was late, in ms; 0 in normal operation. Any call
-   * counts as a sign of life, since the broker promises one at least every `maxTickIntervalMs`.
+   * Advances the clock and returns the length of any stall, in ms. The broker calls in at least every `maxTickIntervalMs`, so a
+   * much longer gap means that it was stalled.
    */
   advanceTo(monotonicMs: number): number {
     const late = this.#lastSeenMs === null ? 0 : monotonicMs - this.#lastSeenMs - maxTickIntervalMs;
@@ -71,14 +71,14 @@ export class Deadlines {
     return stalledMs;
   }
 
-  /** The monotonic time at which `runDue` has something to do, or has to show that the broker is alive. */
+  /** The monotonic time by which `runDue` must next be called, to fire a timer or to keep stall detection working. */
   nextMonotonicMs(): number {
     const aliveMs = (this.#lastSeenMs ?? 0) + maxTickIntervalMs;
     const first = this.#heap[0];
     return first === undefined ? aliveMs : Math.min(aliveMs, first.atMs + this.#stalledMs);
   }
 
-  /** Runs what is due, in the order of time. Callbacks may arm and cancel; what they arm for now runs in this call, too. */
+  /** Fires all due timers in time order, including any that callbacks arm for the current time. */
   runDue(): void {
     for (let first = this.#heap[0]; first !== undefined && first.atMs <= this.nowMs; first = this.#heap[0]) {
       this.#popFirst();
@@ -95,14 +95,14 @@ export class Deadlines {
     }
   }
 
-  /** For `Deadline.arm`. */
+  /** Implements `Deadline.arm`. */
   armAt(deadline: Deadline, atMs: number): void {
     if (!deadline.isArmed()) this.#armed++;
     deadline.atMs = atMs;
     if (deadline.node === null || deadline.node.atMs > atMs) this.#push(deadline);
   }
 
-  /** For `Deadline.cancel`. */
+  /** Implements `Deadline.cancel`. */
   disarm(deadline: Deadline): void {
     if (!deadline.isArmed()) return;
     deadline.atMs = Number.POSITIVE_INFINITY;
@@ -111,7 +111,7 @@ export class Deadlines {
     if (this.#heap.length > sweepThreshold && this.#heap.length > 2 * this.#armed) this.#sweep();
   }
 
-  /** Rebuilds the heap from what is armed: an array in ascending order is one. */
+  /** Rebuilds the heap without stale nodes. A sorted array is a valid heap. */
   #sweep(): void {
     const live = this.#heap.filter((node) => node.deadline !== null);
     this.#heap = live.sort((a, b) => a.atMs - b.atMs);

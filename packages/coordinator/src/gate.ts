@@ -1,12 +1,12 @@
 /**
- * An append may have its result at once, before its caller has put everything in order. What the result sets off waits here until
- * then.
+ * Defers a completion callback until the caller is ready for it. An append can complete synchronously, before its caller has
+ * finished updating the state.
  */
 export class Gate {
   #isOpen = false;
   #waiting: (() => void) | null = null;
 
-  /** At once, or when it opens. */
+  /** Runs the action now if the gate is open, otherwise when it opens. */
   pass(action: () => void): void {
     if (this.#isOpen) action();
     else this.#waiting = action;

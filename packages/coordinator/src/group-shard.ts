@@ -1,8 +1,8 @@
 /**
- * The group coordinator for one partition of `__consumer_offsets`: the door to the operations, one file each.
+ * The group coordinator for one partition of `__consumer_offsets`. It dispatches each request to the module that implements it.
  *
- * It goes from loading (replay, replay, … onLoaded) to active to resigned, once. While loading it answers
- * COORDINATOR_LOAD_IN_PROGRESS, afterwards NOT_COORDINATOR; a partition that comes back gets a new shard.
+ * A shard goes from loading to active to resigned, once. It returns COORDINATOR_LOAD_IN_PROGRESS while loading and
+ * NOT_COORDINATOR after resigning. A broker that regains leadership creates a new shard.
  */
 import { assert, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -60,7 +60,7 @@ import type {
 
 type Phase = 'loading' | 'active' | 'resigned';
 
-/** Nobody answers. */
+/** A default share state port whose operations never complete. */
 const noShareStates: ShareStatePort = { initialize: () => {}, delete: () => {} };
 
 export class GroupShard implements GroupShardApi {
@@ -104,7 +104,7 @@ export class GroupShard implements GroupShardApi {
 
   heartbeat(request: messages.HeartbeatRequest, context: RequestContext, reply: Reply<messages.HeartbeatResponse>): void {
     const error = this.#enter(context);
-    // While loading, nothing is known against the member (as in Kafka).
+    // As in Kafka, heartbeats succeed while the coordinator is loading.
     const isLoading = error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS && request.groupId !== '';
     const errorCode = error === ErrorCode.NONE ? heartbeat(this.#state, request) : isLoading ? ErrorCode.NONE : error;
     reply({ throttleTimeMs: 0, errorCode });
@@ -231,7 +231,7 @@ export class GroupShard implements GroupShardApi {
     context: RequestContext,
   ): { errorCode: number; groups: messages.ListedGroup[] } {
     const error = this.#enter(context);
-    // A partition that has moved away is another broker's to list.
+    // If the partition has moved, its new coordinator lists these groups.
     if (error === ErrorCode.NOT_COORDINATOR) return { errorCode: ErrorCode.NONE, groups: [] };
     return { errorCode: error, groups: error === ErrorCode.NONE ? listGroups(this.#state, request) : [] };
   }
@@ -309,12 +309,12 @@ export class GroupShard implements GroupShardApi {
     if (this.#phase === 'active') yield* this.#state.offsets.committedOffsets();
   }
 
-  /** False while it loads and once it has resigned. */
+  /** False while the shard is loading and after it has resigned. */
   get isActive(): boolean {
     return this.#phase === 'active';
   }
 
-  /** The groups of an active shard, to be looked at. */
+  /** Returns read-only views of the groups, or none if the shard is not active. */
   groups(): Iterable<GroupView> {
     return this.#phase === 'active' ? this.#state.groups.values() : [];
   }
@@ -350,9 +350,9 @@ export class GroupShard implements GroupShardApi {
     return { groups: groups.size, groupsByState, members, offsets: offsets.committedCount, pendingAppends: appends.size };
   }
 
-  /** Every call begins here: sets the time. Returns 0 when active, else the error to answer with. */
+  /** Updates the clocks at the start of every call. Returns 0 if the shard is active, otherwise the error to return. */
   #enter(now: Now): number {
-    // Nothing can expire while the log is read, however long that takes.
+    // Do not advance the clock while loading, so that nothing expires however long it takes.
     if (this.#phase === 'loading') sometimes('groups: request while the partition is loaded');
     if (this.#phase === 'loading') return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     this.#state.wallMs = now.wallMs;

@@ -1,8 +1,7 @@
 /**
- * Estimates the memory that a group takes, and what a request would add to it. The broker bounds the sum over all groups.
+ * Estimates a group's memory usage and how much a request would add to it. The broker limits the total over all groups.
  *
- * A request that leaves its group as large as it is, such as a member that joins again or a commit of known partitions, adds
- * nothing.
+ * A request that does not grow its group, such as a rejoin or a commit for known partitions, counts as zero.
  */
 import { ClassicGroup } from './classic/group.ts';
 import { ConsumerGroup } from './consumer/group.ts';
@@ -29,11 +28,11 @@ const groupBytes = 3_000;
 const memberBytes = 1_500;
 const pendingMemberBytes = 400;
 const protocolBytes = 300;
-/** An entry of a set or a map, with a short key. */
+/** The estimated size of a set or map entry with a short key. */
 const entryBytes = 80;
-/** A topic in a member's current and target assignments. */
+/** The estimated size of a topic in a member's current and target assignments. */
 const assignedTopicBytes = 800;
-/** A partition in a member's assignments, or the stored state of a share partition. */
+/** The estimated size of an assigned partition, or of a share partition's stored state. */
 const partitionBytes = 200;
 /** A classic group keeps metadata and assignments in its members and in its last record. */
 const classicCopies = 2;
@@ -107,7 +106,7 @@ function growthOfSync(state: ShardState, { groupId, assignments }: messages.Sync
   return members === 0 ? 0 : beyondRebalance(bytes / members, 0) * members;
 }
 
-/** Metadata and assignments vary a little between generations. That must not stop a group from rebalancing. */
+/** Ignores small metadata and assignments, which vary between generations and must not block a rebalance. */
 function beyondRebalance(bytes: number, knownBytes: number): number {
   return bytes <= Math.max(knownBytes, 8_192) ? 0 : Math.ceil(bytes - knownBytes);
 }
@@ -128,7 +127,7 @@ function growthOfHeartbeat(state: ShardState, { request, clientId }: GrowthOf<'h
 
 function growthOfCommit(state: ShardState, { kind, request }: GrowthOf<'commit' | 'transactionalCommit'>): number {
   const stored = state.offsets.topicsOf(request.groupId);
-  // A group's open transactions may hold about as much again as it has committed.
+  // A group's open transactions may use about as much memory as its committed offsets before they count as growth.
   const isDoubled =
     kind === 'transactionalCommit' && state.transactions.sizeOf(request.groupId) > state.offsets.sizeOf(request.groupId);
   let bytes = 0;

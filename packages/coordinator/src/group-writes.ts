@@ -1,7 +1,7 @@
 /**
- * Writing a group's metadata record, and remembering which one is committed and which one is the last.
+ * Writes a classic group's metadata record, and tracks its latest and last committed records.
  *
- * The last one goes into snapshots: by the time a snapshot is committed, so is everything submitted before it.
+ * Snapshots use the latest record, which is safe because a snapshot commits only after everything submitted before it.
  */
 import type { ClassicGroup } from './classic/group.ts';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -13,9 +13,9 @@ import type { CoordinatorRecord } from './types.ts';
 export interface GroupWrite {
   readonly group: ClassicGroup;
   readonly record: CoordinatorRecord;
-  /** The group of another kind that ends with this record, and stays when the log refuses it. */
+  /** A group of another type that this record replaces. It is restored if the append is rejected. */
   readonly replaced?: Group | null;
-  /** Gets 0 or the error for clients. */
+  /** Called with 0 or the error code to return to the client. */
   readonly onDone: (errorCode: number) => void;
 }
 

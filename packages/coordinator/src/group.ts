@@ -1,55 +1,54 @@
 /**
- * A group of any kind, as the parts of the shard that all kinds share see it: the lists, the committed offsets, the snapshot and
- * the end of the shard.
+ * The interface common to all group types, used for listing, offsets, snapshots and resignation.
  *
- * What is special to a kind stands in its folder (`classic/`). An operation that one kind alone has finds its groups by
- * `classicGroup` of `shard-state.ts`; for it, a group of another kind is not there.
+ * Type-specific logic lives in subfolders such as `classic/`. Those operations use lookups such as `classicGroup` in
+ * `shard-state.ts`, which treat a group of another type as missing.
  */
 import type { OffsetCommitRequest } from './messages.ts';
 import type { CoordinatorRecord, GroupView } from './types.ts';
 
-/** In whose name offsets are committed. */
+/** The member or client that is committing offsets. */
 export interface Committer extends Pick<
   OffsetCommitRequest,
   'groupId' | 'memberId' | 'groupInstanceId' | 'generationIdOrMemberEpoch'
 > {
   readonly apiVersion: number;
-  /** Which ones the commit is about, as far as they exist. */
+  /** Returns the commit's partitions, excluding those that do not exist. */
   readonly partitions: () => Iterable<{ readonly topicId: string; readonly partition: number }>;
-  /** Part of a transaction: clients before version 3 name no member (KIP-447), and the producer's epoch is the fence. */
+  /** Whether the commit is transactional. Before version 3 it names no member and is fenced by producer epoch only (KIP-447). */
   readonly isTransactional: boolean;
 }
 
-/** From when on the retention of an offset counts, by the wall clock. */
+/** Returns the wall-clock time from which an offset's retention is measured. */
 export type ExpiryBase = (value: { readonly commitTimestampMs: number }) => number;
 
 export interface Group extends GroupView {
-  /** As ListGroups calls it. */
+  /** The group type, as reported by ListGroups. */
   readonly type: 'classic' | 'consumer' | 'share';
-  /** Until a record of the group is committed, lists do not know it. */
+  /** Whether any of the group's records is committed. Until then, the group is not listed. */
   isCommitted: boolean;
-  /** What lists show: the deletion of a group only when it is committed. */
+  /** The state reported to clients, which does not reflect an uncommitted deletion. */
   readonly committedState: string;
-  /** Nobody is a member: the group can be deleted. */
+  /** Whether the group has no members and may therefore be deleted. */
   isEmpty(): boolean;
-  /** Nobody is on his way to it either: it goes with its last offset. */
+  /** Whether the group has no members and none about to join, so that it can be removed with its last offset. */
   isUnused(): boolean;
-  /** When in doubt, yes: the offsets of a subscribed topic are not to be removed. */
+  /** Whether a member subscribes to the topic. Returns true if unknown, so that offsets in use are never removed. */
   isSubscribedTo(topic: string): boolean;
-  /** 0, or why none of its offsets can be deleted. */
+  /** Returns the error for an OffsetDelete request, or 0 if it is allowed. */
   offsetDeleteError(): number;
-  /** 0 or the error of a commit. One that is accepted is a sign of life of the member. */
+  /** Validates an offset commit and returns 0 or an error. An accepted commit may also renew the member's session. */
   acceptCommit(committer: Committer): number;
-  /** 0 or the error of an OffsetFetch in the name of this member; null and −1 for nobody's. */
+  /** Validates an OffsetFetch and returns 0 or an error. Non-members pass null and −1. */
   fetchError(memberId: string | null, memberEpoch: number): number;
-  /** Null while nothing may expire. */
+  /** Returns the function that gives each offset's retention start, or null if no offsets may expire now. */
   expiryBase(): ExpiryBase | null;
-  /** All it is, as of what was submitted last. */
+  /** Returns records for the group's full state, including uncommitted changes. */
   snapshotRecords(): readonly CoordinatorRecord[];
-  /** What removes it from the log. */
+  /** Returns the tombstones that delete the group. */
   tombstones(): readonly CoordinatorRecord[];
-  /** The end of the group here: nobody waits for it any longer and nothing of it fires any more. */
+  /** Shuts the group down: fails its pending requests and cancels its timers. */
   close(errorCode: number, wallMs: number): void;
-  /** The log has refused its tombstones: it is there, and empty, as before. */
+  /** Restores the group as empty after its tombstones could not be written. */
   reopen(wallMs: number): void;
 }

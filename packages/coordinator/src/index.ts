@@ -1,9 +1,8 @@
 /**
- * Groups, committed offsets, transactions and the progress of share groups as state machines: one `GroupShard` for each partition
- * of `__consumer_offsets`, one `TransactionShard` for each of `__transaction_state`, one `ShareStateShard` for each of
- * `__share_group_state`.
+ * The group, transaction and share coordinators as state machines: one `GroupShard` per partition of `__consumer_offsets`, one
+ * `TransactionShard` per partition of `__transaction_state`, and one `ShareStateShard` per partition of `__share_group_state`.
  *
- * Pure: requests, time and results of appends in; replies, appends and events out.
+ * They do no I/O. Their inputs are requests, time and append results, and their outputs are responses, appends and events.
  */
 export type { DescribedConsumerGroup, DescribedShareGroup, OffsetFetchOfGroup } from './messages.ts';
 export { partitionFor } from './partition-for.ts';

@@ -1,10 +1,10 @@
 /**
- * ListGroups: what is committed of the groups of every kind, as of now.
+ * ListGroups: returns the committed state of groups of all types.
  */
 import type { ListedGroup, ListGroupsRequest } from './messages.ts';
 import type { ShardState } from './shard-state.ts';
 
-/** Filters are matched without regard to case; an empty one lets all through, an unknown word none. */
+/** Filters are case-insensitive. An empty filter matches every group, and an unknown value matches none. */
 export function listGroups(state: ShardState, { statesFilter, typesFilter }: ListGroupsRequest): ListedGroup[] {
   const states = new Set(statesFilter.map((word) => word.toLowerCase().trim()));
   const types = new Set(typesFilter.map((word) => word.toLowerCase()));

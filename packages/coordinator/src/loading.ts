@@ -1,8 +1,7 @@
 /**
- * From records to state, and back: loading a partition of `__consumer_offsets`, and rewriting it.
+ * Loads a shard's state from a partition of `__consumer_offsets`, and converts the state back to records for snapshots.
  *
- * A group with members is loaded as Stable, with their assignments, so that members notice a move of the coordinator by
- * nothing but a request that had to be repeated (D3, D8).
+ * A group with members is loaded as Stable with its assignments, so a coordinator move costs members only a retry (D3, D8).
  */
 import { sometimes } from '@jackdaw/base';
 import type { GroupMetadataValue } from '@jackdaw/protocol';
@@ -23,8 +22,8 @@ import { watchShareMembers } from './share/sessions.ts';
 import type { CoordinatorRecord, OpenRecords, TransactionOfRecord } from './types.ts';
 
 /**
- * Takes one record in log order; `transaction` says whose it is part of, or is null. Bytes are copied where they are kept, so
- * that the log's buffer can go.
+ * Replays one record, in log order. `transaction` is null for a non-transactional record. Retained bytes are copied, so that
+ * the read buffer can be freed.
  */
 export function replayRecord(
   state: ShardState,
@@ -68,7 +67,10 @@ function loadOffset(state: ShardState, key: OffsetKey, value: CommittedOffset | 
   if (value === null) state.transactions.forget({ key, value, order });
 }
 
-/** The marker of a transaction: what it wrote counts from here on, unless there is something newer, or is gone (C12). */
+/**
+ * Replays a transaction marker. A commit applies the transaction's offsets unless newer ones exist, and an abort discards them
+ * (C12).
+ */
 export function replayMarker(state: ShardState, producerId: number, isCommit: boolean): void {
   const transaction = state.transactions.beginEnd(producerId);
   if (transaction === null) return;
@@ -77,12 +79,12 @@ export function replayMarker(state: ShardState, producerId: number, isCommit: bo
   for (const { key, value, order } of transaction.offsets.values()) state.offsets.load(key, value, order);
 }
 
-/** Offsets without a group: somebody commits without being a member. */
+/** Creates a simple group for offsets that were committed without group membership. */
 function loadSimpleGroup(state: ShardState, groupId: string): void {
   createGroup(state, groupId).isCommitted = true;
 }
 
-/** A consumer group may have taken its place already. */
+/** Removes the group unless a group of another type has already replaced it. */
 function removeClassicGroup(state: ShardState, groupId: string): void {
   if (classicGroup(state, groupId) !== undefined) state.groups.delete(groupId);
 }
@@ -93,8 +95,8 @@ interface LoadedFact {
 }
 
 /**
- * The first record of a consumer group or a share group makes it. A tombstone may come without what it removes, which is gone
- * from the log: null for that, and for the end of a group.
+ * Returns the consumer or share group that a record belongs to, creating it if necessary. Returns null for a group tombstone,
+ * which deletes the group, and for a tombstone whose group is no longer in the log.
  */
 function groupOfFact<G extends ConsumerGroup | ShareGroup>(
   state: ShardState,
@@ -127,7 +129,7 @@ function loadGroup(state: ShardState, { groupId, value, record }: LoadedGroup): 
       rebalanceTimeoutMs: rebalanceTimeout === -1 ? sessionTimeout : rebalanceTimeout,
       sessionTimeoutMs: sessionTimeout,
       protocolType: value.protocolType,
-      // The others that it may support come with its next JoinGroup.
+      // Only the selected protocol is stored. The member's next JoinGroup supplies the others.
       protocols: [{ name: value.protocol ?? '', metadata: subscription }],
     };
     const loaded = newMember(state, group, { identity: { memberId, groupInstanceId, clientId, clientHost }, joining });
@@ -142,7 +144,7 @@ function loadGroup(state: ShardState, { groupId, value, record }: LoadedGroup): 
   });
 }
 
-/** The log is read to its end: members have a whole session to show up. */
+/** Called when loading is complete. Gives every member a full session timeout. */
 export function onGroupsLoaded(state: ShardState): void {
   for (const group of state.groups.values()) {
     if (group.members.size > 0) sometimes('groups: group with members loaded');
@@ -162,13 +164,13 @@ function onClassicGroupLoaded(state: ShardState, group: ClassicGroup): void {
   const limit = Math.min(state.config.maxSize, maxMembersPerGroup);
   for (const member of group.members.values()) restartSession(member);
   if (group.owesRebalance) prepareRebalance(state, group, 'the coordinator before has not come to it');
-  // The limit was reduced: a rebalance turns the last ones away.
+  // The size limit was lowered, so rebalance to remove the excess members.
   else if (group.members.size > limit) prepareRebalance(state, group, `${group.members.size} members are more than ${limit}`);
 }
 
 /**
- * Records that say everything: the groups as last written, and all offsets. They hold once
- * everything submitted before them is committed, which it is when they are.
+ * Returns records for all groups and offsets, including uncommitted ones. That is safe because a snapshot commits only after
+ * everything submitted before it.
  */
 export function snapshotRecords(state: ShardState): CoordinatorRecord[] {
   const records: CoordinatorRecord[] = [];
@@ -184,8 +186,8 @@ export function snapshotRecords(state: ShardState): CoordinatorRecord[] {
 }
 
 /**
- * The rest of what there is: offsets of open transactions. They come behind the other records, and those for which there is a
- * newer offset would never count.
+ * Returns the offsets of open transactions, which follow the other records in a snapshot. Offsets that a newer one has
+ * superseded are omitted.
  */
 export function openRecords(state: ShardState): OpenRecords[] {
   const open: OpenRecords[] = [];

@@ -1,7 +1,7 @@
 /**
- * Names for the parts of requests and responses that the operations of a group coordinator speak of.
+ * Type aliases for the request and response parts that the group coordinator uses.
  *
- * The messages themselves are tables of `@jackdaw/protocol`; a body has every field, whatever the version of the request.
+ * The schemas are in `@jackdaw/protocol`. A decoded body has every field, regardless of the request version.
  */
 import type {
   ConsumerGroupDescribeResponse,
@@ -65,7 +65,7 @@ export type DescribedShareGroup = ShareGroupDescribeResponse['groups'][number];
 export type ListedGroup = ListGroupsResponse['groups'][number];
 export type DeletableGroupResult = DeleteGroupsResponseDraft['results'][number];
 
-/** An OffsetFetch of one group; `offsetFetchGroupsOf` splits a request for many. */
+/** The part of an OffsetFetch for one group. `offsetFetchGroupsOf` splits multi-group requests. */
 export interface OffsetFetchOfGroup {
   readonly group: OffsetFetchRequestGroup;
   readonly requireStable: boolean;

@@ -1,5 +1,6 @@
 /**
- * Who may commit offsets in the name of a classic group: its members in its generation, and anybody while it is empty (D1).
+ * Validates offset commits for a classic group. Members of the current generation may commit, and so may any client while the
+ * group is empty (D1).
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -7,7 +8,7 @@ import type { Committer } from '../group.ts';
 import type { ClassicGroup } from './group.ts';
 import { restartSession } from './member.ts';
 
-/** 0 or the error of the commit. One that is accepted is a sign of life, too. */
+/** Returns 0 or the commit's error. An accepted commit also renews the member's session. */
 export function acceptCommit(group: ClassicGroup, committer: Committer): number {
   const error = validateCommitter(group, committer);
   if (error !== ErrorCode.NONE) return error;
@@ -27,7 +28,7 @@ function validateCommitter(group: ClassicGroup, committer: Committer): number {
   if (error !== ErrorCode.NONE) return error;
   if (generationId !== group.generationId) sometimes('groups: commit of an old generation refused');
   if (generationId !== group.generationId) return ErrorCode.ILLEGAL_GENERATION;
-  // The member knows the generation but not its assignment: it cannot mean partitions of this generation.
+  // The member has not received this generation's assignment yet, so its commit must be for an older one.
   if (isTransactional || group.state !== 'CompletingRebalance') return ErrorCode.NONE;
   sometimes('groups: commit during a rebalance refused');
   return ErrorCode.REBALANCE_IN_PROGRESS;

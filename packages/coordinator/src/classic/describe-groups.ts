@@ -1,5 +1,5 @@
 /**
- * DescribeGroups: what is committed of classic groups, as of now.
+ * DescribeGroups: returns the committed state of classic groups.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { DescribedGroup, DescribedGroupMember } from '../messages.ts';
@@ -7,9 +7,9 @@ import { classicGroup, type ShardState } from '../shard-state.ts';
 import type { ClassicGroup } from './group.ts';
 import { type ClassicMember, emptyBytes, metadataFor } from './member.ts';
 
-/** From this version on an unknown group is an error instead of a dead group. */
+/** The first version that returns an error for an unknown group, instead of describing it as Dead. */
 const groupIdNotFoundVersion = 6;
-/** Kafka's value for "not asked for". */
+/** Kafka's sentinel for authorized operations that were not requested. */
 const noAuthorizedOperations = -0x8000_0000;
 
 export function describeGroup(state: ShardState, groupId: string, apiVersion: number): DescribedGroup {

@@ -1,10 +1,10 @@
 /**
- * A classic consumer group: its members, its generation and the state it is in (Kafka's ClassicGroup).
+ * A classic group's members, generation and state (Kafka's ClassicGroup).
  *
- *   Empty → PreparingRebalance → CompletingRebalance → Stable, and back to PreparingRebalance when membership changes.
+ *    Empty → PreparingRebalance → CompletingRebalance → Stable, and back to PreparingRebalance when membership changes.
  *
- * This class keeps the tables consistent and answers parked requests; when to move from one state to the next is decided
- * in `rebalance.ts` and in one file for each request. Members are kept in the order in which they came.
+ * This class keeps its indexes consistent and completes parked requests. `rebalance.ts` and the request handlers decide when
+ * the state changes. Members are kept in join order.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { assert, expectDefined, sometimes } from '@jackdaw/base';
@@ -22,7 +22,7 @@ import { type ClassicMember, metadataFor } from './member.ts';
 export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead';
 
 const validPreviousStates: Readonly<Record<ClassicState, readonly ClassicState[]>> = {
-  // From Dead only when the deletion of the group could not be written.
+  // Dead → Empty happens only if the group's deletion could not be written.
   Empty: ['PreparingRebalance', 'Dead'],
   PreparingRebalance: ['Stable', 'CompletingRebalance', 'Empty'],
   CompletingRebalance: ['PreparingRebalance'],
@@ -39,38 +39,38 @@ export class ClassicGroup implements Group {
   readonly groupId: string;
   state: ClassicState = 'Empty';
   previousState: ClassicState = 'Dead';
-  /** Wall clock of the last change of state; null in records of an old format. */
+  /** The wall-clock time of the last state change. Null if loaded from an old record format. */
   stateTimestampMs: number | null;
   /** Null for a group that only stores offsets. */
   protocolType: string | null = null;
-  /** The protocol that all members of this generation speak; not null in CompletingRebalance and Stable. */
+  /** The protocol selected for this generation. Non-null in CompletingRebalance and Stable. */
   protocolName: string | null = null;
   generationId = 0;
   leaderId: string | null = null;
-  /** Member ids given out with MEMBER_ID_REQUIRED, until their owners join with them or time runs out. */
+  /** Member ids issued with MEMBER_ID_REQUIRED that have not yet joined or expired. */
   readonly pendingMembers = new Map<string, Deadline>();
-  /** Members of this generation that have not asked for their assignment; subset of the members. */
+  /** The members of this generation that have not sent SyncGroup yet. */
   readonly pendingSync = new Set<string>();
-  /** Null when unknown: not a consumer group, or a subscription that does not parse. */
+  /** Null if unknown, because the members are not consumers or a subscription is malformed. */
   subscribedTopics: ReadonlySet<string> | null = null;
-  /** Someone joined since the initial delay was last extended. */
+  /** Whether a member has joined since the initial rebalance delay was last extended. */
   isNewMemberAdded = false;
   isCommitted = false;
-  /** Its record names no leader: the rebalance that it needed did not come to an end (see migration/downgrade.ts). */
+  /** Set if the group was loaded without a leader, meaning that its rebalance never finished (see migration/downgrade.ts). */
   owesRebalance = false;
-  /** The last metadata record that is committed, and the last that was submitted, for snapshots; null for none. */
+  /** The last committed metadata record, if any. `latestRecord` is the last submitted one, which snapshots use. */
   committedRecord: CoordinatorRecord | null = null;
   latestRecord: CoordinatorRecord | null = null;
-  /** Fires when the time to join, or one step of the initial delay, is over; `onJoinDeadline` says what then. */
+  /** Runs `onJoinDeadline` when the join phase, or one step of the initial delay, times out. */
   readonly joinDeadline: Deadline;
   onJoinDeadline: () => void = () => {};
-  /** Fires when the time to sync is over. */
+  /** Fires when the sync phase times out. */
   readonly syncDeadline: Deadline;
   onSyncDeadline: () => void = () => {};
   readonly #members = new Map<string, ClassicMember>();
   /** groupInstanceId → memberId. */
   readonly #staticMembers = new Map<string, string>();
-  /** How many members offer a protocol, by its name. */
+  /** The number of members that support each protocol, by name. */
   readonly #supporters = new Map<string, number>();
   #awaitingJoin = 0;
 
@@ -85,7 +85,7 @@ export class ClassicGroup implements Group {
     return this.#members;
   }
 
-  /** Members whose JoinGroup is parked here. */
+  /** The number of members with a parked JoinGroup. */
   get awaitingJoinCount(): number {
     return this.#awaitingJoin;
   }
@@ -129,7 +129,7 @@ export class ClassicGroup implements Group {
     return this.isEmpty() && this.pendingMembers.size === 0;
   }
 
-  /** Only of consumer groups is it known which offsets their members do not need. */
+  /** A non-empty group allows offset deletion only if its members are consumers, whose subscriptions are known. */
   offsetDeleteError(): number {
     return this.isEmpty() || this.usesConsumerProtocol() ? ErrorCode.NONE : ErrorCode.NON_EMPTY_GROUP;
   }
@@ -138,7 +138,7 @@ export class ClassicGroup implements Group {
     return acceptCommit(this, committer);
   }
 
-  /** Whoever reads a classic group names no member. */
+  /** OffsetFetch needs no member validation in a classic group. */
   fetchError(): number {
     return ErrorCode.NONE;
   }
@@ -150,7 +150,7 @@ export class ClassicGroup implements Group {
     return isKnown ? ({ commitTimestampMs }) => commitTimestampMs : null;
   }
 
-  /** As last written, whatever rebalance is under way. */
+  /** Returns the last submitted record, ignoring any rebalance in progress. */
   snapshotRecords(): readonly CoordinatorRecord[] {
     return this.state === 'Dead' || this.latestRecord === null ? [] : [this.latestRecord];
   }
@@ -166,7 +166,7 @@ export class ClassicGroup implements Group {
     this.stateTimestampMs = wallMs;
   }
 
-  /** 0, or the error of a request in the name of this member. */
+  /** Returns 0, or the error for a request from an unknown or fenced member. */
   validateMember(memberId: string, groupInstanceId: string | null): number {
     if (groupInstanceId !== null) {
       const current = this.staticMemberId(groupInstanceId);
@@ -176,7 +176,7 @@ export class ClassicGroup implements Group {
     return this.#members.has(memberId) ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
   }
 
-  /** Whether a member with these protocols could be added: some protocol is common to all. */
+  /** Whether a joining member shares at least one protocol with all current members. */
   supportsProtocols(protocolType: string, protocols: readonly JoinGroupProtocol[]): boolean {
     if (this.state === 'Empty') return protocolType !== '' && protocols.length > 0;
     return (
@@ -198,7 +198,7 @@ export class ClassicGroup implements Group {
     this.removePendingMember(member.memberId);
   }
 
-  /** Removes a member and answers what it waits for with UNKNOWN_MEMBER_ID, so that a live one joins again. */
+  /** Removes a member and fails its parked requests with UNKNOWN_MEMBER_ID, so that it rejoins if it is still alive. */
   remove(memberId: string): void {
     this.removePendingMember(memberId);
     this.pendingSync.delete(memberId);
@@ -212,7 +212,9 @@ export class ClassicGroup implements Group {
     if (this.leaderId === memberId) this.leaderId = this.#members.keys().next().value ?? null;
   }
 
-  /** Puts another member in the place of a static one: same instance id, new member id. What the old one waits for is fenced. */
+  /**
+   * Replaces a static member with one that has the same instance id but a new member id. Fences the old one's parked requests.
+   */
   replaceStaticMember(oldMember: ClassicMember, newMember: ClassicMember): void {
     const groupInstanceId = expectDefined(newMember.groupInstanceId, 'a static member has an instance id');
     assert(this.#members.get(oldMember.memberId) === oldMember, `no member ${oldMember.memberId} to replace`);
@@ -221,7 +223,7 @@ export class ClassicGroup implements Group {
     oldMember.session.cancel();
     this.#take(oldMember);
     this.#put(newMember);
-    // The old id is no member any more: nobody may wait for it to sync.
+    // Wait for the new member's SyncGroup instead of the old one's.
     if (this.pendingSync.delete(oldMember.memberId)) this.pendingSync.add(newMember.memberId);
     if (this.leaderId === oldMember.memberId) this.leaderId = newMember.memberId;
     this.#staticMembers.set(groupInstanceId, newMember.memberId);
@@ -243,7 +245,7 @@ export class ClassicGroup implements Group {
     this.pendingMembers.delete(memberId);
   }
 
-  /** Parks a JoinGroup. One that waits already came over a connection that its client gave up. */
+  /** Parks a JoinGroup. Any earlier one is failed, because the client has abandoned its connection. */
   parkJoin(member: ClassicMember, reply: Reply<JoinGroupResponse>): void {
     if (member.awaitingJoin !== null) sometimes('groups: parked join replaced by its repetition');
     this.answerJoin(member, joinGroupError(ErrorCode.REBALANCE_IN_PROGRESS, member.memberId));
@@ -251,7 +253,7 @@ export class ClassicGroup implements Group {
     this.#awaitingJoin++;
   }
 
-  /** Returns whether there was anything to answer. */
+  /** Responds to the member's parked JoinGroup. Returns whether there was one. */
   answerJoin(member: ClassicMember, response: JoinGroupResponse): boolean {
     const reply = member.awaitingJoin;
     if (reply === null) return false;
@@ -274,9 +276,7 @@ export class ClassicGroup implements Group {
     return true;
   }
 
-  /**
-   * Sees to it that the leader is someone who has joined. False when nobody has, so that no generation can be formed.
-   */
+  /** Ensures that the leader is a member that has rejoined. Returns false if none has, so that no generation can form. */
   maybeElectNewLeader(): boolean {
     if (this.leaderId === null) return false;
     const leader = expectDefined(this.#members.get(this.leaderId), `leader of group ${this.groupId} is no member`);
@@ -290,7 +290,7 @@ export class ClassicGroup implements Group {
     return false;
   }
 
-  /** Each member votes for its first protocol that all support; the one with the most votes, the first of them when equal. */
+  /** Selects the protocol by vote. Each member votes for its first choice that all support, and ties go to the earliest. */
   selectProtocol(): string {
     assert(this.#members.size > 0, `group ${this.groupId} has nobody to select a protocol`);
     const votes = new Map<string, number>();
@@ -309,7 +309,7 @@ export class ClassicGroup implements Group {
     return selected;
   }
 
-  /** Begins the next generation with the members that are there: CompletingRebalance, or Empty without any. */
+  /** Starts the next generation, in CompletingRebalance, or in Empty if there are no members. */
   initNextGeneration(wallMs: number): void {
     this.generationId++;
     const isEmpty = this.#members.size === 0;
@@ -333,7 +333,7 @@ export class ClassicGroup implements Group {
     return all;
   }
 
-  /** What the leader is told of the members of this generation. */
+  /** Returns the member list for the leader's JoinGroup response. */
   generationMembers(): JoinGroupResponseMember[] {
     const protocolName = expectDefined(this.protocolName, `group ${this.groupId} has no protocol`);
     return Array.from(this.#members.values(), (member) => ({
@@ -343,7 +343,7 @@ export class ClassicGroup implements Group {
     }));
   }
 
-  /** For loading, after its members were added: the rest of what its record says. */
+  /** Restores the remaining state from the group's record, after its members have been added. */
   onLoaded(loaded: Pick<ClassicGroup, 'generationId' | 'protocolType' | 'protocolName' | 'leaderId'> & LoadedFrom): void {
     this.generationId = loaded.generationId;
     this.protocolType = loaded.protocolType;

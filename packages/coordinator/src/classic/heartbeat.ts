@@ -1,5 +1,5 @@
 /**
- * Heartbeat: the member lives, and learns whether it has to join again.
+ * Heartbeat: renews a member's session and tells it whether it must rejoin.
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -10,7 +10,7 @@ import type { ShardState } from '../shard-state.ts';
 import { ClassicGroup } from './group.ts';
 import { restartSession } from './member.ts';
 
-/** The error code to answer with. */
+/** Handles a heartbeat and returns the response's error code. */
 export function heartbeat(state: ShardState, request: HeartbeatRequest): number {
   if (request.groupId === '') return ErrorCode.INVALID_GROUP_ID;
   const group = state.groups.get(request.groupId);
@@ -26,7 +26,7 @@ export function heartbeat(state: ShardState, request: HeartbeatRequest): number 
   }
   const member = group.members.get(request.memberId);
   if (member === undefined || group.state === 'Empty') return ErrorCode.UNKNOWN_MEMBER_ID;
-  // Also in CompletingRebalance: members may send heartbeats as soon as they have the answer to their JoinGroup.
+  // Heartbeats are valid in CompletingRebalance too, because members start sending them right after JoinGroup.
   if (group.state === 'PreparingRebalance') sometimes('groups: heartbeat told of a rebalance');
   restartSession(member);
   return group.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;

@@ -1,9 +1,9 @@
 /**
- * JoinGroup: enter a classic group, or the next generation of it.
+ * JoinGroup: adds a member to a classic group, or to its next generation.
  *
- * The order of the checks is Kafka's (GroupMetadataManager.classicGroupJoin). A dynamic member of version 4 and later is
- * first told its id (MEMBER_ID_REQUIRED, KIP-394), so that a repeated first request makes no second member (D4). The
- * answer to an accepted member waits for the generation; static members are in `static-member.ts`.
+ * Checks run in Kafka's order (GroupMetadataManager.classicGroupJoin). From version 4, a dynamic member first receives its id
+ * with MEMBER_ID_REQUIRED (KIP-394), so a retried request does not create a second member (D4). The response is delayed until
+ * the generation forms. See `static-member.ts` for static members.
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -28,9 +28,9 @@ import { offersSameProtocols, restartSession } from './member.ts';
 import { maybeCompleteJoin, onPendingMemberExpired, rebalanceOrCompleteJoin } from './rebalance.ts';
 import { replaceStaticMember } from './static-member.ts';
 
-/** From this version on, a dynamic member must come with the id it was given. */
+/** The first version in which a dynamic member must obtain a member id before it joins. */
 const memberIdRequiredVersion = 4;
-/** From this version on, a protocol name may be null; before, none is ''. */
+/** The first version with a nullable protocol name. Earlier versions use ''. */
 const nullableProtocolVersion = 7;
 
 export function joinGroup(state: ShardState, call: JoinCall): void {
@@ -41,7 +41,7 @@ export function joinGroup(state: ShardState, call: JoinCall): void {
     reply(joinGroupError(error, request.memberId));
     return;
   }
-  // Version 0 has one timeout for both.
+  // Version 0 uses the session timeout as the rebalance timeout.
   const rebalanceTimeoutMs = request.rebalanceTimeoutMs < 0 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs;
   joinExistingOrNewGroup(state, { request: { ...request, rebalanceTimeoutMs }, context, reply });
 }
@@ -71,7 +71,9 @@ function joinExistingOrNewGroup(state: ShardState, call: JoinCall): void {
   joinNewGroup(state, null, call);
 }
 
-/** A group that is empty becomes a classic one. A consumer group with members takes classic ones, too. */
+/**
+ * Joins an existing group. An empty group of another type is converted, and a non-empty consumer group accepts classic members.
+ */
 function joinGroupOfAnyKind(state: ShardState, group: Group, call: JoinCall): void {
   const { memberId } = call.request;
   if (group instanceof ClassicGroup) joinThisGroup(state, group, call);
@@ -96,7 +98,7 @@ function joinNewGroup(state: ShardState, replaced: Group | null, call: JoinCall)
     record: newGroupRecord(group),
     replaced,
     onDone: (error) => {
-      // Without its record the group would come and go with this broker: start it again.
+      // A group without a record would not survive a coordinator move, so drop it and let the client retry.
       if (error === ErrorCode.NONE || group.isCommitted) return;
       sometimes('groups: new group given up because its record was refused');
       dropGroup(state, group, error);
@@ -109,7 +111,7 @@ function joinThisGroup(state: ShardState, group: ClassicGroup, call: JoinCall): 
   if (!hasRoomForMember(state, group, memberId)) {
     group.remove(memberId);
     call.reply(joinGroupError(ErrorCode.GROUP_MAX_SIZE_REACHED));
-    // The others need not wait for the one who was turned away.
+    // The rebalance no longer needs to wait for the rejected member.
     maybeCompleteJoin(state, group);
   } else if (group.state === 'Dead') {
     call.reply(joinGroupError(ErrorCode.COORDINATOR_NOT_AVAILABLE, memberId));
@@ -125,8 +127,8 @@ function joinThisGroup(state: ShardState, group: ClassicGroup, call: JoinCall): 
 }
 
 /**
- * While a group prepares, room is counted in members who have joined: when `group.max.size` was reduced, the last ones to
- * rejoin are turned away. Otherwise in members.
+ * During PreparingRebalance, only members that have rejoined count toward the limit. So if `group.max.size` was lowered, the
+ * last members to rejoin are rejected.
  */
 function hasRoomForMember(state: ShardState, group: ClassicGroup, memberId: string): boolean {
   const limit = Math.min(state.config.maxSize, maxMembersPerGroup);
@@ -157,7 +159,7 @@ function joinAsNewMember(state: ShardState, group: ClassicGroup, call: JoinCall)
   }
 }
 
-/** Both names may be as long as a string can be; a member's id must be one that can be written. Whole characters only. */
+/** Truncates a client or instance id at a character boundary, so that the resulting member id fits in a protocol string. */
 function memberIdPrefix(name: string): string {
   return name.length <= maxMemberIdPrefix ? name : Array.from(name).slice(0, maxMemberIdPrefix).join('');
 }
@@ -198,11 +200,11 @@ function addMember(state: ShardState, group: ClassicGroup, { call, memberId }: N
   };
   const member = newMember(state, group, { identity, joining: request });
   member.isNew = true;
-  // Someone came during the initial delay: it can be extended.
+  // A join during the initial delay extends the delay.
   if (group.state === 'PreparingRebalance' && group.previousState === 'Empty') group.isNewMemberAdded = true;
   group.add(member);
   group.parkJoin(member, call.reply);
-  // It cannot send heartbeats while its first JoinGroup is parked. Should its client be gone, this ends the waiting.
+  // The member cannot heartbeat while its first JoinGroup is parked. This timeout removes it if its client has died.
   restartSession(member, newMemberJoinTimeoutMs);
   rebalanceOrCompleteJoin(state, group, reasonOf(request, `member ${memberId} joins`));
 }
@@ -222,14 +224,14 @@ function joinAsKnownMember(state: ShardState, group: ClassicGroup, call: JoinCal
   }
   const isUnchanged = offersSameProtocols(member, protocols);
   if (group.state === 'CompletingRebalance' && isUnchanged) {
-    // The answer to its first JoinGroup was lost: give it once more.
+    // The previous JoinGroup response was lost, so resend it.
     sometimes('groups: answer to a join given again');
     call.reply(currentGeneration(group, memberId, { withMembers: true }));
   } else if (group.state === 'Stable' && isUnchanged && !group.isLeader(memberId)) {
     call.reply(currentGeneration(group, memberId, { withMembers: false }));
   } else {
     sometimes('groups: known member joins again');
-    // A leader that joins again in a stable group wants a rebalance: for instance, its topics have changed.
+    // A leader that rejoins a stable group triggers a rebalance, for example because its topics have changed.
     group.updateMember(member, call.request);
     group.parkJoin(member, call.reply);
     rebalanceOrCompleteJoin(state, group, reasonOf(call.request, `member ${memberId} joins again`));

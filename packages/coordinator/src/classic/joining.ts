@@ -1,5 +1,5 @@
 /**
- * What joining as a new member and coming back as a static one have in common.
+ * Helpers shared by the join paths for new members and returning static members.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { JoinGroupRequest, JoinGroupResponse } from '../messages.ts';
@@ -11,10 +11,10 @@ import { onSessionExpired } from './rebalance.ts';
 
 export type JoinCall = Call<JoinGroupRequest, JoinGroupResponse>;
 
-/** What a member says of itself when it joins. */
+/** The member settings that a JoinGroup request carries. */
 export type Joining = Pick<ClassicMember, 'rebalanceTimeoutMs' | 'sessionTimeoutMs' | 'protocolType' | 'protocols'>;
 
-/** A member from its request, not yet in the group. */
+/** Creates a member from its request, without adding it to the group. */
 export function newMember(
   state: ShardState,
   group: ClassicGroup,
@@ -34,7 +34,7 @@ export function newMember(
   };
 }
 
-/** The answer of the generation that the member is in. */
+/** Builds a JoinGroup response for the current generation. */
 export function currentGeneration(
   group: ClassicGroup,
   memberId: string,

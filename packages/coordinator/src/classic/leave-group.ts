@@ -1,8 +1,8 @@
 /**
- * LeaveGroup: members go at once instead of by the end of their sessions.
+ * LeaveGroup: removes members immediately, instead of waiting for their sessions to expire.
  *
- * From version 3 on many at a time, each with an error of its own; an administrator names static members by instance id
- * alone. Before, one member whose error is the response's.
+ * From version 3, a request can name several members, each with its own error, and an administrator can identify static members
+ * by instance id alone. Earlier versions name one member and use the top-level error.
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -51,12 +51,12 @@ export function leaveGroup(state: ShardState, call: LeaveCall): void {
   const answer = (error: number): void => {
     reply(error === ErrorCode.NONE ? { ...leaveGroupError(error), members: responses } : leaveGroupError(error));
   };
-  // When the last member left, the empty generation was written: the answer waits for it.
+  // If the last member left, the response must wait until the empty generation is committed.
   if (state.appends.size === appendsBefore) answer(ErrorCode.NONE);
   else state.appends.afterPending((error) => answer(coordinatorErrorOf(error)));
 }
 
-/** 0 or the member's error. */
+/** Removes one member. Returns 0 or that member's error. */
 function removeMember(state: ShardState, group: ClassicGroup, member: LeaveGroupMember): number {
   const { groupInstanceId } = member;
   let memberId = member.memberId;

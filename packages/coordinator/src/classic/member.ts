@@ -1,5 +1,5 @@
 /**
- * One member of a classic group: what it said about itself, what it was assigned, and the requests of it that wait.
+ * A member of a classic group: its settings, its assignment and its parked requests.
  */
 import type { Deadline } from '../deadlines.ts';
 import type { JoinGroupProtocol, JoinGroupResponse, SyncGroupResponse } from '../messages.ts';
@@ -19,13 +19,13 @@ export interface ClassicMember {
   /** In the member's order of preference. */
   protocols: readonly JoinGroupProtocol[];
   assignment: Uint8Array;
-  /** The JoinGroup that waits for the generation to be formed. Changed by `ClassicGroup` only, which counts them. */
+  /** The JoinGroup that is waiting for the generation to form. Only `ClassicGroup` may change it, because it keeps a count. */
   awaitingJoin: Reply<JoinGroupResponse> | null;
   /** The SyncGroup that waits for the leader's assignment to be committed. */
   awaitingSync: Reply<SyncGroupResponse> | null;
-  /** Until its first generation is formed, a member can expire even while it waits. */
+  /** True until the member's first generation forms. A new member can expire even while its request is parked. */
   isNew: boolean;
-  /** Fires when the member was not heard of for its session timeout. */
+  /** Fires when the member's session times out. */
   readonly session: Deadline;
 }
 
@@ -36,12 +36,12 @@ export interface MemberIdentity {
   readonly clientHost: string;
 }
 
-/** A member that waits for the group cannot send heartbeats and needs none, unless it is new. */
+/** A member with a parked request cannot send heartbeats, so it is exempt from the session timeout unless it is new. */
 export function hasSatisfiedHeartbeat(member: ClassicMember): boolean {
   return !member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null);
 }
 
-/** The member was heard of: it may be silent for `timeoutMs` from now. */
+/** Renews the member's session for `timeoutMs` from now. */
 export function restartSession(member: ClassicMember, timeoutMs: number = member.sessionTimeoutMs): void {
   member.session.arm(timeoutMs);
 }

@@ -1,9 +1,9 @@
 /**
- * From one generation of a classic group to the next: who has to join, how long that may take, and what then happens.
+ * The rebalance state machine of a classic group.
  *
- * prepareRebalance → (all joined, or the deadline) → completeJoin → CompletingRebalance, until the leader's SyncGroup
- * (`sync-group.ts`) or the sync deadline. As in Kafka, an empty group waits `group.initial.rebalance.delay.ms` for more
- * members, and again for each step in which somebody came, up to the rebalance timeout.
+ * prepareRebalance → (all members have joined, or the timeout) → completeJoin → CompletingRebalance, which lasts until the
+ * leader's SyncGroup (`sync-group.ts`) or the sync timeout. As in Kafka, an empty group waits
+ * `group.initial.rebalance.delay.ms` for more members, and extends the delay whenever one joins, up to the rebalance timeout.
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -15,7 +15,7 @@ import type { ShardState } from '../shard-state.ts';
 import type { ClassicGroup } from './group.ts';
 import { emptyBytes, hasSatisfiedHeartbeat, restartSession } from './member.ts';
 
-/** Starts a rebalance, or, when one is under way, completes it if this was all that it waited for. */
+/** Starts a rebalance, or completes the current join phase if all members have joined. */
 export function rebalanceOrCompleteJoin(state: ShardState, group: ClassicGroup, reason: string): void {
   if (group.state === 'Stable' || group.state === 'CompletingRebalance' || group.state === 'Empty') {
     prepareRebalance(state, group, reason);
@@ -24,14 +24,14 @@ export function rebalanceOrCompleteJoin(state: ShardState, group: ClassicGroup, 
   }
 }
 
-/** Completes the join phase when everyone is there; never the first one of a group, which always takes its delay. */
+/** Completes the join phase if all members have joined. A group's first rebalance always waits for the initial delay. */
 export function maybeCompleteJoin(state: ShardState, group: ClassicGroup): void {
   if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty') return;
   if (group.hasAllMembersJoined()) completeJoin(state, group);
 }
 
 export function prepareRebalance(state: ShardState, group: ClassicGroup, reason: string): void {
-  // Whoever waits for an assignment of the generation that ends now has to join again.
+  // Members that are waiting for the old generation's assignment must rejoin.
   if (group.state === 'CompletingRebalance') sometimes('groups: rebalance begins while an assignment is awaited');
   if (group.state === 'CompletingRebalance') propagateError(group, ErrorCode.REBALANCE_IN_PROGRESS);
   group.pendingSync.clear();
@@ -42,7 +42,7 @@ export function prepareRebalance(state: ShardState, group: ClassicGroup, reason:
   if (isInitial) {
     const delayMs = state.config.initialRebalanceDelayMs;
     const remainingMs = Math.max(group.rebalanceTimeoutMs() - delayMs, 0);
-    // Without a delay there is nothing to wait for, not even the next tick.
+    // With no initial delay, complete immediately instead of on the next tick.
     if (delayMs === 0) completeJoin(state, group);
     else armJoin(group, delayMs, () => onInitialDelay(state, group, { delayMs, remainingMs }));
   } else if (group.hasAllMembersJoined()) {
@@ -68,7 +68,7 @@ function onInitialDelay(state: ShardState, group: ClassicGroup, time: { delayMs:
   armJoin(group, delayMs, () => onInitialDelay(state, group, { delayMs, remainingMs }));
 }
 
-/** The join phase is over: dynamic members who have not joined are out, the others form the next generation. */
+/** Ends the join phase. Dynamic members that have not rejoined are removed, and the rest form the next generation. */
 export function completeJoin(state: ShardState, group: ClassicGroup): void {
   group.joinDeadline.cancel();
   if (group.state === 'Dead') return;
@@ -80,7 +80,7 @@ export function completeJoin(state: ShardState, group: ClassicGroup): void {
   }
   if (!group.maybeElectNewLeader() && group.members.size > 0) {
     sometimes('groups: none of the static members has joined');
-    // Only static members are left and none of them has joined: wait until some does, or until their sessions end.
+    // Only static members remain and none has rejoined. Wait until one does or their sessions expire.
     armJoin(group, Math.max(group.rebalanceTimeoutMs(), minRejoinWaitMs), () => completeJoin(state, group));
     return;
   }
@@ -90,9 +90,7 @@ export function completeJoin(state: ShardState, group: ClassicGroup): void {
   else answerJoins(state, group);
 }
 
-/**
- * If the record is lost with this broker, the generation before is loaded again and its members time out: nothing to undo.
- */
+/** A failed write needs no rollback: the next coordinator loads the previous generation, whose members then time out. */
 function writeEmptyGeneration(state: ShardState, group: ClassicGroup): void {
   sometimes('groups: last member is gone');
   state.onEvent({ kind: 'group-empty', groupId: group.groupId, generationId: group.generationId });
@@ -123,7 +121,7 @@ function answerJoins(state: ShardState, group: ClassicGroup): void {
   group.syncDeadline.arm(group.rebalanceTimeoutMs());
 }
 
-/** Members who joined and then did not ask for their assignment in time are out. */
+/** Removes the members that did not send SyncGroup in time. */
 function onSyncDeadline(state: ShardState, group: ClassicGroup, generationId: number): void {
   if (generationId !== group.generationId || group.pendingSync.size === 0) return;
   if (group.state !== 'CompletingRebalance' && group.state !== 'Stable') return;
@@ -135,13 +133,13 @@ function onSyncDeadline(state: ShardState, group: ClassicGroup, generationId: nu
   prepareRebalance(state, group, 'members did not sync in time');
 }
 
-/** The member asked for its assignment; when all have, the deadline has nothing left to watch. */
+/** Records a member's SyncGroup, and cancels the sync timeout once all members have sent one. */
 export function onSynced(group: ClassicGroup, memberId: string): void {
   group.pendingSync.delete(memberId);
   if (group.pendingSync.size === 0) group.syncDeadline.cancel();
 }
 
-/** Nobody gets an assignment of this generation: forgets what there is and sends those who wait away. */
+/** Discards this generation's assignments and fails all parked SyncGroup requests. */
 export function propagateError(group: ClassicGroup, errorCode: number): void {
   for (const member of group.members.values()) {
     member.assignment = emptyBytes;
@@ -149,7 +147,7 @@ export function propagateError(group: ClassicGroup, errorCode: number): void {
   }
 }
 
-/** Nothing was heard of the member for its session timeout. */
+/** Removes a member whose session has timed out. */
 export function onSessionExpired(state: ShardState, group: ClassicGroup, memberId: string): void {
   const member = group.members.get(memberId);
   if (group.state === 'Dead' || member === undefined || hasSatisfiedHeartbeat(member)) return;
@@ -159,7 +157,7 @@ export function onSessionExpired(state: ShardState, group: ClassicGroup, memberI
   onMemberGone(state, group, `member ${memberId} expired`);
 }
 
-/** A member id that was given out has not been used within the session timeout. */
+/** Removes a pending member id that was not used within the session timeout. */
 export function onPendingMemberExpired(state: ShardState, group: ClassicGroup, memberId: string): void {
   sometimes('groups: id that was given out was not used');
   group.removePendingMember(memberId);

@@ -1,9 +1,9 @@
 /**
- * A static member that comes back without its member id: the process was restarted (KIP-345).
+ * Handles a static member that rejoins without a member id after a restart (KIP-345).
  *
- * It takes over the place, and the assignment, of the member that held its instance id; whoever still uses the old member id
- * is fenced (D6). In a stable group whose protocol does not change, nobody else notices: the new id is written and the
- * member is told the generation that is running. From version 9 on, a leader may be told to skip assigning (KIP-814).
+ * It replaces the member with the same instance id and inherits its assignment, and the old member id is fenced (D6). If the
+ * group is stable and its protocol does not change, there is no rebalance: the new id is written and the member receives the
+ * current generation. From version 9, a leader is told to skip assignment (KIP-814).
  */
 import { expectDefined, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -38,7 +38,7 @@ export function replaceStaticMember(state: ShardState, group: ClassicGroup, repl
   else sometimes('groups: static member replaced');
   const reason = reasonOf(call.request, `static member ${groupInstanceId} came back as ${newMemberId}`);
   if (group.state === 'CompletingRebalance') {
-    // The leader may be assigning to the old id at this moment: the new one would get nothing.
+    // The leader may be computing an assignment for the old member id, which would leave the new one with nothing.
     prepareRebalance(state, group, reason);
   } else if (group.state !== 'Stable') {
     maybeCompleteJoin(state, group);
@@ -49,7 +49,7 @@ export function replaceStaticMember(state: ShardState, group: ClassicGroup, repl
   }
 }
 
-/** The same member under another id, with its assignment; nothing of it waits. */
+/** Copies a member and its assignment under a new id, without its parked requests. */
 function successorOf(
   state: ShardState,
   group: ClassicGroup,
@@ -74,10 +74,10 @@ function writeReplacement(state: ShardState, group: ClassicGroup, replacement: W
     group,
     record: groupMetadataRecord(group, assignments),
     onDone: (error) => {
-      // Meanwhile another instance may have come, or the next generation been formed and this member been told of it.
+      // During the write, the member may have been replaced again or may have received a newer generation.
       if (member.awaitingJoin === null || group.members.get(member.memberId) !== member) return;
-      // A rebalance has begun, perhaps because others bring other protocols: the new id stays, and the answer is the next
-      // generation's. To go back to the old member now could leave the group without a protocol that all know.
+      // If a rebalance has begun, keep the new id and respond with the next generation. Reverting to the old member could leave
+      // the group without a common protocol.
       if (group.state !== 'Stable' || group.generationId !== generationId) return;
       if (error === ErrorCode.NONE) sometimes('groups: static member came back without a rebalance');
       if (error !== ErrorCode.NONE) {
@@ -87,7 +87,7 @@ function writeReplacement(state: ShardState, group: ClassicGroup, replacement: W
       const isLeader = group.isLeader(member.memberId);
       const canSkip = call.context.apiVersion >= skipAssignmentVersion;
       const answer = currentGeneration(group, member.memberId, { withMembers: canSkip });
-      // Before version 9, naming the old leader keeps the member from assigning, which would need a rebalance.
+      // Before version 9, return the old leader's id so that this member does not compute an assignment.
       const leader = canSkip ? answer.leader : (oldLeader ?? '');
       group.answerJoin(member, { ...answer, leader, skipAssignment: canSkip && isLeader });
       restartSession(member);
@@ -95,7 +95,7 @@ function writeReplacement(state: ShardState, group: ClassicGroup, replacement: W
   });
 }
 
-/** The new id could not be written: the old one holds the place again, and the client has to come back. */
+/** Restores the old member after the new id could not be written. The client must retry. */
 function revert(state: ShardState, group: ClassicGroup, replacement: WrittenReplacement & { readonly error: number }): void {
   const { member, oldMember, oldLeader, error } = replacement;
   const answer = currentGeneration(group, '', { withMembers: false });

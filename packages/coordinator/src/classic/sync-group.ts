@@ -1,8 +1,8 @@
 /**
- * SyncGroup: the leader hands in the assignment of the generation, the others ask for theirs.
+ * SyncGroup: the leader submits the generation's assignment, and each member receives its part.
  *
- * Nobody learns of an assignment before it is committed in the group's record, so that a coordinator that takes over knows
- * every assignment a member may be working by (D4, D5).
+ * Assignments are returned only after the group's record is committed, so a new coordinator knows every assignment that a
+ * member may be using (D4, D5).
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -19,7 +19,7 @@ import { onSynced, prepareRebalance, propagateError } from './rebalance.ts';
 
 export type SyncCall = Call<SyncGroupRequest, SyncGroupResponse>;
 
-/** From this version on, protocol type and name must be given. */
+/** The first version that requires the protocol type and name. */
 const protocolRequiredVersion = 5;
 
 export function syncGroup(state: ShardState, call: SyncCall): void {
@@ -75,7 +75,7 @@ function validateSync(group: ClassicGroup, request: SyncGroupRequest): number {
     : ErrorCode.NONE;
 }
 
-/** A member that the leader passed over gets an empty assignment. Ids that are not members are dropped. */
+/** Members that the leader omitted get an empty assignment. Unknown member ids are ignored. */
 function memberAssignments(group: ClassicGroup, request: SyncGroupRequest): Map<string, Uint8Array> {
   const given = new Map(request.assignments.map(({ memberId, assignment }) => [memberId, assignment]));
   return new Map(Array.from(group.members.keys(), (memberId) => [memberId, given.get(memberId) ?? emptyBytes]));
@@ -89,7 +89,7 @@ function writeAssignments(state: ShardState, group: ClassicGroup, request: SyncG
     group,
     record: groupMetadataRecord(group, assignments),
     onDone: (error) => {
-      // A rebalance may have begun meanwhile; then this assignment is nobody's.
+      // If a rebalance began during the write, this assignment is obsolete.
       if (group.state !== 'CompletingRebalance' || group.generationId !== writtenGenerationId) {
         sometimes('groups: assignment of a generation that is over');
         return;

@@ -1,10 +1,10 @@
 /**
- * What decides which member of a consumer group (KIP-848) gets which partitions.
+ * The server-side partition assignors for consumer groups (KIP-848).
  *
- * An assignor is a pure function of the group: the same group gives the same assignment. The coordinator calls it when the
- * group's epoch has risen, and keeps its answer as the group's target, which members reach one heartbeat at a time.
+ * An assignor is a pure function of the group. The coordinator calls it after the group epoch is bumped and stores the result
+ * as the target assignment, which members converge to through heartbeats.
  *
- * Results are those of Kafka 4.4, whose assignors ignore racks: test/peer/assignors compares.
+ * Results match Kafka 4.4, whose assignors ignore racks. test/peer/assignors verifies this.
  */
 import { assignRanges } from './assignors/range.ts';
 import { assignUniformly } from './assignors/uniform.ts';
@@ -12,40 +12,40 @@ import { assignUniformly } from './assignors/uniform.ts';
 /** Partitions by topic id. */
 export type Partitions = ReadonlyMap<string, ReadonlySet<number>>;
 
-/** A member as an assignor sees it. */
+/** The member state that an assignor needs. */
 export interface AssignorMember {
   readonly instanceId: string | null;
   readonly rackId: string | null;
   /**
-   * Ids of the topics that exist, that it subscribes to (names and regular expressions resolved), and that it may read. Members
-   * with the same subscription should share one set: a thousand members are then compared at once.
+   * The ids of the existing, authorized topics that the member subscribes to by name or pattern. Members with the same
+   * subscription should share one set, so that they can be compared by identity.
    */
   readonly topicIds: ReadonlySet<string>;
-  /** Its target assignment so far. */
+  /** The member's current target assignment. */
   readonly assignment: Partitions;
 }
 
 export interface AssignorTopic {
   readonly partitions: number;
-  /** Racks of the replicas of a partition; empty when unknown. */
+  /** Returns the racks of a partition's replicas, or an empty set if they are unknown. */
   readonly racksOf: (partition: number) => ReadonlySet<string>;
 }
 
 export interface AssignorInput {
-  /** By member id. */
+  /** Keyed by member id. */
   readonly members: ReadonlyMap<string, AssignorMember>;
-  /** By topic id: every topic that a member names. */
+  /** Every subscribed topic, keyed by topic id. */
   readonly topics: ReadonlyMap<string, AssignorTopic>;
 }
 
 export interface Assignor {
-  /** As clients and the configuration name it. */
+  /** The name used by clients and in the broker config. */
   readonly name: string;
-  /** The whole assignment, by member id. A member whose partitions stay as they are has the map that it came with. */
+  /** Computes the assignment, by member id. A member whose partitions are unchanged keeps its existing map. */
   readonly assign: (input: AssignorInput) => ReadonlyMap<string, Partitions>;
 }
 
-/** By name. The first is the one of groups whose members name none. */
+/** The available assignors by name. The first is the default. */
 export const assignors: ReadonlyMap<string, Assignor> = new Map(
   [
     { name: 'uniform', assign: assignUniformly },

@@ -1,9 +1,9 @@
 /**
- * One change of a group that consists of facts: those that become true together, in one batch of the log, or not at all.
+ * An atomic change to a consumer or share group, written as one batch of group records.
  *
- * A fact counts here as soon as it is stated, so that what comes next is decided on it; answers wait until it is committed. The
- * log says at once when it does not take a batch, and then all of it is taken back before anybody else is heard. (Kafka's
- * coordinator does the same with snapshots of its tables.)
+ * Each record is applied in memory immediately, so later decisions build on it, but responses wait until it is committed. If
+ * the log rejects the batch, it does so synchronously, and the change is rolled back before any other request is handled.
+ * Kafka's coordinator achieves the same with snapshots of its state.
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -15,25 +15,25 @@ import type { CoordinatorRecord } from '../types.ts';
 import type { Fact } from './fact.ts';
 import type { ConsumerGroup } from './group.ts';
 
-/** A group that changes by facts alone: a consumer group, or a share group. */
+/** A group whose state changes only by applying records: a consumer group or a share group. */
 export interface FactualGroup<F> extends Group {
   readonly epoch: number;
-  /** Of the targets: below the group's own while they are out of date. */
+  /** The epoch of the target assignment. It is below the group epoch while the assignment is out of date. */
   readonly targetEpoch: number;
-  /** For each change that is on its way into the log, oldest first: what was true before each of its facts. */
+  /** The undo records of each uncommitted change, oldest first. */
   readonly pendingChanges: (readonly F[])[];
   seenTopicsVersion: number;
   assignedAtMs: number | null;
-  /** Takes the fact for true, and returns the one that was true before. */
+  /** Applies a record, and returns the record that undoes it. */
   set(fact: F): F;
   recordOf(fact: F): CoordinatorRecord;
-  /** A change was taken back: what else the group has concluded is to be found anew. */
+  /** Called after a rollback, to invalidate derived state. */
   onTakenBack(): void;
-  /** The log has the last change: nobody comes back because it is taken back. */
+  /** Called once the log has accepted the last change, so that removed members need not be kept for a rollback. */
   forgetRemoved(): void;
 }
 
-/** What all of them know of a fact. */
+/** The field common to all group records. */
 interface Stated {
   readonly kind: string;
 }
@@ -42,10 +42,10 @@ export class GroupChange<F extends Stated = Fact, G = ConsumerGroup> {
   readonly group: G & FactualGroup<F>;
   readonly replaced: Group | null;
   readonly records: CoordinatorRecord[];
-  /** What was true before each fact. */
+  /** The record that undoes each applied record. */
   readonly undo: F[] = [];
 
-  /** `replaced` stood in the group's place, and ends with this change. */
+  /** `replaced` is an existing group with the same id, which this change deletes. */
   constructor(group: G & FactualGroup<F>, replaced: Group | null = null) {
     this.group = group;
     this.replaced = replaced;
@@ -53,7 +53,7 @@ export class GroupChange<F extends Stated = Fact, G = ConsumerGroup> {
   }
 
   state(fact: F): void {
-    // Whatever cannot be encoded is known before it counts.
+    // Encode first, so that an encoding error leaves the group unchanged.
     this.records.push(this.group.recordOf(fact));
     this.undo.push(this.group.set(fact));
   }
@@ -61,7 +61,7 @@ export class GroupChange<F extends Stated = Fact, G = ConsumerGroup> {
   takeBack(): void {
     sometimes('groups: change of a consumer group taken back');
     for (const fact of this.undo.toReversed()) this.group.set(fact);
-    // What the group has looked at and computed went with it.
+    // The rolled-back change may have included a topic check or an assignment, so redo them.
     this.group.seenTopicsVersion = -1;
     this.group.assignedAtMs = null;
     this.group.onTakenBack();
@@ -69,13 +69,13 @@ export class GroupChange<F extends Stated = Fact, G = ConsumerGroup> {
 }
 
 export interface ChangeOutcome {
-  /** The log has the batch, committed or not yet. Not called when it refuses. */
+  /** Called when the log has accepted the batch, which may not be committed yet. Not called if it is rejected. */
   readonly onAccepted?: () => void;
-  /** Gets 0 or the error for clients, once the change and all before it are committed. */
+  /** Called with 0 or the client's error code, once this change and all earlier ones have completed. */
   readonly onDone: (errorCode: number) => void;
 }
 
-/** Writes the change. Without a record in it, the answer waits for what the group is built on. */
+/** Writes the change. If it is empty, the response still waits for the group's pending changes to commit. */
 export function submitChange<F extends Stated>(
   state: ShardState,
   change: GroupChange<F, unknown>,
@@ -97,7 +97,7 @@ export function submitChange<F extends Stated>(
     records,
     onRejected: () => {
       isRefused = true;
-      // One that is refused later went with the partition, and with all that was built on it.
+      // A late rejection means that leadership was lost. Later changes depend on this one, so close the group.
       if (group.pendingChanges.at(-1) !== undo) return group.close(ErrorCode.NOT_COORDINATOR, state.wallMs);
       group.pendingChanges.pop();
       change.takeBack();

@@ -1,8 +1,9 @@
 /**
- * Who may commit and fetch offsets in the name of a consumer group: its members in their epoch, and anybody while it is empty.
+ * Validates offset commits and fetches for a consumer group. Members must use their current epoch, and any client may commit
+ * while the group is empty.
  *
- * A member that has not heard of its newest epoch may go on committing for the partitions that it had before (KIP-1251). Members
- * of the classic protocol know other errors for the same.
+ * A member with an older epoch may still commit for partitions that it already owned in that epoch (KIP-1251). Classic members
+ * get the equivalent classic errors.
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -10,7 +11,7 @@ import type { Committer } from '../group.ts';
 import type { ConsumerGroup } from './group.ts';
 import type { ConsumerMember } from './member.ts';
 
-/** From this version on, members of these groups know the errors. */
+/** The first OffsetCommit version that supports member epoch errors. */
 const memberEpochVersion = 9;
 
 export function acceptCommit(group: ConsumerGroup, committer: Committer): number {
@@ -31,7 +32,7 @@ export function acceptCommit(group: ConsumerGroup, committer: Committer): number
   return ErrorCode.NONE;
 }
 
-/** When the member got the partition; null when it does not have it. */
+/** Returns the epoch in which the member was assigned the partition, or null if it does not own it. */
 function epochOf({ progress }: ConsumerMember, topicId: string, partition: number): number | null {
   return progress.assigned.get(topicId)?.get(partition) ?? progress.revoking.get(topicId)?.get(partition) ?? null;
 }
@@ -40,13 +41,13 @@ function staleError(member: ConsumerMember): number {
   return member.isClassic ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
 }
 
-/** 0 or the error of an OffsetFetch. Administrators and old clients name nobody. */
+/** Validates an OffsetFetch and returns 0 or an error. Admin and older clients send no member id. */
 export function fetchError(group: ConsumerGroup, memberId: string | null, epoch: number): number {
   if (memberId === null && epoch < 0) return ErrorCode.NONE;
   const member = memberId === null ? undefined : group.members.get(memberId);
   if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
   const { memberEpoch, previousMemberEpoch } = member.progress;
-  // The newest epoch may be on its way into the log: nobody has been told of it then.
+  // If the new epoch is not committed yet, the member cannot know it.
   const isCurrent = epoch === memberEpoch || (group.pendingChanges.length > 0 && epoch === previousMemberEpoch);
   return isCurrent ? ErrorCode.NONE : staleError(member);
 }

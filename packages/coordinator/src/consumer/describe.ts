@@ -1,5 +1,5 @@
 /**
- * ConsumerGroupDescribe: what is committed of groups of KIP-848, as of now.
+ * ConsumerGroupDescribe: returns the committed state of consumer groups (KIP-848).
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { DescribedConsumerGroup, DescribedConsumerMember } from '../messages.ts';
@@ -10,7 +10,7 @@ import { ConsumerGroup } from './group.ts';
 import { type Refusal, refusal } from './heartbeat-request.ts';
 import type { ConsumerMember } from './member.ts';
 
-/** Kafka's value for "not asked for". */
+/** Kafka's sentinel for authorized operations that were not requested. */
 const noAuthorizedOperations = -0x8000_0000;
 const classicMember = 0;
 const consumerMember = 1;
@@ -57,7 +57,7 @@ function describeMember(topics: TopicResolver, { memberId, profile, progress, ta
     memberEpoch: progress.memberEpoch,
     subscribedTopicNames: [...topicNames],
     subscribedTopicRegex: topicPattern ?? '',
-    // It may use what it has yet to give up.
+    // Include partitions pending revocation, which the member may still be using.
     assignment: { topicPartitions: namedPartitions(topics, progress.assigned, progress.revoking) },
     targetAssignment: { topicPartitions: namedPartitions(topics, target) },
     memberType: profile.classic === null ? consumerMember : classicMember,

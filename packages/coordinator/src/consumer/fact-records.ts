@@ -1,5 +1,5 @@
 /**
- * Facts of consumer groups as records of `__consumer_offsets`, in the form of Kafka 4.4 (its record types 3 to 8, and 16).
+ * Serializes consumer group records for `__consumer_offsets` in Kafka 4.4's format (record types 3 to 8, and 16).
  */
 import {
   consumerGroupCurrentMemberAssignmentKey,
@@ -45,7 +45,7 @@ export function recordOf(groupId: string, fact: Fact): CoordinatorRecord {
         value: fact.value && encodeValue(consumerGroupMetadataValue, fact.value),
       };
     case 'old-topics':
-      // Only ever removed.
+      // This legacy record is only ever written as a tombstone.
       return {
         key: withPrefix(recordTypes.oldTopics, encodeBody(consumerGroupPartitionMetadataKey, 0, { groupId })),
         value: null,
@@ -124,7 +124,7 @@ function ownedList(owned: OwnedPartitions): OwnedTopic[] {
   }));
 }
 
-/** The group and what is said of it; null when the record is of no such type. Throws ProtocolError for damaged bytes. */
+/** Decodes a consumer group record. Returns null for other record types, and throws ProtocolError if it is malformed. */
 export function factOf(key: Uint8Array, value: Uint8Array | null): { readonly groupId: string; readonly fact: Fact } | null {
   const body = key.subarray(prefixBytes);
   switch (prefixOf(key)) {
@@ -197,7 +197,7 @@ function progressOf(value: ConsumerGroupCurrentMemberAssignmentValue): MemberPro
   };
 }
 
-/** Before Kafka 4.3, partitions had no epochs: then a commit must come with the member's own. */
+/** Records from before Kafka 4.3 have no per-partition epochs, so those default to the member epoch. */
 function ownedOf(list: readonly OwnedTopic[], memberEpoch: number): OwnedPartitions {
   return new Map(
     list.map(({ topicId, partitions, assignmentEpochs }) => [

@@ -1,34 +1,33 @@
 /**
- * What the log says of a consumer group, a fact a record: the group is the last value of each.
+ * The decoded records of a consumer group. The group's state is the latest value for each record key.
  *
- * Everything that changes a group is a list of facts, so that the group can be loaded, written anew and put back by the same
- * few lines.
+ * Every change is a list of these records, so loading, snapshots and rollback all share the same code.
  */
 import type { Partitions } from './assignor.ts';
 import type { MemberProfile, MemberProgress } from './member.ts';
 
-/** Begins at 1 without a record, so that nobody's epoch is 0, which asks to join. */
+/** The group epoch. It starts at 1, because a member epoch of 0 means a request to join. */
 export interface GroupEpoch {
   readonly epoch: number;
-  /** Of the topics that the group subscribes to, with their partitions and racks (KIP-1101). */
+  /** A hash of the subscribed topics, including their partition counts and racks (KIP-1101). */
   readonly metadataHash: number;
 }
 
 export const firstEpoch: GroupEpoch = { epoch: 1, metadataHash: 0 };
 
 export interface TargetEpoch {
-  /** Of the group, when the targets of its members were computed. */
+  /** The group epoch for which the target assignment was computed. */
   readonly epoch: number;
-  /** By the wall clock; 0 when unknown. */
+  /** The wall-clock time of the assignment, or 0 if unknown. */
   readonly timestampMs: number;
 }
 
 export const firstTarget: TargetEpoch = { epoch: 1, timestampMs: 0 };
 
 export interface MatchedTopics {
-  /** In the order of their names. */
+  /** The matching topic names, sorted. */
   readonly topics: ReadonlySet<string>;
-  /** Of the topics that were looked through. */
+  /** The version of the topic metadata that was matched. */
   readonly version: number;
   readonly timestampMs: number;
 }
@@ -41,5 +40,5 @@ export type Fact =
   | { readonly kind: 'target'; readonly memberId: string; readonly value: Partitions | null }
   | { readonly kind: 'progress'; readonly memberId: string; readonly value: MemberProgress | null }
   | { readonly kind: 'pattern'; readonly pattern: string; readonly value: MatchedTopics | null }
-  /** Topics as Kafka 4.0 kept them: only that there is such a record, which the next change removes. */
+  /** Kafka 4.0's subscription metadata. Only its existence is tracked, so that the next change can delete it. */
   | { readonly kind: 'old-topics'; readonly value: true | null };

@@ -1,5 +1,5 @@
 /**
- * Members go: they have left, were silent for too long, or did not give up their partitions in time.
+ * Removes members that have left, timed out, or failed to revoke their partitions in time.
  */
 import { downgrade, isDowngrade } from '../migration/downgrade.ts';
 import type { ShardState } from '../shard-state.ts';
@@ -10,11 +10,11 @@ import { metadataHashOf } from './subscriptions.ts';
 
 export interface Departure {
   readonly members: readonly ConsumerMember[];
-  /** Gets 0 or the error for clients. */
+  /** Called with 0 or the error code to return to the client. */
   readonly onDone: (errorCode: number) => void;
 }
 
-/** Removes members, whose partitions are free with that, and gives the group a new epoch. */
+/** Removes members, releases their partitions and bumps the group epoch. */
 export function removeMembers(state: ShardState, group: ConsumerGroup, { members, onDone }: Departure): void {
   if (isDowngrade(state, group, members)) {
     downgrade(state, group, { members, onDone });
@@ -28,7 +28,7 @@ export function removeMembers(state: ShardState, group: ConsumerGroup, { members
   const metadataHash = metadataHashOf(group, state);
   change.state({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash } });
   if (group.members.size === 0) {
-    // There is nothing to compute, and whoever comes next need not wait for it.
+    // An empty group has nothing to assign, and its next member need not wait for the assignment interval.
     change.state({ kind: 'target-epoch', value: { epoch: group.epoch, timestampMs: 0 } });
     group.assignedAtMs = null;
   }

@@ -1,9 +1,9 @@
 /**
- * A consumer group of KIP-848: its epoch, its members, and who has which partition.
+ * A KIP-848 consumer group: its epoch, members and partition ownership.
  *
- * The group's epoch rises with its members, their subscriptions and their topics. For an epoch the coordinator computes what each
- * member shall have (its target), and each member gets there by its own heartbeats. The group changes by facts alone (`set`),
- * which are in the log in the same order; what is counted here follows from them.
+ * The group epoch is bumped when members, subscriptions or subscribed topics change. The coordinator then computes a target
+ * assignment, which each member converges to through its heartbeats. The state changes only through `set`, in log order, and
+ * all counters are derived from it.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { consumerProtocolType } from '../consumer-protocol.ts';
@@ -23,15 +23,15 @@ export class ConsumerGroup implements FactualGroup<Fact> {
   readonly protocolType = consumerProtocolType;
   readonly groupId: string;
   isCommitted = false;
-  /** It is being deleted, or its shard is over. */
+  /** Whether the group is being deleted or its coordinator has resigned. */
   isDead = false;
-  /** For each change that is on its way into the log, oldest first: what was true before each of its facts. */
+  /** The undo records of each uncommitted change, oldest first. */
   readonly pendingChanges: (readonly Fact[])[] = [];
-  /** Of the topics when the group last looked at them; −1 to have it look again. */
+  /** The topic metadata version that the group last checked, or −1 to force a check. */
   seenTopicsVersion = -1;
-  /** When the targets were computed, on the shard's clock; null when unknown. */
+  /** The time of the last target assignment on the shard's clock, or null if unknown. */
   assignedAtMs: number | null = null;
-  /** When its regular expressions were last held against the topics, and which; null to do so again. */
+  /** The topic metadata version and time of the last pattern scan, or null to force a scan. */
   patternsSeen: { readonly version: number; readonly atMs: number } | null = null;
   readonly matchers = new Map<string, PatternMatcher>();
   readonly ownership = new Ownership();
@@ -39,12 +39,12 @@ export class ConsumerGroup implements FactualGroup<Fact> {
   #target = firstTarget;
   #hasOldTopics = false;
   readonly #members = new Map<string, ConsumerMember>();
-  /** With their deadlines, until the log has taken the change by which they go. */
+  /** Removed members and their timers, kept for a rollback until the log accepts the change. */
   readonly #removed = new Map<string, ConsumerMember>();
   /** Instance id → member id. */
   readonly #staticMembers = new Map<string, string>();
   readonly #patterns = new Map<string, MatchedTopics>();
-  /** How many members ask for each. */
+  /** The number of members that subscribe to each topic. The maps below count patterns, assignors and protocols likewise. */
   readonly #topicNames = new Map<string, number>();
   readonly #patternCounts = new Map<string, number>();
   readonly #assignorVotes = new Map<string, number>();
@@ -60,7 +60,7 @@ export class ConsumerGroup implements FactualGroup<Fact> {
     return this.#group.epoch;
   }
 
-  /** Of the targets: below the group's own while they are out of date. */
+  /** The epoch of the target assignment. It is below the group epoch while the assignment is out of date. */
   get targetEpoch(): number {
     return this.#target.epoch;
   }
@@ -85,7 +85,7 @@ export class ConsumerGroup implements FactualGroup<Fact> {
     return this.#classicMembers;
   }
 
-  /** What the regular expressions of the members have matched. */
+  /** The topics matched by each subscription pattern. */
   get patterns(): ReadonlyMap<string, MatchedTopics> {
     return this.#patterns;
   }
@@ -120,7 +120,7 @@ export class ConsumerGroup implements FactualGroup<Fact> {
     return all;
   }
 
-  /** The one that most members name, the first of `names` when equal; also when none is named. */
+  /** Returns the assignor that most members prefer. Ties, or no preferences, go to the earliest in `names`. */
   preferredAssignor(names: readonly string[]): string {
     let preferred = names[0] ?? '';
     let most = 0;
@@ -146,7 +146,7 @@ export class ConsumerGroup implements FactualGroup<Fact> {
     return state;
   }
 
-  /** The group without what is still on its way into the log. */
+  /** Returns a view of the group without its uncommitted changes. */
   committed(): ConsumerGroup {
     if (this.pendingChanges.length === 0 && !this.isDead) return this;
     const copy = new ConsumerGroup(this.groupId);
@@ -183,7 +183,7 @@ export class ConsumerGroup implements FactualGroup<Fact> {
     return ({ commitTimestampMs }) => commitTimestampMs;
   }
 
-  /** Takes the fact for true, and returns the one that was true before. */
+  /** Applies a record, and returns the record that undoes it. */
   set(fact: Fact): Fact {
     switch (fact.kind) {
       case 'group': {
@@ -217,7 +217,7 @@ export class ConsumerGroup implements FactualGroup<Fact> {
     }
   }
 
-  /** All that is true, in the order in which Kafka writes a whole group. */
+  /** Yields records for the group's full state, in the order that Kafka writes them. */
   *facts(): Generator<Fact> {
     const members = [...this.#members.values()];
     for (const { memberId, profile } of members) yield { kind: 'member', memberId, value: profile };
@@ -246,7 +246,7 @@ export class ConsumerGroup implements FactualGroup<Fact> {
     return Array.from(this.#removals(), (fact) => recordOf(this.groupId, fact));
   }
 
-  /** In Kafka's order: the group is there until its own record is removed. */
+  /** Yields tombstones in Kafka's order, with the group's own record last. */
   *#removals(): Generator<Fact> {
     const memberIds = [...this.#members.keys()];
     for (const memberId of memberIds) yield { kind: 'progress', memberId, value: null };
@@ -258,7 +258,7 @@ export class ConsumerGroup implements FactualGroup<Fact> {
     yield { kind: 'group', value: null };
   }
 
-  /** The log is read to its end: whoever has no record of his own is no member. */
+  /** Called when loading is complete. Drops members that have no member metadata record. */
   onLoaded(): void {
     for (const { memberId, profile } of this.#members.values()) {
       if (profile === blankProfile) this.set({ kind: 'member', memberId, value: null });
@@ -278,7 +278,7 @@ export class ConsumerGroup implements FactualGroup<Fact> {
     }
   }
 
-  /** The log has the last change: nobody comes back because it is taken back. */
+  /** Called once the log has accepted the last change, so that removed members need not be kept for a rollback. */
   forgetRemoved(): void {
     this.#removed.clear();
   }

@@ -1,5 +1,5 @@
 /**
- * Which ConsumerGroupHeartbeat requests make sense at all, before any group is looked at.
+ * Stateless validation of ConsumerGroupHeartbeat requests.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { maxMemberIdLength } from '../limits.ts';
@@ -9,10 +9,10 @@ import { awayEpoch } from './member.ts';
 export const joinEpoch = 0;
 export const leaveEpoch = -1;
 
-/** From this version on, members choose their ids themselves (KIP-1082). */
+/** The first version in which clients generate their own member ids (KIP-1082). */
 const ownMemberIdVersion = 1;
 
-/** Why a request is refused. */
+/** The error code and message for a rejected request. */
 export interface Refusal {
   readonly errorCode: number;
   readonly errorMessage: string;
@@ -34,7 +34,7 @@ export function heartbeatError({ errorCode, errorMessage }: Refusal): ConsumerGr
   };
 }
 
-/** Null when there is nothing against it. */
+/** Returns the request's validation error, or null if it is valid. */
 export function refusalOfRequest(
   request: ConsumerGroupHeartbeatRequest,
   options: { readonly apiVersion: number; readonly assignors: readonly string[] },
@@ -66,7 +66,7 @@ function whatIsWrong(request: ConsumerGroupHeartbeatRequest, apiVersion: number)
   return null;
 }
 
-/** Whoever joins says all. */
+/** Checks that a joining member has set all required fields. */
 function whatIsMissing(request: ConsumerGroupHeartbeatRequest): string | null {
   const { rebalanceTimeoutMs, topicPartitions, subscribedTopicNames, subscribedTopicRegex } = request;
   if (rebalanceTimeoutMs === -1) return 'A member that joins must give its rebalance timeout.';

@@ -1,9 +1,8 @@
 /**
- * ConsumerGroupHeartbeat: a member joins, says that it lives and what it owns, and learns what it shall own.
+ * ConsumerGroupHeartbeat: a member joins, renews its session, reports the partitions that it owns and receives its assignment.
  *
- * Each heartbeat takes the group one step further: the member's subscription, the group's epoch if that has changed anything,
- * the targets of all members if the epoch has risen, and this member's own way to its target. All of it is one batch in the log,
- * and the answer waits for that.
+ * Each heartbeat updates the member's subscription, bumps the group epoch if needed, recomputes the target assignment if the
+ * epoch changed, and reconciles the member. The changes are written as one batch, and the response waits for it to commit.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { ClassicGroup } from '../classic/group.ts';
@@ -27,7 +26,7 @@ import { stateStep } from './step.ts';
 
 export type HeartbeatCall = Call<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>;
 
-/** How soon a member that waits for others, or for the next assignment, should come again. */
+/** The heartbeat interval for a member that is waiting for released partitions or for the next assignment. */
 const waitingHeartbeatMs = 1_000;
 
 export function consumerGroupHeartbeat(state: ShardState, call: HeartbeatCall): void {
@@ -57,7 +56,7 @@ export function refusalOfLoad(state: ShardState, { groupId }: { readonly groupId
   return refusal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, '');
 }
 
-/** What the request begins with: the group; for somebody who joins, a new one, or what a classic group becomes. */
+/** Starts a change on the request's group. For a joining member, this may create the group or upgrade a classic one. */
 function openGroup(state: ShardState, { groupId, memberEpoch }: ConsumerGroupHeartbeatRequest): GroupChange | Refusal {
   const group = state.groups.get(groupId);
   if (group === undefined) {
@@ -74,7 +73,7 @@ function openGroup(state: ShardState, { groupId, memberEpoch }: ConsumerGroupHea
   return refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a consumer group.`);
 }
 
-/** Whoever has a place, by its id or its instance id, keeps it. */
+/** Enforces the group size limit. Existing members, identified by member id or instance id, are always admitted. */
 function refusalOfSize(state: ShardState, group: ConsumerGroup, request: ConsumerGroupHeartbeatRequest): Refusal | null {
   const limit = Math.min(state.consumerConfigOf(group.groupId).maxSize, maxMembersPerGroup);
   const { memberId, instanceId } = request;
@@ -111,7 +110,7 @@ function stay(state: ShardState, change: GroupChange, call: HeartbeatCall): void
   });
 }
 
-/** Returns what the member had before. */
+/** Applies the heartbeat to the group. Returns the member's previous assignment state. */
 function stateHeartbeat(state: ShardState, change: GroupChange, { request, context }: HeartbeatCall): MemberProgress {
   const { memberId } = request;
   if (request.memberEpoch === joinEpoch) maybeReplace(change, memberId, request.instanceId);
@@ -135,7 +134,7 @@ function answerOf(state: ShardState, group: ConsumerGroup, answering: Answering)
   const { heartbeatIntervalMs } = state.consumerConfigOf(group.groupId);
   const isMatching = group.matchers.size > 0 && [...group.matchers.values()].some(({ isIdle }) => !isIdle);
   const isWaiting = memberState === 'unreleased' || group.epoch > group.targetEpoch || isMatching;
-  // Whoever tells all is told all.
+  // A full request gets the full assignment in response.
   const isWhole =
     request.memberEpoch === joinEpoch ||
     (request.rebalanceTimeoutMs !== -1 &&
@@ -152,7 +151,7 @@ function answerOf(state: ShardState, group: ConsumerGroup, answering: Answering)
   };
 }
 
-/** A static member may leave for a while: its place and its partitions wait for it until its session ends. */
+/** Handles a leave. A static member may leave temporarily and keeps its partitions until its session expires. */
 function leave(state: ShardState, group: ConsumerGroup, { request, reply }: HeartbeatCall): void {
   const { memberId, memberEpoch } = request;
   const member = group.members.get(memberId) as ConsumerMember;
@@ -168,7 +167,7 @@ function leave(state: ShardState, group: ConsumerGroup, { request, reply }: Hear
   }
   const change = new GroupChange(group);
   const { progress } = member;
-  // Whoever comes back is another process, which may commit from its first epoch on.
+  // Reset the assignment epochs, so that the returning process can commit from its first epoch.
   const assigned = new Map(
     Array.from(progress.assigned, ([topicId, partitions]) => [topicId, new Map([...partitions.keys()].map((id) => [id, 0]))]),
   );

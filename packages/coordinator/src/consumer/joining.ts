@@ -1,8 +1,8 @@
 /**
- * Which member of a consumer group a heartbeat comes from, and whether it may.
+ * Identifies and validates the member that sent a consumer group heartbeat.
  *
- * Nothing changes here but for a static member that comes back under another id: it takes the place, the target and the
- * partitions of the one that left for a while.
+ * The only state change here is for a static member that returns with a new member id: it inherits the target assignment and
+ * partitions of the member that it replaces.
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -13,7 +13,7 @@ import type { ConsumerGroup } from './group.ts';
 import { joinEpoch, type Refusal, refusal } from './heartbeat-request.ts';
 import { awayEpoch, type ConsumerMember, type OwnedPartitions } from './member.ts';
 
-/** Null when the request may go on. `memberId` is that of the request, or the one it was given. */
+/** Returns the error for an unknown or fenced member, or null. The request's `memberId` must already be assigned. */
 export function refusalOfMember(group: ConsumerGroup, request: ConsumerGroupHeartbeatRequest): Refusal | null {
   const { memberId, memberEpoch, instanceId } = request;
   const member = group.members.get(memberId);
@@ -34,7 +34,7 @@ function refusalToJoin(group: ConsumerGroup, { memberId, instanceId }: ConsumerG
     return refusal(ErrorCode.INVALID_REQUEST, `Member ${memberId} cannot change its instance id, which is ${had}.`);
   }
   const holder = instanceId === null ? undefined : group.staticMember(instanceId);
-  // Whoever comes with its own id has lost the answer to its join, or was fenced: it gets its place back.
+  // A member that rejoins with its own id lost its join response or was fenced, so it is readmitted.
   if (holder === undefined || holder === member || holder.isClassic || holder.progress.memberEpoch === awayEpoch) return null;
   const message = `Instance id ${instanceId} belongs to member ${holder.memberId}, which has not left.`;
   return refusal(ErrorCode.UNRELEASED_INSTANCE_ID, message);
@@ -50,12 +50,12 @@ function refusalOfHolder(
 }
 
 /**
- * A member comes with its epoch, or with the one before when it has not heard of the new one. Then it cannot own anything that it
- * was not told of.
+ * Validates the member epoch. The previous epoch is accepted too, in case a response was lost, provided that the member owns
+ * only partitions assigned to it.
  */
 function refusalOfEpoch({ progress }: ConsumerMember, request: ConsumerGroupHeartbeatRequest): Refusal | null {
   const { memberEpoch, topicPartitions } = request;
-  // A later release knew what this member was about to do: it has to begin again.
+  // A newer release wrote a state that we do not understand, so the member must give up its partitions and rejoin.
   const isUnclear = progress.state === 'unknown' && (topicPartitions === null || topicPartitions.length > 0);
   if (memberEpoch === progress.memberEpoch && !isUnclear) return null;
   const isBehind = memberEpoch < progress.memberEpoch && memberEpoch === progress.previousMemberEpoch;
@@ -71,7 +71,7 @@ function isPartOf(owned: ConsumerGroupHeartbeatRequest['topicPartitions'], assig
   );
 }
 
-/** A static member comes back under another id: what was of the old one is of the new one. */
+/** If a static member returns with a new member id, transfers the old member's state to it. */
 export function maybeReplace(change: GroupChange, memberId: string, instanceId: string | null): void {
   const { group } = change;
   const holder = instanceId === null ? undefined : group.staticMember(instanceId);

@@ -1,23 +1,23 @@
 /**
- * One member of a consumer group (KIP-848): what it says of itself, what it shall have, and what it has.
+ * A member of a consumer group (KIP-848): its metadata, target assignment and current assignment.
  *
- * Each of the three is a record of its own in the log, and immutable: a change puts another in its place.
+ * Each of the three is immutable and stored as a separate record.
  */
 import { emptyBytes } from '../classic/member.ts';
 import type { Deadline } from '../deadlines.ts';
 import type { GroupMemberView } from '../types.ts';
 import type { Partitions } from './assignor.ts';
 
-/** Partitions by topic id, each with the epoch at which the member got it: an older commit is a stale one (KIP-1251). */
+/** Partitions by topic id, each with the epoch in which it was assigned. Commits with an older epoch are stale (KIP-1251). */
 export type OwnedPartitions = ReadonlyMap<string, ReadonlyMap<number, number>>;
 
 /**
- * stable: it has what it shall have. unrevoked: it has yet to say that it gave up `revoking`. unreleased: it waits for partitions
- * that others have. unknown: written by a later release.
+ * `stable`: the member has its target assignment. `unrevoked`: it has not yet confirmed revoking partitions. `unreleased`: it
+ * is waiting for other members to release partitions. `unknown`: written by a newer release.
  */
 export type MemberState = 'stable' | 'unrevoked' | 'unreleased' | 'unknown';
 
-/** Only of members that speak the classic protocol. */
+/** The extra metadata of a member that uses the classic protocol. */
 export interface ClassicPart {
   readonly sessionTimeoutMs: number;
   /** In the member's order of preference. */
@@ -30,28 +30,28 @@ export interface MemberProfile {
   readonly rackId: string | null;
   readonly clientId: string;
   readonly clientHost: string;
-  /** In the order of their names. */
+  /** The subscribed topic names, sorted. */
   readonly topicNames: ReadonlySet<string>;
   /** A regular expression; null or '' for none. */
   readonly topicPattern: string | null;
   readonly rebalanceTimeoutMs: number;
-  /** Null when the member leaves the choice to others. */
+  /** The preferred server-side assignor, if any. */
   readonly assignor: string | null;
   readonly classic: ClassicPart | null;
 }
 
 export interface MemberProgress {
-  /** What the member must come with. 0 before it has joined, −2 while a static member is away. */
+  /** The epoch that the member must send. It is 0 before joining, and −2 while a static member has left temporarily. */
   readonly memberEpoch: number;
-  /** What it may come with when it has not heard of the last change. */
+  /** The previous epoch, which is still accepted in case the member missed a response. */
   readonly previousMemberEpoch: number;
   readonly state: MemberState;
   readonly assigned: OwnedPartitions;
-  /** Taken from it, and maybe still in use. */
+  /** The partitions pending revocation, which the member may still be using. */
   readonly revoking: OwnedPartitions;
 }
 
-/** Of a member of which only other records were loaded so far. */
+/** A placeholder for a member whose metadata record has not been loaded yet. */
 export const blankProfile: MemberProfile = {
   instanceId: null,
   rackId: null,
@@ -64,7 +64,7 @@ export const blankProfile: MemberProfile = {
   classic: null,
 };
 
-/** The epoch of a static member that has left and will come back. */
+/** The epoch of a static member that has left temporarily. */
 export const awayEpoch = -2;
 export const noPartitions: Partitions = new Map();
 const nothingOwned: OwnedPartitions = new Map();
@@ -84,9 +84,9 @@ export class ConsumerMember implements GroupMemberView {
   profile: MemberProfile = blankProfile;
   target: Partitions = noPartitions;
   progress: MemberProgress = newProgress;
-  /** Fires when the member was not heard of for its session timeout. */
+  /** Fires when the member's session times out. */
   sessionDeadline: Deadline | null = null;
-  /** Fires when it has not given up its partitions, or not joined again, within its rebalance timeout. */
+  /** Fires if the member does not revoke its partitions, or rejoin, within its rebalance timeout. */
   rebalanceDeadline: Deadline | null = null;
   sessionTimeoutMs = 0;
 
@@ -98,7 +98,7 @@ export class ConsumerMember implements GroupMemberView {
     return this.profile.instanceId;
   }
 
-  /** Only classic members have one in bytes. */
+  /** Always empty, because only members of classic groups have a serialized assignment. */
   get assignment(): Uint8Array {
     return emptyBytes;
   }

@@ -1,5 +1,6 @@
 /**
- * Who has which partition of a group, whether it is to keep it or still to give it up: nobody else gets one before it is free.
+ * Tracks each partition's current owner, including partitions pending revocation, so that none is assigned before it is
+ * released.
  */
 import type { MemberProgress, OwnedPartitions } from './member.ts';
 
@@ -10,7 +11,7 @@ export class Ownership {
     return this.#owners.get(topicId)?.get(partition) ?? null;
   }
 
-  /** What the member had is free, but for what it has now. */
+  /** Updates ownership after a member's assignment changes from `before` to `after`. */
   move(memberId: string, before: MemberProgress, after: MemberProgress): void {
     this.#release(memberId, before.assigned);
     this.#release(memberId, before.revoking);

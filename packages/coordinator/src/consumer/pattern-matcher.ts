@@ -1,5 +1,5 @@
 /**
- * Matches the cluster's topics against one subscription pattern, a bounded amount at a time.
+ * Incrementally matches the cluster's topics against one subscription pattern.
  *
  * ACLs are checked first, so a client cannot spend the broker's time on topics that it may not describe.
  */
@@ -48,7 +48,7 @@ export class PatternMatcher {
     this.#requested = { mayRead };
   }
 
-  /** The sorted matches of the scan that finished last, once; otherwise null. */
+  /** Returns and clears the sorted matches of the last finished scan, or null if there are none to collect. */
   takeResult(): string[] | null {
     const result = this.#result;
     this.#result = null;
@@ -75,7 +75,7 @@ export class PatternMatcher {
     const scan = { mayRead: this.#requested.mayRead, remaining: [...topics.topicNames()], matched: [] };
     this.#requested = null;
     budget.steps -= scan.remaining.length;
-    // Most of the cached topics have been deleted.
+    // Clear the cache if most of its topics have been deleted.
     if (this.#cache.size > 2 * scan.remaining.length + 100) this.#cache.clear();
     return scan;
   }

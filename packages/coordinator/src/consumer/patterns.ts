@@ -1,12 +1,12 @@
 /**
- * Subscriptions by regular expression: which topics match, looked through again when topics have come or gone.
+ * Resolves regular expression subscriptions, and rescans when topics are created or deleted.
  *
- * What matched is in the log, so that the next coordinator has the same topics before it has looked itself. Topics that the
- * member whose heartbeat it is may not know of are left out; its rights may change without a word, and so all is looked through
- * again after `regexRefreshIntervalMs`, too.
+ * The matches are written to the log, so a new coordinator has them before its first scan. Topics that the heartbeating member
+ * may not describe are excluded. Because ACLs can change without notice, patterns are also rescanned every
+ * `regexRefreshIntervalMs`.
  *
- * One call matches only so much. The broker continues between other requests, and a later heartbeat applies the result, as in
- * Kafka.
+ * Each call does a bounded amount of matching. The broker continues between other requests, and a later heartbeat applies the
+ * result, as in Kafka.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { ShardState } from '../shard-state.ts';
@@ -16,7 +16,7 @@ import { type Refusal, refusal } from './heartbeat-request.ts';
 import { PatternMatcher, type MayRead } from './pattern-matcher.ts';
 import { compilePattern } from './subscription-pattern.ts';
 
-/** Matching steps in one call: a few milliseconds for usual expressions. A single name may exceed it. */
+/** The matching budget per call, a few milliseconds for typical patterns. A single topic name may exceed it. */
 const maxStepsPerCall = 200_000;
 
 export function refusalOfPattern(group: ConsumerGroup, pattern: string | null): Refusal | null {
@@ -26,7 +26,7 @@ export function refusalOfPattern(group: ConsumerGroup, pattern: string | null): 
   return refusal(ErrorCode.INVALID_REGULAR_EXPRESSION, `${pattern} is no regular expression of RE2: ${compiled.error}`);
 }
 
-/** Returns whether the group subscribes to other topics than before. */
+/** Updates the topics matched by the group's patterns. Returns whether they changed. */
 export function statePatterns(state: ShardState, change: GroupChange, mayRead: MayRead): boolean {
   const { group } = change;
   let isChanged = false;
@@ -60,7 +60,7 @@ function isLookDue({ topics, deadlines, consumerConfigOf }: ShardState, { groupI
   return deadlines.nowMs >= patternsSeen.atMs + consumerConfigOf(groupId).regexRefreshIntervalMs;
 }
 
-/** Returns whether the group has more to match. */
+/** Continues the group's pattern scans. Returns whether work remains. */
 export function continueMatching(state: ShardState, groupId: string): boolean {
   const group = state.groups.get(groupId);
   if (!(group instanceof ConsumerGroup) || group.matchers.size === 0) return false;

@@ -1,5 +1,5 @@
 /**
- * What a member of a consumer group says of itself: all when it joins, later only what has changed.
+ * Updates and compares member metadata. A heartbeat carries all fields on joining, and afterward only those that changed.
  */
 import type { ConsumerGroupHeartbeatRequest } from '../messages.ts';
 import type { RequestContext } from '../types.ts';
@@ -29,7 +29,7 @@ export function isSameSubscription(a: MemberProfile, b: MemberProfile): boolean 
   return isSameSet(a.topicNames, b.topicNames) && (a.topicPattern ?? '') === (b.topicPattern ?? '');
 }
 
-/** But for the subscription. */
+/** Compares all metadata except the subscription. */
 export function isSameProfile(a: MemberProfile, b: MemberProfile): boolean {
   return (
     a.instanceId === b.instanceId &&

@@ -1,9 +1,9 @@
 /**
- * One step of a member from what it has towards what it shall have (KIP-848; Kafka's CurrentAssignmentBuilder).
+ * Moves a member one step from its current assignment toward its target (KIP-848; Kafka's CurrentAssignmentBuilder).
  *
- * A member first gives up what is no longer its own, in its old epoch, and says so. Then it moves to the epoch of the target and
- * gets whatever is free; what others have yet to give up follows, one heartbeat after they did. So no partition has two owners,
- * and what a member keeps is never taken from it.
+ * The member first revokes the partitions that it must give up, in its old epoch, and confirms this. It then moves to the
+ * target epoch and receives the partitions that are free. The rest follow once their previous owners release them. So a
+ * partition never has two owners, and retained partitions are never interrupted.
  */
 import { sometimes } from '@jackdaw/base';
 import type { Partitions } from './assignor.ts';
@@ -13,15 +13,15 @@ export interface Goal {
   readonly epoch: number;
   readonly target: Partitions;
   readonly isSubscribed: (topicId: string) => boolean;
-  /** The member has just asked for other topics: what it left is taken from it at once, whatever the target says. */
+  /** Whether the subscription just changed. Partitions of dropped topics are then revoked regardless of the target. */
   readonly hasNewSubscription: boolean;
-  /** Another member has the partition, or has not said yet that it gave it up. */
+  /** Whether another member owns the partition or has not yet confirmed revoking it. */
   readonly isHeldByOther: (topicId: string, partition: number) => boolean;
-  /** What the member says that it owns; null when it says nothing. */
+  /** The partitions that the member reports as owned, or null if it did not report them. */
   readonly owned: Partitions | null;
 }
 
-/** The very same progress when nothing changes. */
+/** Computes the member's next assignment state. Returns the same object if nothing changes. */
 export function nextProgress(progress: MemberProgress, goal: Goal): MemberProgress {
   const next = step(progress, goal);
   return isSameProgress(progress, next) ? progress : next;
@@ -34,7 +34,7 @@ function step(progress: MemberProgress, goal: Goal): MemberProgress {
       break;
     case 'unrevoked':
       if (!ownsAnyOf(goal.owned, progress.revoking)) return advance(progress, goal);
-      // What it has not given up yet, it may keep when the target says so again.
+      // The member may keep an unrevoked partition if the target has assigned it back.
       return advance({ ...progress, assigned: union(progress.assigned, progress.revoking) }, goal);
     case 'unreleased':
       return advance(progress, goal);
@@ -64,7 +64,7 @@ function advance(progress: MemberProgress, goal: Goal): MemberProgress {
   return moveTo(progress, { state, memberEpoch: goal.epoch, assigned, revoking: new Map() });
 }
 
-/** Without a new target, a stable member gives up only what it does not subscribe to any more. */
+/** Revokes only the partitions of unsubscribed topics, for a stable member whose target has not changed. */
 function leaveTopics(progress: MemberProgress, goal: Goal): MemberProgress {
   const { kept, lost } = split(progress.assigned, (topicId) => goal.isSubscribed(topicId));
   if (lost.size === 0) return progress;
@@ -72,7 +72,7 @@ function leaveTopics(progress: MemberProgress, goal: Goal): MemberProgress {
   return moveTo(progress, { assigned: kept });
 }
 
-/** An epoch that stays does not forget the one before it: the member may not have heard of either. */
+/** Applies a change. The previous epoch is kept unless the epoch changes, because the member may still be using it. */
 function moveTo(progress: MemberProgress, change: Partial<MemberProgress>): MemberProgress {
   const isNewEpoch = change.memberEpoch !== undefined && change.memberEpoch !== progress.memberEpoch;
   return { ...progress, ...change, previousMemberEpoch: isNewEpoch ? progress.memberEpoch : progress.previousMemberEpoch };
@@ -107,7 +107,7 @@ function split(
   return { kept, lost };
 }
 
-/** A member that says nothing of what it owns may own all that it had. */
+/** Whether the member still owns any of the partitions. If it did not report its ownership, assume that it does. */
 function ownsAnyOf(owned: Partitions | null, lost: OwnedPartitions): boolean {
   if (lost.size === 0) return false;
   if (owned === null) return true;

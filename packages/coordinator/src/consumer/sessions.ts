@@ -1,5 +1,5 @@
 /**
- * How long a member of a consumer group may be silent, and how long it may keep partitions that it has to give up.
+ * Session and rebalance timeouts for consumer group members.
  */
 import { sometimes } from '@jackdaw/base';
 import type { ShardState } from '../shard-state.ts';
@@ -7,7 +7,7 @@ import { removeMembers } from './fence.ts';
 import type { ConsumerGroup } from './group.ts';
 import type { ConsumerMember } from './member.ts';
 
-/** The member was heard of: it has a whole session from now. */
+/** Renews the member's session. */
 export function restartSession(state: ShardState, group: ConsumerGroup, member: ConsumerMember): void {
   member.sessionTimeoutMs = member.profile.classic?.sessionTimeoutMs ?? state.consumerConfigOf(group.groupId).sessionTimeoutMs;
   member.sessionDeadline ??= state.deadlines.create(() => {
@@ -17,7 +17,7 @@ export function restartSession(state: ShardState, group: ConsumerGroup, member: 
   member.sessionDeadline.arm(member.sessionTimeoutMs);
 }
 
-/** Gives the member its rebalance timeout from now for what it has to do. */
+/** Starts or restarts the member's rebalance timeout. */
 export function startRebalanceTimeout(state: ShardState, group: ConsumerGroup, member: ConsumerMember): void {
   member.rebalanceDeadline ??= state.deadlines.create(() => {
     sometimes('groups: consumer kept partitions for too long');
@@ -26,7 +26,7 @@ export function startRebalanceTimeout(state: ShardState, group: ConsumerGroup, m
   member.rebalanceDeadline.arm(Math.max(0, member.profile.rebalanceTimeoutMs));
 }
 
-/** After loading: everybody has all the time again. */
+/** Starts every member's timers with their full timeouts, for example after loading. */
 export function watchMembers(state: ShardState, group: ConsumerGroup): void {
   for (const member of group.members.values()) watchMember(state, group, member);
 }
@@ -47,7 +47,7 @@ function expel(state: ShardState, group: ConsumerGroup, { member, reason }: Expu
   removeMembers(state, group, {
     members: [member],
     onDone: () => {
-      // The log did not take it: the member is there still, and has all its time again.
+      // If the append failed, the member is still in the group, so restart its timers.
       if (!group.isDead && group.members.get(member.memberId) === member) watchMember(state, group, member);
       else state.onEvent({ kind: 'member-expired', groupId, memberId: member.memberId, reason });
     },

@@ -1,7 +1,6 @@
 /**
- * One step of a consumer group, which a request of one of its members sets off: the member's subscription, the group's epoch if
- * that or a topic has changed anything, the targets of all members if the epoch has risen, and this member's own way to its
- * target.
+ * Advances a consumer group in response to a member's request: updates the member's subscription, bumps the group epoch if
+ * subscriptions or topics changed, recomputes the target assignment if needed, and reconciles the member.
  */
 import type { ShardState } from '../shard-state.ts';
 import type { Partitions } from './assignor.ts';
@@ -17,15 +16,15 @@ import { maybeAssign } from './target.ts';
 
 export interface Step {
   readonly memberId: string;
-  /** What the member says of itself now. */
+  /** The member's updated metadata. */
   readonly profile: MemberProfile;
-  /** What it says that it owns; null when it says nothing. */
+  /** The partitions that the member reports as owned, or null if it did not report them. */
   readonly owned: Partitions | null;
-  /** By the rights of the member; undefined for all. */
+  /** Checks whether the member is authorized for a topic. Undefined if it is authorized for all. */
   readonly mayRead: ((topic: string) => boolean) | undefined;
 }
 
-/** Returns what the member had before. */
+/** Advances the group by one step. Returns the member's previous assignment state. */
 export function stateStep(state: ShardState, change: GroupChange, step: Step): MemberProgress {
   const { group } = change;
   const { assignors } = state.consumerConfigOf(group.groupId);
@@ -39,7 +38,7 @@ export function stateStep(state: ShardState, change: GroupChange, step: Step): M
   return reconcile(state, change, { ...step, hasNewSubscription });
 }
 
-/** Returns whether the member subscribes to something else than before. */
+/** Updates the member's metadata. Returns whether its subscription changed. */
 function stateProfile(change: GroupChange, { memberId, profile }: Step): boolean {
   const before = change.group.members.get(memberId)?.profile ?? blankProfile;
   const hasNewSubscription = !isSameSubscription(before, profile);
@@ -49,7 +48,7 @@ function stateProfile(change: GroupChange, { memberId, profile }: Step): boolean
   return hasNewSubscription;
 }
 
-/** Topics are not what they were when the group got its epoch. */
+/** Whether the subscribed topics have changed since the last epoch bump. */
 export function hasOtherTopics(state: ShardState, group: ConsumerGroup): boolean {
   const { version } = state.topics;
   if (group.seenTopicsVersion === version) return false;
@@ -58,7 +57,7 @@ export function hasOtherTopics(state: ShardState, group: ConsumerGroup): boolean
   return false;
 }
 
-/** What the next function needs of a change, whatever the kind of its group. */
+/** The parts of a consumer or share group change that an epoch bump needs. */
 interface EpochChange {
   readonly group: {
     readonly epoch: number;
@@ -69,7 +68,7 @@ interface EpochChange {
   state(fact: { readonly kind: 'group'; readonly value: GroupEpoch }): void;
 }
 
-/** The group gets a new epoch when its members ask for something else, or when their topics are not what they were. */
+/** Bumps the group epoch if forced to, or if the metadata of the subscribed topics has changed. */
 export function maybeRaiseEpoch(state: ShardState, change: EpochChange, { isForced }: { readonly isForced: boolean }): void {
   const { group } = change;
   const { version } = state.topics;

@@ -1,12 +1,12 @@
 /**
- * The regular expressions by which members of a consumer group (KIP-848) subscribe to topics.
+ * Compiles the regular expressions with which consumers subscribe to topics (KIP-848).
  *
- * Kafka takes them in the language of RE2, which has no expression that takes more than linear time. An expression must match
- * the whole name of a topic. Its size is limited, with counted repetitions written out: `(a{100}){10}` counts as 1000.
+ * As in Kafka, they use RE2 syntax, which guarantees linear-time matching, and must match the whole topic name. Their size is
+ * limited after expanding counted repetitions: `(a{100}){10}` counts as 1000.
  */
 import { RE2JS, RE2JSSyntaxException } from 're2js';
 
-/** In characters, and in steps with repetitions written out: more takes too long to compile. */
+/** The limit on a pattern's length and on its expanded size. Larger patterns take too long to compile. */
 export const maxPatternSize = 10_000;
 
 export interface SubscriptionPattern {
@@ -15,7 +15,7 @@ export interface SubscriptionPattern {
   readonly matches: (topic: string) => boolean;
 }
 
-/** The expression, or why it is none: a part of a sentence, without a full stop. */
+/** Compiles a pattern. An error is a sentence fragment with no final period. */
 export function compilePattern(text: string): SubscriptionPattern | { readonly error: string } {
   if (text.length > maxPatternSize) return { error: `it has ${text.length} characters, and ${maxPatternSize} are allowed` };
   const size = expandedSize(text);
@@ -34,9 +34,9 @@ export function compilePattern(text: string): SubscriptionPattern | { readonly e
 
 const token = /\\[pP](?:\{[^}]*\}|.)|\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\{(\d+)(?:(,)(\d*))?\}|[\s\S]/gu;
 
-/** About as many steps as the compiled expression has. Expressions with mistakes get any number: the compiler refuses them. */
+/** Estimates the compiled pattern's size. The result for an invalid pattern is arbitrary, but the compiler rejects it anyway. */
 function expandedSize(text: string): number {
-  /** Sizes of the groups that are open, the innermost last, each without its last element. */
+  /** The sizes of the open groups, innermost last, each excluding its last element. */
   const groups = [0];
   const ignoresCase = /\(\?[a-zA-Z]*i/.test(text);
   let element = 0;
@@ -55,7 +55,9 @@ function expandedSize(text: string): number {
   return groups.reduce((sum, size) => sum + size, element);
 }
 
-/** A Unicode class has a table of its own. The compiler folds the case of a range beyond ASCII one code point at a time. */
+/**
+ * Unicode classes cost extra because each has its own table, and non-ASCII ranges because they are case-folded per code point.
+ */
 function sizeOfToken(part: string, ignoresCase: boolean): number {
   if (part.length === 1) return 1;
   const unicodeClasses = part.match(/\\p/giu)?.length ?? 0;

@@ -1,5 +1,5 @@
 /**
- * Which topics the members of a consumer group subscribe to, and whether these have changed.
+ * Resolves a consumer group's subscribed topics and detects changes to them.
  */
 import type { TopicResolver } from '../types.ts';
 import type { ConsumerGroup } from './group.ts';
@@ -18,7 +18,7 @@ function matchedTopics({ patterns }: Patterned, { topicPattern }: Subscription):
   return topicPattern === null ? noTopics : (patterns.get(topicPattern)?.topics ?? noTopics);
 }
 
-/** Ids of the topics that exist, for one member after the other: members with one subscription share a set. */
+/** Resolves subscriptions to the ids of existing topics. Members with the same subscription share one set. */
 export class SubscribedIds {
   readonly #group: Patterned;
   readonly #topics: TopicResolver;
@@ -30,7 +30,7 @@ export class SubscribedIds {
   }
 
   of(profile: Subscription): ReadonlySet<string> {
-    // No name of a topic has a space.
+    // Topic names cannot contain spaces, so the key is unambiguous.
     const key = `${[...profile.topicNames].join(' ')}  ${profile.topicPattern ?? ''}`;
     let ids = this.#known.get(key);
     if (ids === undefined) {
@@ -43,8 +43,8 @@ export class SubscribedIds {
 }
 
 /**
- * A number that changes with the topics which the group subscribes to and which exist: their ids, names, partitions and racks.
- * Kafka has another hash there; a group that comes from it gets a new epoch once.
+ * Hashes the ids, names, partition counts and racks of the group's existing subscribed topics. Kafka uses a different hash, so
+ * a group migrated from Kafka gets one extra epoch bump.
  */
 export function metadataHashOf(group: Pick<ConsumerGroup, 'subscribedTopics'>, { topics, topicHashes }: Hashed): number {
   const hash = new Hash();
@@ -63,7 +63,7 @@ interface Hashed {
   readonly topicHashes: TopicHashes;
 }
 
-/** Of each topic that some group subscribes to, while the topics stay what they are: members join by the thousand. */
+/** Caches each topic's hash until the topic metadata changes, because thousands of members may join at once. */
 export class TopicHashes {
   #version = -1;
   readonly #byId = new Map<string, number>();
@@ -91,12 +91,12 @@ function topicHashOf(topics: TopicResolver, name: string, topicId: string): numb
   return hash.value();
 }
 
-/** FNV-1a in two lanes, of which 53 bits are used: what a number holds exactly. */
+/** A two-lane FNV-1a hash, truncated to the 53 bits that a number can hold exactly. */
 class Hash {
   #high = 0x811c_9dc5;
   #low = 0xc9dc_5811;
 
-  /** All 53 bits of it. */
+  /** Mixes in all 53 bits of the value. */
   add(value: number): void {
     this.#high = Math.imul(this.#high ^ Math.floor(value / 0x1_0000_0000), 0x0100_0193);
     this.#low = Math.imul(this.#low ^ value ^ (this.#high >>> 15), 0x0100_0193);

@@ -1,5 +1,5 @@
 /**
- * What each member of a consumer group shall have, computed anew when the group's epoch has risen.
+ * Computes a consumer group's target assignment after its epoch is bumped.
  */
 import type { ShardState } from '../shard-state.ts';
 import { type AssignorMember, type AssignorTopic, assignors, type Partitions } from './assignor.ts';
@@ -10,8 +10,8 @@ import { isSamePartitions, noPartitions } from './member.ts';
 import { SubscribedIds } from './subscriptions.ts';
 
 /**
- * States the new targets when the old ones are out of date. Many members that come one after the other share a computation:
- * there is one in each `assignmentIntervalMs` (KIP-1263).
+ * Recomputes the target assignment if it is out of date, at most once per `assignmentIntervalMs`, so that a burst of joins
+ * shares one computation (KIP-1263).
  */
 export function maybeAssign(state: ShardState, change: GroupChange): void {
   const { group } = change;
@@ -22,12 +22,12 @@ export function maybeAssign(state: ShardState, change: GroupChange): void {
   group.assignedAtMs = state.deadlines.nowMs;
 }
 
-/** The targets are out of date, and the next request of a member may compute them. */
+/** Whether the target assignment is out of date and the assignment interval has elapsed. */
 export function isAssignmentDue(state: ShardState, group: ConsumerGroup): boolean {
   return isDue(state, group, state.consumerConfigOf(group.groupId).assignmentIntervalMs);
 }
 
-/** The same for a group of any kind that has targets. */
+/** Like `isAssignmentDue`, for both consumer and share groups. */
 export function isDue(
   { deadlines }: ShardState,
   { epoch, targetEpoch, assignedAtMs }: Pick<ConsumerGroup, 'epoch' | 'targetEpoch' | 'assignedAtMs'>,

@@ -1,8 +1,7 @@
 /**
- * JoinGroup of a classic member into a consumer group with members: what a heartbeat is to the others, with a generation for an
- * epoch.
+ * Handles JoinGroup from a classic member of a consumer group. It acts as a heartbeat, with the member epoch as the generation.
  *
- * The member joins again whenever there is something new for it. It never leads: the coordinator assigns.
+ * The member rejoins whenever its assignment changes. It is never the leader, because the coordinator computes assignments.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { JoinCall } from '../classic/joining.ts';
@@ -21,12 +20,12 @@ import type { ShardState } from '../shard-state.ts';
 import { isDowngrade, mayDowngrade } from './downgrade.ts';
 import { byTopicId } from './topic-names.ts';
 
-/** From this version on, a dynamic member must come with the id it was given. */
+/** The first version in which a dynamic member must obtain a member id before it joins. */
 const memberIdRequiredVersion = 4;
 
 export interface ClassicJoin {
   readonly call: JoinCall;
-  /** Joins the classic group that the group has become. */
+  /** Retries the join after the group has been downgraded to a classic group. */
   readonly joinClassic: (call: JoinCall) => void;
 }
 
@@ -50,7 +49,7 @@ export function joinConsumerGroup(state: ShardState, group: ConsumerGroup, { cal
     join(state, group, { call: known, subscription });
     return;
   }
-  // Without the one whose place it takes, all are classic members: it joins them there.
+  // This replaces the last member that uses the new protocol, so downgrade the group and then join it.
   removeMembers(state, group, {
     members: [holder],
     onDone: (appendError) => {
@@ -60,7 +59,7 @@ export function joinConsumerGroup(state: ShardState, group: ConsumerGroup, { cal
   });
 }
 
-/** Without this member, which speaks the new protocol, the group is a classic one or empty. */
+/** Whether removing this member leaves only classic members, or none, so that the group can be downgraded. */
 function isLastOfItsKind(state: ShardState, group: ConsumerGroup, member: ConsumerMember): boolean {
   if (member.isClassic) return false;
   return group.members.size === 1 ? mayDowngrade(state, group.groupId) : isDowngrade(state, group, [member]);
@@ -80,10 +79,10 @@ function refusalOf(state: ShardState, group: ConsumerGroup, { request, subscript
   if (!hasPlace && group.members.size >= Math.min(maxSize, maxMembersPerGroup)) return ErrorCode.GROUP_MAX_SIZE_REACHED;
   const isCommon = protocols.some(({ name }) => group.classicProtocolCount(name) === group.classicMemberCount);
   if (protocolType !== consumerProtocolType || subscription === null || !isCommon) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
-  // It was expelled and does not know it: others may have what it still works on, which this error has it drop.
+  // The member was removed without knowing it. This error makes it drop its partitions, which others may now own.
   const isExpelled = memberId !== '' && !group.members.has(memberId) && subscription.subscription.ownedPartitions.length > 0;
   if (isExpelled) return ErrorCode.UNKNOWN_MEMBER_ID;
-  // Without an id it takes the place of whoever has its instance id.
+  // A static member without a member id replaces the current holder of its instance id.
   if (groupInstanceId === null || memberId === '') return ErrorCode.NONE;
   if (holder === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
   return holder.memberId === memberId ? ErrorCode.NONE : ErrorCode.FENCED_INSTANCE_ID;
@@ -104,7 +103,7 @@ function join(state: ShardState, group: ConsumerGroup, { call, subscription }: J
     stateStep(state, change, {
       memberId,
       profile: profileOf(call, subscription),
-      // One that gives everything up before it joins owns nothing.
+      // A member that uses eager rebalancing reports no owned partitions.
       owned: byTopicId(state.topics, subscription.subscription.ownedPartitions),
       mayRead: context.mayRead,
     });
@@ -118,7 +117,7 @@ function join(state: ShardState, group: ConsumerGroup, { call, subscription }: J
     onAccepted: () => {
       if (replaced !== undefined && replaced !== member) stopWatching(replaced);
       restartSession(state, group, member);
-      // For its SyncGroup.
+      // The member must send SyncGroup within its rebalance timeout.
       startRebalanceTimeout(state, group, member);
     },
     onDone: (errorCode) => {

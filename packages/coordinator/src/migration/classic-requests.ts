@@ -1,6 +1,5 @@
 /**
- * SyncGroup, Heartbeat and LeaveGroup of classic members of a consumer group: they ask for what their JoinGroup has given them,
- * and learn when to join again.
+ * Handles SyncGroup, Heartbeat and LeaveGroup from classic members of a consumer group.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
@@ -20,7 +19,7 @@ import { byTopicName } from './topic-names.ts';
 
 type MemberRequest = Pick<HeartbeatRequest, 'memberId' | 'groupInstanceId' | 'generationId'>;
 
-/** The member, or the error of its request. */
+/** Returns the member that sent the request, or an error code. */
 function memberOf(group: ConsumerGroup, { memberId, groupInstanceId, generationId }: MemberRequest): ConsumerMember | number {
   if (groupInstanceId !== null) {
     const holder = group.staticMember(groupInstanceId);
@@ -51,7 +50,7 @@ export function syncConsumerGroup(
   const assignment = assignmentBytes(version, byTopicName(state.topics, partitions));
   const { protocolType, protocolName } = request;
   const answer = { ...syncGroupError(ErrorCode.NONE), protocolType, protocolName, assignment };
-  // Nobody learns of an assignment that is not committed.
+  // Never return an assignment before it is committed.
   if (group.pendingChanges.length === 0) reply(answer);
   else {
     state.appends.afterPending((appendError) => {
@@ -64,12 +63,12 @@ function syncError(group: ConsumerGroup, { profile, progress }: ConsumerMember, 
   const { protocolType, protocolName } = request;
   if (protocolType !== null && protocolType !== consumerProtocolType) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
   if (protocolName !== null && protocolName !== profile.classic?.protocols[0]?.name) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
-  // Whoever has partitions to give up has joined for that, and joins again when it has.
+  // A member with partitions to revoke must receive this assignment first, and rejoins after revoking them.
   const isBehind = group.targetEpoch > progress.memberEpoch && progress.state !== 'unrevoked';
   return isBehind ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }
 
-/** The error code to answer with. */
+/** Handles a classic heartbeat and returns the response's error code. */
 export function heartbeatToConsumerGroup(state: ShardState, group: ConsumerGroup, request: HeartbeatRequest): number {
   const member = memberOf(group, request);
   if (typeof member === 'number') return member;
@@ -81,7 +80,7 @@ export function heartbeatToConsumerGroup(state: ShardState, group: ConsumerGroup
 
 function hasReasonToJoin(state: ShardState, group: ConsumerGroup, { memberId, progress, target }: ConsumerMember): boolean {
   if (progress.memberEpoch < group.targetEpoch || progress.state === 'unrevoked') return true;
-  // Nobody else may be there to see it: members of the new protocol may all have left.
+  // There may be no member of the new protocol left whose heartbeat would trigger the assignment.
   if (isAssignmentDue(state, group) || hasOtherTopics(state, group)) return true;
   if (progress.state !== 'unreleased') return false;
   for (const [topicId, partitions] of target) {
@@ -93,7 +92,7 @@ function hasReasonToJoin(state: ShardState, group: ConsumerGroup, { memberId, pr
   return true;
 }
 
-/** The member has its rebalance timeout from when it was told first. */
+/** Starts the rebalance timeout the first time that the member is told to rejoin. */
 function expectToJoin(state: ShardState, group: ConsumerGroup, member: ConsumerMember): void {
   if (member.rebalanceDeadline?.isArmed() !== true) startRebalanceTimeout(state, group, member);
 }
@@ -103,7 +102,7 @@ interface Leaving {
   readonly reply: Reply<LeaveGroupResponse>;
 }
 
-/** Members of either protocol can be named. */
+/** Handles LeaveGroup, which may name members of either protocol. */
 export function leaveConsumerGroup(state: ShardState, group: ConsumerGroup, { members, reply }: Leaving): void {
   const leaving = new Set<ConsumerMember>();
   const answers = members.map((each) => {
@@ -122,7 +121,7 @@ export function leaveConsumerGroup(state: ShardState, group: ConsumerGroup, { me
   });
 }
 
-/** An administrator names a static member by its instance id alone. */
+/** Finds the member to remove. An administrator may identify a static member by instance id alone. */
 function leavingMember(group: ConsumerGroup, { memberId, groupInstanceId }: LeaveGroupMember): ConsumerMember | number {
   if (groupInstanceId === null) return group.members.get(memberId) ?? ErrorCode.UNKNOWN_MEMBER_ID;
   const holder = group.staticMember(groupInstanceId);

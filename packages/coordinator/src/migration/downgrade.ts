@@ -1,8 +1,8 @@
 /**
- * From a consumer group to a classic group, when its last member of the new protocol is gone (KIP-848).
+ * Converts a consumer group to a classic group when its last member of the new protocol leaves (KIP-848).
  *
- * The others keep what they have, and get a rebalance at once, in which one of them assigns. The record of the group names no
- * leader until then: should the coordinator move, the next one knows by it that the rebalance is still to come.
+ * The remaining members keep their assignments, and a rebalance starts immediately. Until it completes, the group's record
+ * names no leader, so that a new coordinator knows that the rebalance is still needed.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
@@ -26,7 +26,7 @@ export function mayDowngrade(state: ShardState, groupId: string): boolean {
   return migrationPolicy === 'downgrade' || migrationPolicy === 'bidirectional';
 }
 
-/** Whether the group is a classic one without these members. */
+/** Whether removing these members should downgrade the group. */
 export function isDowngrade(state: ShardState, group: ConsumerGroup, leaving: readonly ConsumerMember[]): boolean {
   if (!mayDowngrade(state, group.groupId)) return false;
   const staying = group.members.size - leaving.length;
@@ -35,7 +35,7 @@ export function isDowngrade(state: ShardState, group: ConsumerGroup, leaving: re
   return isOneClassicGroup([...group.members.values()].filter((member) => !leaving.includes(member)));
 }
 
-/** What a classic group takes for granted. Only a damaged log says otherwise. */
+/** Checks a classic group's invariants: unique instance ids and a common protocol. Only a corrupt log can violate them. */
 function isOneClassicGroup(members: readonly ConsumerMember[]): boolean {
   const instanceIds = members.map(({ profile }) => profile.instanceId).filter((id) => id !== null);
   const named = members.map(({ profile }) => new Set(profile.classic?.protocols.map(({ name }) => name)));
@@ -54,7 +54,7 @@ export function downgrade(state: ShardState, group: ConsumerGroup, { members: le
     records: [...group.tombstones(), ...classic.snapshotRecords()],
     onRejected: () => {
       isRefused = true;
-      // One that is refused later went with the partition, and whoever has joined since has to hear of it.
+      // A late rejection means that leadership was lost, so fail the requests of members that have joined since.
       if (isTaken) classic.close(ErrorCode.NOT_COORDINATOR, state.wallMs);
       else if (state.groups.get(groupId) === classic) state.groups.set(groupId, group);
     },
@@ -92,7 +92,7 @@ function classicGroupOf(state: ShardState, group: ConsumerGroup, leaving: readon
   return classic;
 }
 
-/** What the member works on, also what it has yet to give up. */
+/** Returns the member's assigned partitions plus those pending revocation. */
 function allOf({ assigned, revoking }: MemberProgress): Partitions {
   const all = new Map<string, Set<number>>();
   for (const [topicId, partitions] of [...assigned, ...revoking]) {
@@ -101,7 +101,7 @@ function allOf({ assigned, revoking }: MemberProgress): Partitions {
   return all;
 }
 
-/** In which a member reads its assignment: that of its subscription. */
+/** Returns the version of a member's subscription, which its assignment must also use. */
 export function versionOf(metadata: Uint8Array | undefined): number {
   return metadata === undefined ? 0 : (subscriptionOf(metadata)?.version ?? 0);
 }

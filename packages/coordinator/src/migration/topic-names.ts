@@ -1,5 +1,5 @@
 /**
- * Classic members name topics, and the new protocol has their ids. A topic that is gone has neither.
+ * Converts between the topic names that classic members use and the topic ids of the new protocol. Deleted topics are dropped.
  */
 import type { Partitions } from '../consumer/assignor.ts';
 import type { TopicResolver } from '../types.ts';

@@ -1,8 +1,8 @@
 /**
- * From a classic group to a consumer group, when the first member of the new protocol joins (KIP-848).
+ * Converts a classic group to a consumer group when the first member of the new protocol joins (KIP-848).
  *
- * The others stay as they are, in the generation that they know, which is the group's first epoch. They are asked to join again
- * as soon as there is something else for them to do.
+ * Existing members keep their assignments, and their generation becomes the first group epoch. They are asked to rejoin when
+ * there is a new assignment for them.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { ClassicGroup } from '../classic/group.ts';
@@ -22,7 +22,7 @@ interface Upgraded {
   readonly memberId: string;
   readonly profile: MemberProfile;
   readonly partitions: Partitions;
-  /** What it said that it owned when it joined last. */
+  /** The partitions that the member reported as owned in its last JoinGroup. */
   readonly claims: Partitions;
 }
 
@@ -46,10 +46,10 @@ export function upgrade(state: ShardState, classic: ClassicGroup): GroupChange |
 function stateUpgrade(state: ShardState, classic: ClassicGroup, members: readonly Upgraded[]): GroupChange {
   const group = new ConsumerGroup(classic.groupId);
   const change = new GroupChange(group, classic);
-  // Nobody's epoch is 0: that would ask to join.
+  // The epoch must be at least 1, because 0 means a request to join.
   const epoch = Math.max(1, classic.generationId);
   for (const { memberId, profile } of members) change.state({ kind: 'member', memberId, value: profile });
-  // In the middle of a rebalance, or when topics have grown, some partitions have no owner: a new epoch has them assigned.
+  // Some partitions may be unassigned, during a rebalance or after a topic grew. Bump the epoch to get them assigned.
   const groupEpoch = isAssigned(state.topics, group, members) ? epoch : epoch + 1;
   change.state({ kind: 'group', value: { epoch: groupEpoch, metadataHash: metadataHashOf(group, state) } });
   for (const { memberId, partitions } of members) change.state({ kind: 'target', memberId, value: partitions });
@@ -68,13 +68,13 @@ function isAssigned(topics: TopicResolver, group: ConsumerGroup, members: readon
   return missing <= 0;
 }
 
-/** A text says why not. */
+/** Converts a classic member, or returns the reason why it cannot be converted. */
 function upgradeMember(topics: TopicResolver, group: ClassicGroup, member: ClassicMember): Upgraded | string {
   const metadata = group.protocolName === null ? null : metadataFor(member, group.protocolName);
   const versioned = subscriptionOf(metadata ?? member.protocols[0]?.metadata ?? new Uint8Array(0));
   const assignment = assignmentOf(member.assignment);
   if (versioned === null || assignment === null) return 'speaks no known form of the consumer protocol';
-  // Whatever an assignor of its own has put there would be lost.
+  // A custom assignor's user data would be lost in the upgrade.
   if ((assignment.userData?.length ?? 0) > 0) return 'uses an assignor of its own';
   return {
     memberId: member.memberId,
@@ -97,8 +97,8 @@ function profileOf(member: ClassicMember, { subscription }: VersionedSubscriptio
 }
 
 /**
- * A member has what it was assigned. During a rebalance it may still have what it had before: what it has claimed is its own,
- * too, unless another has it, until it says otherwise.
+ * Computes partition ownership after an upgrade. During a rebalance a member may still hold its old partitions, so it also owns
+ * those that it reported, unless they are assigned to another member.
  */
 function ownedAfterUpgrade(members: readonly Upgraded[], epoch: number): Map<string, OwnedPartitions> {
   const taken = new Set<string>();

@@ -1,8 +1,8 @@
 /**
- * OffsetCommit: store how far a group has read.
+ * OffsetCommit: stores a group's offsets.
  *
- * Topics are checked first, partition by partition, as Kafka's KafkaApis does; then the member and its generation, whose
- * error goes to every partition that is left (D1). A commit is visible, and answered, when its records are committed (D2).
+ * As in Kafka's KafkaApis, each partition is validated first. The member and generation are checked next, and any error applies
+ * to all remaining partitions (D1). Offsets become visible, and the response is sent, once the records are committed (D2).
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
@@ -16,13 +16,13 @@ import type { CommittedOffset, OffsetKey } from './offset-store.ts';
 export type CommitCall = Call<OffsetCommitRequest, OffsetCommitResponse>;
 
 const topicIdVersion = 10;
-/** From this version on, a generation of an unknown group is GROUP_ID_NOT_FOUND. */
+/** The first version that returns GROUP_ID_NOT_FOUND, instead of ILLEGAL_GENERATION, for an unknown group. */
 const groupIdNotFoundVersion = 9;
 
 type RequestPartition = OffsetCommitRequestTopic['partitions'][number];
 type ResponsePartition = OffsetCommitResponse['topics'][number]['partitions'][number];
 
-/** A partition that has passed so far, and the place in the response where its error goes. */
+/** A partition that has passed validation so far, with its entry in the response. */
 interface Accepted {
   readonly topic: string;
   readonly topicId: string;
@@ -58,7 +58,7 @@ export function offsetCommit(state: ShardState, call: CommitCall, shardError: nu
   });
 }
 
-/** The partitions of a topic that exist; the others get their error here. */
+/** Returns a topic's existing partitions, and sets errors in the response for the others. */
 function acceptTopic(
   state: ShardState,
   topic: OffsetCommitRequestTopic,
@@ -82,7 +82,7 @@ function acceptTopic(
   return accepted;
 }
 
-/** 0, or the error of the whole commit. */
+/** Returns 0, or an error that applies to the whole commit. */
 function validateCommit(state: ShardState, { request, context }: CommitCall, accepted: readonly Accepted[]): number {
   const { apiVersion } = context;
   const group = state.groups.get(request.groupId);
@@ -92,7 +92,7 @@ function validateCommit(state: ShardState, { request, context }: CommitCall, acc
     return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
   }
   if (group === undefined) {
-    // A consumer that manages its partitions itself, or an administrator: the commit makes a simple group.
+    // A commit from a manually assigned consumer or an admin client creates a simple group.
     if (generationId < 0) sometimes('groups: commit without a group');
     else sometimes('groups: commit for a group that is not there');
     if (generationId < 0) return hasRoomForGroup(state, request.groupId) ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION;
@@ -126,7 +126,7 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], request: Off
       answer.errorCode = ErrorCode.INVALID_COMMIT_OFFSET_SIZE;
     } else {
       const { committedOffset: offset, committedLeaderEpoch: leaderEpoch, commitTimestamp } = partition;
-      // Only version 1 may say when the commit was made.
+      // Only version 1 can carry a commit timestamp.
       const commitTimestampMs = commitTimestamp === -1 ? state.wallMs : commitTimestamp;
       const value = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
       writes.push({ key, value, answer });
@@ -137,12 +137,12 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], request: Off
 
 interface Submission {
   readonly writes: readonly OffsetWrite[];
-  /** Gets 0 or the error for clients. */
+  /** Called with 0 or the error code to return to the client. */
   readonly onDone: (errorCode: number) => void;
 }
 
 function submit(state: ShardState, groupId: string, { writes, onDone }: Submission): void {
-  // Whatever cannot be encoded is known before anything counts as being on its way.
+  // Encode first, so that an encoding error leaves no write pending.
   const records = writes.map(({ key, value }) => offsetCommitRecord(key, value));
   const pending = writes.map(({ key, value }) => state.offsets.beginWrite(key, value));
   state.appends.submit({

@@ -1,9 +1,8 @@
 /**
- * OffsetFetch: how far a group has read, as far as it is committed.
+ * OffsetFetch: returns a group's committed offsets.
  *
- * With `requireStable` the answer first waits for every commit that is on its way, and of a partition whose offset an open
- * transaction may change there is an error instead, on which clients ask again (KIP-447, C12). An unknown group is no error: it
- * has no offsets.
+ * With `requireStable`, the response first waits for in-flight commits, and partitions with offsets in an open transaction get
+ * a retriable error (KIP-447, C12). An unknown group is not an error; it simply has no offsets.
  */
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
@@ -43,7 +42,7 @@ export function offsetFetch(state: ShardState, call: FetchCall): void {
   });
 }
 
-/** Consumers before 3.9 give up on COORDINATOR_NOT_AVAILABLE here; NOT_COORDINATOR makes them look again. */
+/** Consumers before 3.9 treat COORDINATOR_NOT_AVAILABLE as fatal here, whereas NOT_COORDINATOR makes them retry. */
 function fetchErrorOf(appendError: number): number {
   const error = coordinatorErrorOf(appendError);
   return error === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : error;
@@ -54,7 +53,7 @@ function committedOffsets(state: ShardState, group: OffsetFetchRequestGroup, api
   return { groupId: group.groupId, topics, errorCode: ErrorCode.NONE };
 }
 
-/** An open transaction may change the offset: the one that is there must not be believed. */
+/** Replaces offsets that an open transaction may change with UNSTABLE_OFFSET_COMMIT. */
 function withoutUnstable(state: ShardState, response: OffsetFetchResponseGroup): OffsetFetchResponseGroup {
   const { transactions } = state;
   if (transactions.size === 0) return response;
@@ -75,7 +74,7 @@ function allTopics(state: ShardState, groupId: string, apiVersion: number): Offs
   for (const [name, offsets] of state.offsets.topicsOf(groupId) ?? []) {
     const topicId = apiVersion >= topicIdVersion ? state.topics.topicIdOf(name) : zeroUuid;
     const partitions = committedPartitions(offsets);
-    // Without an id the answer could not name the topic.
+    // Skip deleted topics if the response identifies topics by id.
     if (topicId !== null && partitions.length > 0) topics.push({ name, topicId, partitions });
   }
   return topics;
@@ -91,7 +90,7 @@ function someTopics(state: ShardState, group: OffsetFetchRequestGroup, apiVersio
   const stored = state.offsets.topicsOf(group.groupId);
   const known: OffsetFetchResponseTopic[] = [];
   const unknown: OffsetFetchResponseTopic[] = [];
-  // Clients of version 0 know a missing offset by this error.
+  // Version 0 reports a missing offset with this error.
   const missing = apiVersion === 0 ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.NONE;
   for (const { name: givenName, topicId, partitionIndexes } of group.topics ?? []) {
     const name = apiVersion >= topicIdVersion ? state.topics.topicNameOf(topicId) : givenName;
@@ -114,7 +113,7 @@ function someTopics(state: ShardState, group: OffsetFetchRequestGroup, apiVersio
   return [...known, ...unknown];
 }
 
-/** An offset in a topic of the same name that was deleted meanwhile. */
+/** Whether the offset belongs to a deleted topic of the same name. */
 function isOfAnotherTopic(committed: CommittedOffset, topicId: string): boolean {
   return committed.topicId !== zeroUuid && topicId !== zeroUuid && committed.topicId !== topicId;
 }
@@ -125,8 +124,8 @@ function answerOf(partitionIndex: number, committed: CommittedOffset): OffsetFet
 }
 
 /**
- * The groups that a request of any version asks for, and in each the topics and partitions: every one of them once. What is
- * stored for a partition may be a thousand times as long as its number, so a list of one name must not multiply it.
+ * Normalizes a request of any version to a list of groups, without duplicate groups, topics or partitions. Otherwise, repeating
+ * a partition with large metadata could amplify the response a thousandfold.
  */
 export function offsetFetchGroupsOf(request: OffsetFetchRequest, apiVersion: number): readonly OffsetFetchRequestGroup[] {
   if (apiVersion >= manyGroupsVersion) return distinctGroups(request.groups);
@@ -136,7 +135,7 @@ export function offsetFetchGroupsOf(request: OffsetFetchRequest, apiVersion: num
 
 type WantedTopic = NonNullable<OffsetFetchRequestGroup['topics']>[number];
 
-/** A group that comes again adds to what is wanted of it; null, which is everything, goes before any list. */
+/** Merges duplicate groups. A null topic list, which means all topics, takes precedence. */
 function distinctGroups(groups: readonly OffsetFetchRequestGroup[]): OffsetFetchRequestGroup[] {
   const byId = new Map<string, { first: OffsetFetchRequestGroup; topics: WantedTopic[] | null }>();
   for (const group of groups) {
@@ -162,7 +161,7 @@ function distinctTopics(topics: readonly WantedTopic[]): WantedTopic[] {
   return Array.from(byKey.values(), ({ first, partitions }) => ({ ...first, partitionIndexes: [...partitions] }));
 }
 
-/** The response of any version around the answers for its groups, in the order of the request. */
+/** Builds the response for any version from the per-group results, in request order. */
 export function offsetFetchResponseOf(groups: readonly OffsetFetchResponseGroup[], apiVersion: number): OffsetFetchResponse {
   if (apiVersion >= manyGroupsVersion) return { throttleTimeMs: 0, topics: [], errorCode: ErrorCode.NONE, groups: [...groups] };
   const first = groups[0];

@@ -1,10 +1,9 @@
 /**
- * A balanced assignment for members with different subscriptions.
+ * The uniform assignment for members with different subscriptions.
  *
- * Members keep what they have and still subscribe to. What nobody has goes to the subscribers with the fewest partitions, topic
- * by topic, those first that leave the least choice. Then partitions move from subscribers with the most to those with the
- * fewest, again topic by topic, until no topic gains from it. Where subscriptions overlap without being equal, that is close to
- * even and not always even.
+ * Members keep the partitions of topics that they still subscribe to. Unowned partitions go to the least loaded subscribers,
+ * starting with the most constrained topics. Partitions then move from the most to the least loaded subscribers, topic by
+ * topic, until no move helps. With partly overlapping subscriptions, the result is nearly but not always exactly even.
  */
 import type { AssignorTopic, Partitions } from '../assignor.ts';
 import { topicsById, type MemberEntry } from './group-order.ts';
@@ -12,14 +11,14 @@ import { LoadOrder, loadRange, type Loads } from './load-order.ts';
 import { subscribersByTopic, type Subscribers } from './subscriptions.ts';
 import { keepUnchanged } from './unchanged.ts';
 
-/** Each pass over the topics about halves what is uneven. */
+/** Each pass over the topics roughly halves the imbalance. */
 const maxPasses = 16;
 const nobody = -1;
 
 interface SubscribedTopic {
   readonly topicId: string;
   readonly subscribers: Subscribers;
-  /** By partition: the index of the member that has it. */
+  /** The index of the member that owns each partition. */
   readonly owners: Int32Array;
 }
 
@@ -38,7 +37,7 @@ export function assignBalanced(
   return keepUnchanged(entries, partitionsOf(entries.length, subscribed));
 }
 
-/** In descending order of partitions for each subscriber, then with the fewest subscribers first, then by id. */
+/** Sorts topics by partitions per subscriber (descending), then by subscriber count, then by id. */
 function subscribedTopics(entries: readonly MemberEntry[], topics: ReadonlyMap<string, AssignorTopic>): SubscribedTopic[] {
   return topicsById(subscribersByTopic(entries.map(([, member]) => member)))
     .map(([topicId, subscribers]) => {
@@ -78,9 +77,9 @@ function assignUnowned({ subscribers, owners }: SubscribedTopic, loads: Loads): 
   }
 }
 
-/** Goes over the topics again and again until a whole round has moved nothing. */
+/** Cycles through the topics until a full pass moves nothing. */
 function evenOut(topics: readonly SubscribedTopic[], loads: Loads): void {
-  /** Topics with the same subscribers need no second look while nothing moves. */
+  /** Subscriber lists known to be balanced. They need no recheck until a partition moves. */
   const even = new Set<Subscribers>();
   let last: SubscribedTopic | null = null;
   for (let pass = 0; pass < maxPasses; pass++) {
@@ -102,7 +101,7 @@ function isEven(subscribers: Subscribers, loads: Loads): boolean {
   return greatest - least <= 1;
 }
 
-/** From the subscribers with the most partitions to those with the fewest. Returns how many have moved. */
+/** Moves a topic's partitions from the most to the least loaded subscribers. Returns the number moved. */
 function movePartitions({ subscribers, owners }: SubscribedTopic, loads: Loads): number {
   const owned = new Map<number, number[]>();
   owners.forEach((member, partition) => {

@@ -1,9 +1,9 @@
 /**
- * An even assignment of topics to which all members subscribe.
+ * The uniform assignment for members that all have the same subscription.
  *
- * Each member has a quota: all partitions divided by all members. Where that does not come out even, some have one more: those
- * that have it already, and else the last. A member keeps what it has up to its quota. What is left over, and what nobody has,
- * fills up the others.
+ * Each member's quota is the partition count divided by the member count. The remainder goes to members that already have an
+ * extra partition, then to the last members. Members keep their partitions up to the quota, and the excess and unowned
+ * partitions fill the remaining quotas.
  */
 import type { AssignorTopic, Partitions } from '../assignor.ts';
 import { topicsById, type MemberEntry } from './group-order.ts';
@@ -47,7 +47,7 @@ interface Subscription {
   readonly topics: ReadonlyMap<string, AssignorTopic>;
 }
 
-/** Partitions that no member has, by topic id and number. */
+/** Returns the unowned partitions, sorted by topic id and partition. */
 function unownedPartitions(entries: readonly MemberEntry[], { topicIds, topics }: Subscription): FreePartition[] {
   const owned = new Map<string, Uint8Array>();
   const counts = new Map<string, number>();
@@ -73,11 +73,11 @@ function unownedPartitions(entries: readonly MemberEntry[], { topicIds, topics }
 interface Owned {
   readonly assignment: Partitions;
   readonly topicIds: ReadonlySet<string>;
-  /** Gets what goes beyond the quota. */
+  /** Receives the partitions that exceed the quota. */
   readonly free: FreePartition[];
 }
 
-/** What a member keeps: the map that it has, if that is all of it. */
+/** Returns the partitions that a member keeps. Reuses its existing map if it keeps them all. */
 function keepUpTo(quota: number, { assignment, topicIds, free }: Owned): { partitions: Partitions; size: number } {
   let size = 0;
   let isWhole = true;

@@ -1,5 +1,5 @@
 /**
- * The orders in which assignors go over members and topics: they make the same assignment of the same group, on any broker.
+ * Deterministic orderings of members and topics, so that every broker computes the same assignment for a group.
  */
 import { uuidBytes, uuidToBytes } from '@jackdaw/protocol';
 import type { AssignorInput, AssignorMember } from '../assignor.ts';
@@ -7,8 +7,8 @@ import type { AssignorInput, AssignorMember } from '../assignor.ts';
 export type MemberEntry = readonly [memberId: string, member: AssignorMember];
 
 /**
- * Static members first, by instance id, then the others by member id: a static member that restarts keeps its place. (Kafka's
- * `uniform` takes the order of a hash table, which is any.)
+ * Sorts static members first, by instance id, so that they keep their position across restarts. The others follow by member id.
+ * (Kafka's `uniform` assignor uses hash table order.)
  */
 export function membersByIdentity({ members }: AssignorInput): MemberEntry[] {
   return [...members].toSorted(compareIdentities);
@@ -21,12 +21,12 @@ function compareIdentities([oneId, one]: MemberEntry, [otherId, other]: MemberEn
   return compareTexts(oneId, otherId);
 }
 
-/** By UTF-16 unit, as Java compares strings. */
+/** Compares by UTF-16 code unit, as Java does. */
 function compareTexts(one: string, other: string): number {
   return one < other ? -1 : one > other ? 1 : 0;
 }
 
-/** In the order of Kafka's ids, which are two signed numbers of 64 bits. */
+/** Sorts by topic id in Kafka's order, which compares UUIDs as two signed 64-bit integers. */
 export function topicsById<Entry extends readonly [topicId: string, ...unknown[]]>(topics: Iterable<Entry>): Entry[] {
   const entries = [...topics];
   if (entries.length < 2) return entries;
@@ -36,7 +36,7 @@ export function topicsById<Entry extends readonly [topicId: string, ...unknown[]
 
 const idBytes = new Uint8Array(uuidBytes);
 
-/** With the signs flipped, the bytes are ordered as the numbers are. */
+/** Flips the sign bits, so that byte order matches signed numeric order. */
 function orderKey(topicId: string): string {
   uuidToBytes(topicId, idBytes, 0);
   return String.fromCharCode(...idBytes.map((byte, index) => (index % 8 === 0 ? byte ^ 0x80 : byte)));

@@ -1,23 +1,23 @@
 /**
- * The subscribers of a topic in the order of their loads: who gets the next partition, and who gives one away.
+ * Orders a topic's subscribers by load, to pick the next one to receive or give up a partition.
  *
- * From the bottom, those with the fewest partitions get one each; then they have as many as the next ones, who join them. From
- * the top, those with the most give one each in the same way. Both ends move towards each other until their loads differ by at
- * most one. The loads themselves are kept by the caller, who changes them after each call.
+ * The least loaded members each receive one partition until they reach the next load level, whose members then join them. The
+ * most loaded give up partitions in the same way, until the loads differ by at most one. The caller owns the loads and updates
+ * them after each call.
  */
 import type { Subscribers } from './subscriptions.ts';
 
-/** Loads by index of the member. */
+/** Partition counts, indexed by member. */
 export type Loads = Int32Array;
 
 export class LoadOrder {
   readonly #loads: Loads;
   readonly #order: Int32Array;
-  /** Receivers are the places before this one, and all had `#receiverLoad` when their turn began. */
+  /** The receivers occupy the positions before this index. Each had `#receiverLoad` when the round began. */
   #receiversEnd = 0;
   #receiverLoad: number;
   #nextReceiver = 0;
-  /** Givers are the places from here to before `#giversEnd`; those behind it have nothing to give. */
+  /** The givers occupy the positions from this index up to `#giversEnd`. Members after that have nothing to give. */
   #giversStart: number;
   #giversEnd: number;
   #giverLoad: number;
@@ -32,7 +32,7 @@ export class LoadOrder {
     this.#nextGiver = this.#order.length - 1;
   }
 
-  /** Whether moving one more partition would gain nothing. */
+  /** Whether moving another partition would not improve the balance. */
   get isEven(): boolean {
     return this.#giverLoad - this.#receiverLoad <= 1;
   }
@@ -48,7 +48,7 @@ export class LoadOrder {
     return this.#order[this.#nextReceiver++] as number;
   }
 
-  /** The next of those with the most who has something to give; null when nobody has. */
+  /** Returns the next most loaded member that has a partition to give, or null if there is none. */
   giver(canGive: (member: number) => boolean): number | null {
     for (;;) {
       if (this.#nextGiver < this.#giversStart) this.#widenGivers();
@@ -74,7 +74,7 @@ export class LoadOrder {
   }
 }
 
-/** Least and greatest load among the subscribers. */
+/** Returns the minimum and maximum load among the subscribers. */
 export function loadRange(subscribers: Subscribers, loads: Loads): readonly [least: number, greatest: number] {
   let least = Number.POSITIVE_INFINITY;
   let greatest = 0;
@@ -86,7 +86,7 @@ export function loadRange(subscribers: Subscribers, loads: Loads): readonly [lea
   return [least, greatest];
 }
 
-/** In ascending order of load, then of index. Loads are close to each other, so counting them is faster than comparing. */
+/** Sorts subscribers by load, then by index. Uses a counting sort when the loads are close together. */
 function byLoad(subscribers: Subscribers, loads: Loads): Int32Array {
   const [least, greatest] = loadRange(subscribers, loads);
   if (greatest - least > subscribers.length) {

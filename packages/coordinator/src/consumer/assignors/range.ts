@@ -1,9 +1,9 @@
 /**
- * The assignor `range`: each topic's partitions are cut into ranges, one for each subscriber.
+ * The `range` assignor: splits each topic's partitions into one contiguous range per subscriber.
  *
- * Members are taken in the order of their identities, so those that subscribe to the same topics, with as many partitions each,
- * get the same partitions of all of them, which joins need. The first members have one partition more where it does not come
- * out even. What members had does not count; a static member keeps its place, and so its partitions.
+ * Members are sorted by identity, so topics with the same subscribers and partition count are co-partitioned, as joins require.
+ * The first members get any extra partitions. Previous assignments are ignored, but a static member keeps its position and
+ * therefore its partitions.
  */
 import type { AssignorInput, Partitions } from '../assignor.ts';
 import { membersByIdentity } from './group-order.ts';

@@ -1,18 +1,18 @@
 /**
- * Who subscribes to what, seen from the topics.
+ * Computes each topic's subscribers.
  *
- * Most groups have one subscription, or a few. Members that share one are kept together, so that the subscribers of a topic are
- * put together from a few lists, and topics with the same subscribers share one.
+ * Most groups have only a few distinct subscriptions. Members are grouped by subscription, so each topic's subscribers are
+ * merged from a few lists, and topics with the same subscribers share one array.
  */
 import type { AssignorMember } from '../assignor.ts';
 
 /** Indices into a list of members, ascending. */
 export type Subscribers = readonly number[];
 
-/** With more different subscriptions than this, few topics have the same subscribers. */
+/** Above this many distinct subscriptions, topics rarely share subscribers and grouping does not pay off. */
 const maxShared = 16;
 
-/** By topic id, for every topic that a member subscribes to. */
+/** Returns the subscribers of every subscribed topic, by topic id. */
 export function subscribersByTopic(members: readonly AssignorMember[]): Map<string, Subscribers> {
   const bySubscription = new Map<ReadonlySet<string>, number[]>();
   members.forEach(({ topicIds }, member) => append(bySubscription, topicIds, member));

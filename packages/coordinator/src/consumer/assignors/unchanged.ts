@@ -1,11 +1,10 @@
 /**
- * Members whose partitions stay as they are keep the map that they came with, so that the coordinator sees at once for whom it
- * has to write a record.
+ * Preserves the identity of unchanged assignments, so that the coordinator can cheaply see which members need a new record.
  */
 import type { Partitions } from '../assignor.ts';
 import type { MemberEntry } from './group-order.ts';
 
-/** `assigned` has the new partitions of each entry, in the same order. */
+/** `assigned` holds each entry's new partitions, in the same order as `entries`. */
 export function keepUnchanged(entries: readonly MemberEntry[], assigned: readonly Partitions[]): Map<string, Partitions> {
   return new Map(
     entries.map(([memberId, { assignment }], index) => {

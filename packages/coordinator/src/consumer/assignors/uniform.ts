@@ -1,8 +1,7 @@
 /**
- * The assignor `uniform`: members have as many partitions as each other, and keep what they have as far as that allows.
+ * The `uniform` assignor: balances partition counts across members while moving as few partitions as possible.
  *
- * With one subscription for all members this is a matter of counting (`evenly.ts`). With different ones, partitions go to the
- * subscriber with the fewest, and then from those with the most to those with the fewest (`balanced.ts`).
+ * `evenly.ts` handles groups with a single subscription, and `balanced.ts` those with different subscriptions.
  */
 import type { AssignorInput, Partitions } from '../assignor.ts';
 import { assignBalanced } from './balanced.ts';
