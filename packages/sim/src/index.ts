@@ -1,5 +1,5 @@
 /**
- * The simulator's parts that others use: the history of what clients were told, and its checker.
+ * The simulator's public API: the client history and its checker.
  */
 export { checkHistory, describeVerdict, type Counts, type Verdict } from './history/checker.ts';
 export { historyLines, type History, type HistoryEvent, type Key } from './history/history.ts';

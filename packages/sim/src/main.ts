@@ -1,11 +1,11 @@
 /**
- * Program: runs the simulated cluster, for one seed, one saved plan, or thousands of seeds on all cores.
+ * The simulator's entry point. Runs one seed, one saved plan, or thousands of seeds on all cores.
  *
  *   npm run sim -- --seed 42 [--trace] [--minimise [--save FILE]]
  *   npm run sim -- --seeds 2000 [--jobs 2] [--until-failure]
  *
- * Exits 1 when a check failed, when two runs of one seed differed, or when a batch never came to a place that it must
- * reach. `--help` lists the options; docs/internals/simulation.md says how to read a failure.
+ * Exits with 1 if a check fails, if two runs of a seed differ, or if a batch misses a required coverage point. `--help` lists
+ * the options, and docs/internals/simulation.md explains how to read a failure.
  */
 import { availableParallelism } from 'node:os';
 import { readCommand, usage } from './batch/command-line.ts';

@@ -1,9 +1,8 @@
 /**
- * One run: a cluster is started, used and hurt; then the world is made whole, and everything must come to rest and be right.
+ * Executes one run: starts a cluster, runs a workload under faults, then heals everything and verifies the result.
  *
- * Two phases, as the literature has it: in the first only safety is asked for, after every event; in the second nothing
- * goes wrong any more, and within bounded virtual time every request must be answered, every partition served by all its
- * replicas, and all of them equal.
+ * In the fault phase only safety is checked, after every event. In the liveness phase there are no more faults. Within a
+ * bounded virtual time every request must complete, and all replicas must be in sync and identical.
  */
 import { Prng, setProbes } from '@jackdaw/base';
 import { allChecks } from './checks/all-checks.ts';
@@ -27,35 +26,35 @@ export interface RunFailure {
   /** Name of the check that failed. */
   readonly check: string;
   readonly detail: string;
-  /** The end of the story. */
+  /** The last lines of the trace. */
   readonly lastLines: readonly string[];
 }
 
 export interface RunResult {
   readonly seed: number;
   readonly failure: RunFailure | null;
-  /** Equal for two runs of one plan. */
+  /** The trace hash, which is identical for two runs of the same plan. */
   readonly hash: string;
   readonly events: number;
   readonly virtualMs: number;
-  /** Rare places that were reached, and how often. */
+  /** The number of hits of each coverage point. */
   readonly sometimes: ReadonlyMap<string, number>;
   readonly counts: Counts | null;
 }
 
 export interface RunOptions {
-  /** Gets each line of the story as it happens. */
+  /** Receives each trace line as it is produced. */
   readonly story?: (line: string) => void;
 }
 
-/** Bounds of the phases, in virtual milliseconds. */
+/** The time limits of the phases, in virtual ms. */
 const startMs = 30_000;
 const restMs = 90_000;
 const finalReadMs = 30_000;
-/** How often the second phase looks whether all is at rest. */
+/** The interval at which the run polls whether a phase is complete. */
 const stepMs = 100;
 
-/** Runs a plan to its end. To be called from a callback of Node's loop, never from a promise. */
+/** Runs a plan to completion. Must be called from a callback of Node's event loop, never from a promise continuation. */
 export function runPlan(plan: RunPlan, options: RunOptions = {}): RunResult {
   const run = new Run(plan, options);
   return run.execute();
@@ -70,7 +69,7 @@ class Run {
   readonly #checks: readonly Check[];
   readonly #sometimes = new Map<string, number>();
   #counts: Counts | null = null;
-  /** The first error that nobody caught. */
+  /** The first uncaught error. */
   #uncaught: CheckFailure | null = null;
 
   constructor(plan: RunPlan, options: RunOptions) {
@@ -137,7 +136,7 @@ class Run {
     this.#cluster.note('-', 'all is at rest; the final read begins');
     this.#workload.startFinalRead();
     this.#until('FinalRead', finalReadMs, () => (this.#workload.isFinished ? null : this.#workload.describePending()));
-    // The quorum may have been handed over while it was read.
+    // The quorum leadership may have been transferred during the final read.
     this.#until('Convergence', restMs, () => whatIsNotAtRest(this.#cluster));
     for (const check of this.#checks) check.atEnd?.(this.#cluster);
     this.#judgeHistory();
@@ -148,7 +147,10 @@ class Run {
     this.#tell((check) => check.onFault?.(this.#cluster, action));
   }
 
-  /** Within code of the product or of a client, which must not get the exception: the run ends when the event is over. */
+  /**
+   * Notifies the checks from inside broker or client code, which must not see an exception. A failure is raised after the
+   * event.
+   */
   #tell(tell: (check: Check) => void): void {
     try {
       for (const check of this.#checks) tell(check);
@@ -162,7 +164,7 @@ class Run {
     return this.#workload.isQuiet ? whatIsNotAtRest(this.#cluster) : this.#workload.describePending();
   }
 
-  /** Goes on until nothing is open, or fails. `open` says what still is; null is nothing. */
+  /** Runs until `open` returns null, or fails at the time limit. Otherwise `open` describes what is still pending. */
   #until(check: string, limitMs: number, open: () => string | null): void {
     const { loop } = this.#cluster.world;
     const deadlineMs = loop.nowMs + limitMs;
@@ -211,7 +213,7 @@ class Run {
     });
   }
 
-  /** Every process dies, so that nothing of this run is left in the next one. */
+  /** Kills every process, so that nothing leaks into the next run. */
   #dismantle(): void {
     const { world, nodes } = this.#cluster;
     for (const node of nodes) node.kill('killed', 'processOnly');
@@ -220,5 +222,5 @@ class Run {
   }
 }
 
-/** How often a `buggify` place that is switched on in a run takes its rarer way. */
+/** The probability that an enabled `buggify` point fires on a given call. */
 const firingChance = 0.1;

@@ -1,10 +1,10 @@
 /**
- * The checker's rules about ends of logs and committed offsets, as one observer is told them.
+ * History rules for log end offsets and committed offsets, as seen by a single observer.
  *
- * The end that ListOffsets answers never goes back (A19) and lies behind everything acknowledged before it was asked for. A
- * leader that was replaced and cannot know it yet answers what was true in its epoch: its answer carries that epoch, so that
- * clients can tell. It is bound by what it answered before, and no longer by what others acknowledge. A group's offset
- * reads back as it was last acknowledged, or as a later attempt of unknown fate set it (D2).
+ * The end offset that ListOffsets returns never decreases (A19), and covers every record acknowledged before the request. A
+ * deposed leader that does not know it yet may return what was true in its epoch, and clients can tell from the epoch in the
+ * response. It must stay consistent with its own earlier responses, but not with what newer leaders acknowledge. A group's
+ * offset reads back as the last acknowledged commit, or as a later commit whose outcome is unknown (D2).
  */
 import { commitsOf, isDoomed, type HistoryIndex, type Rule, type Send } from './checker-index.ts';
 import type { Committed, EndAnswered, Key } from './history.ts';
@@ -12,15 +12,15 @@ import { Leadership } from './leadership.ts';
 import type { Report } from './violation.ts';
 
 /**
- * The new leader of a partition first acknowledges what the old one had not: its own epoch shows with the next records, soon
- * after. An answer is that of a replaced leader when a later epoch shows before so many questions more.
+ * A response is attributed to a deposed leader if a later epoch appears within this many further requests. The allowance is
+ * needed because a new leader first acknowledges old-epoch records, and its own epoch shows only with the next ones.
  */
 const questionsUntilSign = 3;
 
 export const endRules: readonly Rule[] = [expectEndsGrow, expectEndsCoverAcknowledged, expectCommitsLast];
 
 function expectEndsGrow({ others }: HistoryIndex, report: Report): void {
-  /** By observer and partition: the highest end of each epoch. */
+  /** The highest end offset per epoch, for each observer and partition. */
   const ends = new Map<string, Map<number, number>>();
   for (const { event } of others) {
     if (event.op !== 'end' || event.type !== 'ok') continue;
@@ -64,7 +64,7 @@ function expectEndsCoverAcknowledged(index: HistoryIndex, report: Report): void 
   }
 }
 
-/** An answer without an epoch is bound by everything. */
+/** Returns the response's leader epoch, or Infinity if it has none, so that it is compared against all epochs. */
 function epochOf({ leaderEpoch }: EndAnswered): number {
   return leaderEpoch === undefined || leaderEpoch < 0 ? Infinity : leaderEpoch;
 }
@@ -74,7 +74,7 @@ function expectCommitsLast(index: HistoryIndex, report: Report): void {
 }
 
 function expectCommitsOfLine(line: string, commits: readonly Committed[], report: Report): void {
-  // Offsets that a read may return: the last acknowledged one, and those tried since then.
+  // A read may return the last acknowledged offset, or any offset attempted since.
   let possible = new Set([-1]);
   for (const { type, offset } of commits) {
     if (type === 'invoke') possible.add(offset);

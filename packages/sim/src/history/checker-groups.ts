@@ -1,9 +1,9 @@
 /**
- * The checker's rules about a consumer group: who owns what, and what its offsets may be.
+ * History rules for a consumer group's partition ownership and committed offsets.
  *
- * A generation gives a partition to one member (D5). A commit of a generation that has been followed by another is refused
- * (D1). Offsets that are acknowledged never go back (D2), but for one thing: an attempt of unknown fate may arrive as late as
- * its generation lasts, and put its own, older offset in the place of a newer one.
+ * Each generation assigns a partition to one member (D5). A commit from a superseded generation is rejected (D1). Acknowledged
+ * offsets never decrease (D2), with one exception: a commit whose outcome is unknown may arrive at any time during its
+ * generation, and overwrite a newer offset.
  */
 import type { HistoryIndex, Rule } from './checker-index.ts';
 import { trimmedTo } from './checker-index.ts';
@@ -28,18 +28,18 @@ function expectOneOwner({ others }: HistoryIndex, report: Report): void {
 interface Attempt {
   readonly generation: number;
   readonly offset: number;
-  /** How many acknowledgements there had been when it was sent. */
+  /** The number of commits that had been acknowledged when this one was sent. */
   readonly sentAfter: number;
-  /** Which acknowledgement was its own. */
+  /** This commit's position in the order of acknowledgements. */
   readonly acknowledgedAs: number;
 }
 
-/** What may be committed for one partition of a group. */
+/** Tracks the values that a group's committed offset for one partition may have. */
 class Offsets {
   #acknowledgements = 0;
   #settled: Attempt = { generation: -1, offset: -1, sentAfter: 0, acknowledgedAs: 0 };
   #open: Attempt[] = [];
-  /** Acknowledged while what is settled was, and nobody can say which of them came first. */
+  /** Acknowledged commits that were concurrent with the settled one, so that their order is unknown. */
   #rivals: Attempt[] = [];
 
   invoke({ generation, offset }: GroupCommitted): void {
@@ -47,19 +47,19 @@ class Offsets {
   }
 
   /**
-   * `lastWritten` is the last generation that is known to be in the log, because a member got its assignment in it. One that is
-   * only formed lives in its coordinator's memory: a member may commit in it when the next rebalance has begun already, and the
-   * next coordinator goes on in the generation before, as in Kafka.
+   * Records an acknowledged commit. `lastWritten` is the last generation known to be in the log, because a member received an
+   * assignment in it. A later generation may exist only in the coordinator's memory. A member can commit in it, and yet the
+   * next coordinator resumes from the previous generation, as in Kafka.
    */
   ok(event: GroupCommitted, lastWritten: number): void {
     const sent = this.#take(event);
-    // Acknowledged late: a later generation, which is written, has gone on from there.
+    // A late acknowledgement: a later, persisted generation has already superseded this commit.
     if (sent === undefined) return;
     const { generation, sentAfter } = sent;
     const attempt = { ...sent, acknowledgedAs: ++this.#acknowledgements };
     const isRacing = this.#settled.acknowledgedAs > sentAfter;
     if (isRacing && generation < this.#settled.generation) {
-      // The same; but a later generation that is not written may have been forgotten before this one came.
+      // Also a late acknowledgement, but the later generation may have been lost if it was never persisted.
       if (this.#settled.generation > lastWritten) this.#rivals.push(attempt);
       return;
     }
@@ -83,12 +83,15 @@ class Offsets {
 }
 
 interface GroupState {
-  /** The last one in which a member got its assignment: it is in the log. */
+  /** The last generation in which a member received an assignment, which is therefore in the log. */
   generation: number;
   readonly offsets: Map<Key, Offsets>;
-  /** By process and partition: what a commit under way may not go below, and whether its generation was over when it began. */
+  /**
+   * The pending commits by process and partition, each with its lowest allowed offset and whether its generation was already
+   * stale.
+   */
   readonly commits: Map<string, { readonly floor: number; readonly isStale: boolean }>;
-  /** By process and partition: what a question under way may be answered. */
+  /** The pending offset fetches by process and partition, each with the offsets that it may return. */
   readonly questions: Map<string, { readonly key: Key; readonly allowed: Set<number> }>;
 }
 
@@ -150,7 +153,7 @@ function checkRead(state: GroupState, { type, process, group, key, offset }: Gro
   report('lost-commit', `${group}: ${process} read ${offset} for ${key}, expected ${[...allowed].join(' or ')}`);
 }
 
-/** A new owner goes on where the group was, or before: no record lies between that and what it reads first. */
+/** Checks that a partition's new owner starts at or before the group's committed offset, so that no record is skipped. */
 function expectNothingSkipped(index: HistoryIndex, report: Report): void {
   const offsets = new Map<string, Offsets>();
   const generations = new Map<string, number>();

@@ -1,8 +1,8 @@
 /**
- * One pass over a history that gathers what the checker's rules look up.
+ * Indexes a history in one pass, for the checker's rules.
  *
- * The map from offset to value of each partition is built from acknowledgements and from reads alike, whoever got them; two
- * values for one offset are found here, since nothing else could be said about such a partition.
+ * Each partition's map from offset to value is built from both acknowledgements and reads, by any client. Conflicting values
+ * for one offset are reported here.
  */
 import type { Committed, History, HistoryEvent, Key, Polled, TransactionEnded, Trimmed } from './history.ts';
 import type { Report } from './violation.ts';
@@ -14,66 +14,66 @@ export interface Send {
   readonly isIdempotent: boolean;
   readonly transaction: string | undefined;
   readonly copyOf: { readonly key: Key; readonly offset: number } | undefined;
-  /** Place in the history of its beginning; the order of one process's sends. */
+  /** The history index at which the send started. */
   readonly invokedAt: number;
-  /** Place of its end; Infinity while it has none. */
+  /** The history index at which the send completed, or Infinity if it has not. */
   endedAt: number;
   outcome: 'open' | 'ok' | 'fail' | 'info';
-  /** As acknowledged; −1 when unknown. */
+  /** The acknowledged offset, or −1 if unknown. */
   offset: number;
 }
 
 export interface KeyIndex {
   readonly key: Key;
-  /** Every offset of which anybody learned the value. */
+  /** The value at every offset that any client has observed. */
   readonly values: Map<number, string>;
-  /** Offset → the leader epoch in which it was written, of what was read with its epoch. */
+  /** The leader epoch of each record that was read with its epoch, keyed by offset. */
   readonly epochs: Map<number, number>;
-  /** Offsets that were read, ascending once the index is complete. */
+  /** The offsets that were read, sorted once the index is complete. */
   readOffsets: number[];
-  /** Those of them that are committed; made when they are first asked for. */
+  /** The subset of `readOffsets` that is committed. Computed on first use. */
   committedOffsets?: readonly number[];
-  /** By reader: what its final reads returned. */
+  /** The offsets that each consumer returned in its final read. */
   readonly finals: Map<string, Set<number>>;
-  /** The same of those that read only what is committed. */
+  /** Like `finals`, for `read_committed` consumers. */
   readonly committedFinals: Map<string, Set<number>>;
 }
 
 /** One transaction of a producer. */
 export interface Transaction {
   readonly name: string;
-  /** Place at which its commit was asked for; Infinity when it never was. */
+  /** The history index at which the commit was requested, or Infinity if it never was. */
   askedAt: number;
-  /** As the producer was told. */
+  /** The outcome that the producer received. */
   outcome: 'unknown' | 'committed' | 'aborted';
-  /** Somebody who reads only what is committed has read a record of it. */
+  /** True if a `read_committed` consumer has read one of the transaction's records. */
   isSeen: boolean;
 }
 
-/** An assignment or a poll of one consumer, with its place in the history. */
+/** A consumer's assignment or poll, with its history index. */
 export interface ReaderEvent {
   readonly at: number;
   readonly key: Key;
-  /** Null: the consumer was put at the beginning. */
+  /** The poll, or null if the consumer was reset to the beginning of the partition. */
   readonly poll: Polled | null;
 }
 
 export interface HistoryIndex {
   readonly sends: ReadonlyMap<string, Send>;
   readonly keys: ReadonlyMap<Key, KeyIndex>;
-  /** Value → offsets at which it was read. */
+  /** Maps each value to the offsets at which it was read. */
   readonly places: ReadonlyMap<string, ReadonlySet<number>>;
   readonly transactions: ReadonlyMap<string, Transaction>;
   readonly readers: ReadonlyMap<string, readonly ReaderEvent[]>;
-  /** All events that are not sends or polls, with their places. */
+  /** The events that are not indexed separately, each with its history index. */
   readonly others: readonly { readonly at: number; readonly event: HistoryEvent }[];
   readonly trims: ReadonlyMap<Key, readonly Trim[]>;
-  /** Topics that lose records rightly, and from which place in the history on. */
+  /** The topics that are allowed to lose records, each with the history index from which that applies. */
   readonly doomed: ReadonlyMap<string, number>;
   readonly hasFinalReads: boolean;
 }
 
-/** A wish to delete the records before an offset. */
+/** A DeleteRecords request. */
 export interface Trim {
   readonly at: number;
   readonly offset: number;
@@ -92,7 +92,7 @@ class IndexBuilder implements HistoryIndex {
   hasFinalReads = false;
   readonly #report: Report;
   readonly #idempotent: ReadonlySet<string>;
-  /** Values whose acknowledgement promises nothing. */
+  /** The values sent with acks 0 or 1, whose acknowledgement does not guarantee durability. */
   readonly #weak = new Set<string>();
 
   constructor(idempotent: ReadonlySet<string>, report: Report) {
@@ -132,7 +132,7 @@ class IndexBuilder implements HistoryIndex {
     send.outcome = event.type;
     if (event.type !== 'ok') return;
     if (this.#weak.has(event.value)) {
-      // The leader had it, and may have lost it since, with the place that it told.
+      // The leader had the record but may have lost it since, so treat the outcome as unknown.
       send.outcome = 'info';
       return;
     }
@@ -211,24 +211,24 @@ class IndexBuilder implements HistoryIndex {
   }
 }
 
-/** Records before this offset may have been deleted by a wish made before the place `at`. */
+/** Returns the offset below which records may have been deleted by requests made before history index `at`. */
 export function trimmedTo({ trims }: HistoryIndex, key: Key, at = Infinity): number {
   return (trims.get(key) ?? []).reduce((highest, trim) => (trim.at < at ? Math.max(highest, trim.offset) : highest), 0);
 }
 
-/** Whether a record counts for those who read only what is committed. */
+/** Whether a record must be visible to `read_committed` consumers. */
 export function isCommitted({ transactions }: HistoryIndex, send: Send | undefined): boolean {
   if (send?.transaction === undefined) return true;
   const transaction = transactions.get(send.transaction);
   return transaction?.outcome === 'committed' || transaction?.isSeen === true;
 }
 
-/** Whether the partition's topic loses records rightly from some time on. */
+/** Whether the partition's topic is allowed to lose records at some point. */
 export function isDoomed({ doomed }: HistoryIndex, key: Key): boolean {
   return doomed.has(key.slice(0, key.lastIndexOf('/')));
 }
 
-/** Looks for one kind of wrong in the index. */
+/** A rule that checks the history for one kind of violation. */
 export type Rule = (index: HistoryIndex, report: Report) => void;
 
 export function indexHistory(history: History, report: Report): HistoryIndex {
@@ -237,7 +237,7 @@ export function indexHistory(history: History, report: Report): HistoryIndex {
   return builder.complete();
 }
 
-/** Commits of one process and partition, in order. */
+/** Groups the offset commits by process and partition, in order. */
 export function commitsOf(index: HistoryIndex): Map<string, Committed[]> {
   const commits = new Map<string, Committed[]>();
   for (const { event } of index.others) {

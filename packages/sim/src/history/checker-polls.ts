@@ -1,7 +1,8 @@
 /**
- * The checker's rules about what one consumer sees: every record of a partition, once, in order, and never less later (A20).
+ * History rules for a single consumer: it sees every record of a partition exactly once and in order (A20).
  *
- * Offsets without a record (transaction markers, compaction) are allowed: a gap is wrong only when somebody read a record in it.
+ * Offsets without a record, such as transaction markers and compacted records, are allowed. A gap is a violation only if some
+ * consumer read a record inside it.
  */
 import { floorIndex } from '@jackdaw/base';
 import { isCommitted, isDoomed, trimmedTo, type HistoryIndex, type Rule } from './checker-index.ts';
@@ -11,10 +12,10 @@ import type { Report } from './violation.ts';
 export const pollRules: readonly Rule[] = [expectContinuousReads, expectNoReadErrors];
 
 interface PollCheck {
-  /** Place in the history. */
+  /** The poll's history index. */
   readonly at: number;
   readonly process: string;
-  /** Last offset the consumer was given; −1 at the beginning; null before it was assigned. */
+  /** The last offset that the consumer received, −1 at the start of the partition, or null before it was assigned. */
   readonly previous: number | null;
   readonly poll: Polled;
   readonly report: Report;
@@ -30,10 +31,10 @@ function expectContinuousReads(index: HistoryIndex, report: Report): void {
   }
 }
 
-/** The consumer's position after the poll. */
+/** Checks one poll, and returns the last offset that the consumer has received. */
 function checkPoll(index: HistoryIndex, { at, process, previous, poll, report }: PollCheck): number {
   const known = shownTo(index, poll);
-  // Records before this offset may be gone.
+  // Records below this offset may have been deleted.
   const limit = isDoomed(index, poll.key) ? Infinity : trimmedTo(index, poll.key, at);
   let last = previous;
   poll.records.forEach(([offset, value], i) => {
@@ -48,7 +49,7 @@ function checkPoll(index: HistoryIndex, { at, process, previous, poll, report }:
   return last ?? -1;
 }
 
-/** Offsets that were read by anybody, without those that this consumer must not see. */
+/** Returns the offsets that any consumer read, except those that this consumer's isolation level hides. */
 function shownTo(index: HistoryIndex, { key, isCommitted: isStrict }: Polled): readonly number[] {
   const known = index.keys.get(key);
   if (known === undefined) return [];
@@ -63,7 +64,7 @@ function hasOffsetBetween(known: readonly number[], low: number, high: number): 
   return (known[floorIndex(known, high - 1, (offset) => offset)] ?? -1) > low;
 }
 
-/** A position reached by reading does not fall out of a log from which nothing is deleted, and no batch is damaged. */
+/** Checks that no consumer got a corrupt batch, or an out-of-range position that no deletion explains. */
 function expectNoReadErrors(index: HistoryIndex, report: Report): void {
   for (const { at, event } of index.others) {
     if (event.op !== 'read-error') continue;

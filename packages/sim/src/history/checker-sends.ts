@@ -1,9 +1,9 @@
 /**
- * The checker's rules about records: none lost, moved, repeated, invented or out of order.
+ * History rules for records: none may be lost, moved, duplicated, invented or reordered.
  *
- * An acknowledged record must be found at the offset that was acknowledged, and what was read once must be found again, unless
- * somebody deletes it. A plain sender's retry may have written it a
- * second time elsewhere, which is counted and not wrong; an idempotent sender's may not (C1, A21).
+ * An acknowledged record must be found at its acknowledged offset, and a record that was read once must stay readable unless it
+ * is deleted. A non-idempotent producer's retry may create a duplicate, which is counted but allowed. An idempotent producer's
+ * may not (C1, A21).
  */
 import { isDoomed, trimmedTo, type HistoryIndex, type KeyIndex, type Rule, type Send } from './checker-index.ts';
 import type { Report } from './violation.ts';
@@ -18,7 +18,7 @@ export const sendRules: readonly Rule[] = [
   expectOrderOfTime,
 ];
 
-/** Nothing is read that was not sent, was refused, or was sent to another partition. */
+/** Checks that every record read was sent to that partition and was not rejected. */
 function expectReadsWereSent({ keys, sends }: HistoryIndex, report: Report): void {
   for (const { key, readOffsets, values } of keys.values()) {
     for (const offset of readOffsets) {
@@ -40,7 +40,7 @@ function expectOnePlaceEach({ places, sends }: HistoryIndex, report: Report): vo
   }
 }
 
-/** Every acknowledged record was read at its offset. */
+/** Checks that every acknowledged record was read at its offset. */
 function expectAcknowledgedAreRead(index: HistoryIndex, report: Report): void {
   const readByKey = new Map([...index.keys].map(([key, { readOffsets }]) => [key, new Set(readOffsets)]));
   for (const send of index.sends.values()) {
@@ -57,7 +57,7 @@ function mayBeTrimmed(index: HistoryIndex, { key, offset }: Send): boolean {
   return limit > 0 && offset < limit;
 }
 
-/** What was read once is there as long as nobody deletes it (A20): every final reader has read it, too. */
+/** Checks that every record that was ever read also appears in each final read, unless it was deleted (A20). */
 function expectReadsLast(index: HistoryIndex, report: Report): void {
   for (const keyIndex of index.keys.values()) {
     if (isDoomed(index, keyIndex.key)) continue;
@@ -73,7 +73,7 @@ function reportGone({ key, values }: KeyIndex, gone: { reader: string; offset: n
   gone.report('unseen', `${key} offset ${gone.offset}: ${values.get(gone.offset)} was read before, not by ${gone.reader}`);
 }
 
-/** What was deleted on request, and is known to be on every replica that may lead, does not come back (B14). */
+/** Checks that deleted records do not reappear once every eligible leader has deleted them (B14). */
 function expectTrimmedAreGone(index: HistoryIndex, report: Report): void {
   for (const [key, trims] of index.trims) {
     const limit = trims.reduce((highest, trim) => (trim.isDone ? Math.max(highest, trim.offset) : highest), 0);
@@ -84,7 +84,7 @@ function expectTrimmedAreGone(index: HistoryIndex, report: Report): void {
   }
 }
 
-/** Where the record stands: as acknowledged, or where it was read when the acknowledgement did not say. */
+/** Returns the record's acknowledged offset or, if the acknowledgement had none, the first offset at which it was read. */
 function placeOf(index: HistoryIndex, send: Send): number | undefined {
   if (send.offset >= 0) return send.offset;
   const offsets = index.places.get(send.value);
@@ -101,10 +101,10 @@ function reportUnread(index: HistoryIndex, send: Send, report: Report): void {
   } else if (index.hasFinalReads) report('unseen', `${where} was acknowledged; the final reads end at ${highest}`);
 }
 
-/** The acknowledged records of one idempotent sender stand in a partition in the order in which they were sent. */
+/** Checks that each idempotent producer's acknowledged records are in send order within a partition. */
 function expectSendersOrder(index: HistoryIndex, report: Report): void {
   const last = new Map<string, { readonly offset: number; readonly value: string }>();
-  // The map of sends is in the order of their beginnings.
+  // `sends` iterates in the order in which the sends started.
   for (const send of index.sends.values()) {
     const offset = send.outcome === 'ok' && send.isIdempotent ? placeOf(index, send) : undefined;
     if (offset === undefined) continue;
@@ -117,7 +117,7 @@ function expectSendersOrder(index: HistoryIndex, report: Report): void {
   }
 }
 
-/** A record that was sent after another had been acknowledged stands after it (A21), whoever sent them. */
+/** Checks that a record sent after another was acknowledged has a higher offset, across all producers (A21). */
 function expectOrderOfTime(index: HistoryIndex, report: Report): void {
   const acknowledged = [...index.sends.values()].filter((send) => send.outcome === 'ok' && send.offset >= 0);
   const byEnd = [...acknowledged].sort((a, b) => a.endedAt - b.endedAt);

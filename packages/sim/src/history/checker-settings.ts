@@ -1,6 +1,6 @@
 /**
- * The checker's rules about what administrators and probes are told: settings last, producer ids are new, an epoch ends behind
- * its records, and no answer is one that no fault explains.
+ * History rules for admin and probe clients: settings persist, producer ids are unique, epoch end offsets are consistent with
+ * the records, and there are no unexpected responses.
  */
 import type { HistoryIndex, Rule } from './checker-index.ts';
 import type { EpochEndAnswered, Key } from './history.ts';
@@ -14,7 +14,7 @@ export const settingRules: readonly Rule[] = [
   expectNoSurprise,
 ];
 
-/** What the controller acknowledged is there when the world is whole again (E11). */
+/** Checks that every setting that the controller acknowledged is in effect after the cluster has healed (E11). */
 function expectSettingsLast({ others }: HistoryIndex, report: Report): void {
   const registers = new Map<string, Register>();
   for (const { event } of others) {
@@ -31,7 +31,7 @@ function expectSettingsLast({ others }: HistoryIndex, report: Report): void {
   }
 }
 
-/** A producer id is given once, whichever broker gives it and whoever controls (C4). */
+/** Checks that no producer id is issued twice, across all brokers and controllers (C4). */
 function expectNewProducerIds({ others }: HistoryIndex, report: Report): void {
   const owners = new Map<number, string>();
   for (const { event } of others) {
@@ -42,7 +42,7 @@ function expectNewProducerIds({ others }: HistoryIndex, report: Report): void {
   }
 }
 
-/** What was read before the question, of the epoch asked for or an earlier one, lies before that epoch's end (A4). */
+/** Checks that an epoch's end offset is above every record of that or an earlier epoch that was read before the request (A4). */
 function expectEpochsEndBehindRecords({ others, readers }: HistoryIndex, report: Report): void {
   const polls = [...readers.values()]
     .flat()

@@ -1,7 +1,7 @@
 /**
- * The checker's rules about transactions: who reads only what is committed sees all of a transaction or nothing, and not before
- * its producer has asked for the commit (C8, C9, C13); and a program that copies records, with its position in the same
- * transaction, has copied each of them once, whoever died or was fenced meanwhile (C3, C10, C12, C15).
+ * History rules for transactions. A `read_committed` consumer sees all of a transaction or none of it, and nothing before the
+ * commit is requested (C8, C9, C13). A consume-transform-produce job copies each record exactly once, despite crashes and
+ * fencing (C3, C10, C12, C15).
  */
 import { isCommitted, isDoomed, trimmedTo, type HistoryIndex, type KeyIndex, type Rule, type Send } from './checker-index.ts';
 import type { Copied, Key } from './history.ts';
@@ -9,7 +9,7 @@ import type { Report } from './violation.ts';
 
 export const transactionRules: readonly Rule[] = [expectOnlyCommittedReads, expectWholeTransactions, expectCopies];
 
-/** Nobody sees a record of a transaction that is open or aborted. */
+/** Checks that no `read_committed` consumer sees a record of an open or aborted transaction. */
 function expectOnlyCommittedReads(index: HistoryIndex, report: Report): void {
   if (index.transactions.size === 0) return;
   for (const [process, events] of index.readers) {
@@ -25,7 +25,7 @@ function expectOnlyCommittedReads(index: HistoryIndex, report: Report): void {
   }
 }
 
-/** In the end everything that is committed is read, and the transactions of which anything is read are there as a whole. */
+/** Checks that the final reads include every record of every committed or partly observed transaction. */
 function expectWholeTransactions(index: HistoryIndex, report: Report): void {
   for (const send of index.sends.values()) {
     if (send.transaction === undefined || !isCommitted(index, send) || mayBeGone(index, send.key)) continue;
@@ -41,7 +41,7 @@ function expectWholeTransactions(index: HistoryIndex, report: Report): void {
   }
 }
 
-/** Records without a transaction count at once, and are shown to everybody. */
+/** Checks that the final `read_committed` reads include all committed and non-transactional records. */
 function expectAllCommitted(index: HistoryIndex, { key, values, finals, committedFinals }: KeyIndex, report: Report): void {
   const all = new Set([...finals.values()].flatMap((offsets) => [...offsets]));
   for (const [reader, offsets] of committedFinals) {
@@ -57,7 +57,7 @@ function mayBeGone(index: HistoryIndex, key: Key): boolean {
   return isDoomed(index, key) || trimmedTo(index, key) > 0;
 }
 
-/** Of each partition that was copied: every record before the program's position once, and none behind it. */
+/** Checks that every input record below the copier's committed offset was copied exactly once, and none above it. */
 function expectCopies(index: HistoryIndex, report: Report): void {
   const ends = index.others.flatMap(({ event }) => (event.op === 'copied' ? [event] : []));
   if (ends.length === 0) return;

@@ -1,9 +1,9 @@
 /**
- * Says which promises of a replicated log a history breaks: a pure function, in the manner of jepsen.tests.kafka.
+ * Checks a history for violations of a replicated log's guarantees. A pure function, in the style of jepsen.tests.kafka.
  *
- * First an index: who sent what, which value stands at which offset according to anybody, who read what. Then one small
- * function a rule. Offsets and values that clients were shown are facts; a send whose fate is unknown may be there or not,
- * but not in two places. Rules that follow from time use an event's place in the history as the time.
+ * It first indexes the sends, the reads and the value at each offset, and then runs one small function per rule. Offsets and
+ * values that clients observed are taken as facts. A send with an unknown outcome may or may not be in the log. Rules about
+ * ordering use an event's index in the history as its time.
  */
 import { endRules } from './checker-ends.ts';
 import { groupRules } from './checker-groups.ts';
@@ -27,11 +27,11 @@ export interface Counts {
   readonly unknown: number;
   /** Distinct values that were read by anybody. */
   readonly read: number;
-  /** Values of plain senders that stand at more than one offset: allowed, and worth knowing. */
+  /** The number of values that non-idempotent producers wrote at more than one offset, which is allowed. */
   readonly repeated: number;
 }
 
-/** Kinds that no loss explains. */
+/** The violations that data loss cannot explain, and that are reported even in lossy runs. */
 const inventions: ReadonlySet<ViolationKind> = new Set([
   'phantom-read',
   'aborted-read',
@@ -65,7 +65,7 @@ function countsOf({ sends, places }: HistoryIndex): Counts {
   };
 }
 
-/** Violations by kind with the first few of each, for people. */
+/** Formats a summary: the number of violations of each kind, with a few examples. */
 export function describeVerdict({ violations }: Verdict, examples = 5): string[] {
   const byKind = new Map<ViolationKind, Violation[]>();
   for (const violation of violations) {

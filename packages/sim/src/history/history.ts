@@ -1,12 +1,12 @@
 /**
- * What clients asked of a cluster and what they were told, in the order in which it happened.
+ * The history of a run: the clients' operations and their results, in order.
  *
- * The workload writes a history while brokers are being killed; the checker reads it afterwards and says whether any promise
- * was broken. All events come from one process, so an event's place in the list is its time: whatever stands earlier
- * happened before. Every value is sent once and names its sender, so that a value identifies a send.
+ * The workload records it while faults are injected, and the checker analyzes it afterwards. All events are recorded in one
+ * process, so their order in the list is their order in time. Every value is sent once and includes its producer's name, so a
+ * value identifies a send.
  */
 
-/** A partition, as "topic/number". */
+/** A partition, written as `topic/partition`. */
 export type Key = string;
 
 /** One record is about to be sent. `value` is unique in the history. */
@@ -16,15 +16,15 @@ export interface SendInvoked {
   readonly process: string;
   readonly key: Key;
   readonly value: string;
-  /** Sent with acks 1 or 0: an acknowledgement promises nothing. */
+  /** True if sent with acks 1 or 0, so that an acknowledgement does not guarantee durability. */
   readonly isWeak?: boolean;
-  /** Name of the transaction that it is a part of; unique in the history. */
+  /** The name of the record's transaction, which is unique in the history. */
   readonly transaction?: string;
-  /** The record that it was made from, by a program whose position there is part of the same transaction. */
+  /** The input record that this one copies. The input offset is committed in the same transaction. */
   readonly copyOf?: { readonly key: Key; readonly offset: number };
 }
 
-/** The record was acknowledged. `offset` is −1 when the broker knew it as a repetition and did not say where it is. */
+/** The record was acknowledged. `offset` is −1 if the broker reported a duplicate without an offset. */
 export interface SendAcknowledged {
   readonly op: 'send';
   readonly type: 'ok';
@@ -32,7 +32,7 @@ export interface SendAcknowledged {
   readonly offset: number;
 }
 
-/** `fail`: certainly not written. `info`: nobody knows (a timeout, a lost connection, retries given up). */
+/** A send failed. `fail` means definitely not written. `info` means unknown, for example after a timeout or a lost connection. */
 export interface SendEnded {
   readonly op: 'send';
   readonly type: 'fail' | 'info';
@@ -40,28 +40,28 @@ export interface SendEnded {
   readonly error: string;
 }
 
-/** A consumer begins to read a partition at its beginning; what it read before no longer binds it. */
+/** A consumer starts reading a partition from the beginning. Its earlier position no longer applies. */
 export interface Assigned {
   readonly op: 'assign';
   readonly process: string;
   readonly key: Key;
 }
 
-/** What one poll returned of one partition, in the order in which it was returned. */
+/** The records that one poll returned for one partition, in order. */
 export interface Polled {
   readonly op: 'poll';
   readonly process: string;
   readonly key: Key;
   readonly records: readonly (readonly [offset: number, value: string, leaderEpoch?: number])[];
-  /** Read after all sends ended and the cluster was whole again. */
+  /** True if read after all sends had completed and the cluster had healed. */
   readonly isFinal: boolean;
   /** The consumer has the isolation level read_committed. */
   readonly isCommitted?: boolean;
 }
 
 /**
- * `commit`: the producer asks for it, for the first time; a transaction without this line is never committed. `committed` and
- * `aborted`: it was told so.
+ * A step in ending a transaction. `commit` is the producer's first commit request, without which the transaction cannot commit.
+ * `committed` and `aborted` are the outcomes that the producer received.
  */
 export interface TransactionEnded {
   readonly op: 'transaction';
@@ -70,7 +70,7 @@ export interface TransactionEnded {
   readonly name: string;
 }
 
-/** When all is over: up to where the copying program has come with a partition, as its group's offset says. */
+/** The copier's final committed offset for an input partition. */
 export interface Copied {
   readonly op: 'copied';
   readonly process: string;
@@ -78,34 +78,34 @@ export interface Copied {
   readonly offset: number;
 }
 
-/** A consumer was refused in a way that no retry can cure: its position fell out of the log, or a batch is damaged. */
+/** A consumer got a non-retriable error: its position is out of range, or a batch is corrupt. */
 export interface ReadFailed {
   readonly op: 'read-error';
   readonly process: string;
   readonly error: string;
-  /** The position that is not within the log, where that is the reason: right when records were deleted there. */
+  /** For an out-of-range error, the consumer's position. The error is legitimate if records there were deleted. */
   readonly key?: Key;
   readonly offset?: number;
 }
 
-/** Records before an offset are deleted on request. */
+/** A DeleteRecords request or its result. */
 export interface Trimmed {
   readonly op: 'trim';
   readonly type: 'invoke' | 'ok' | 'info';
   readonly process: string;
   readonly key: Key;
   readonly offset: number;
-  /** Of an answer: a fenced replica, for which nobody waits, can lead with the records, as only a simulator knows. */
+  /** True if a fenced replica that still has the records may become the leader. Only the simulator can know this. */
   readonly mayComeBack?: boolean;
 }
 
-/** From now on records of the topic may go: it is being deleted, or unclean elections are allowed, or its retention is short. */
+/** From this point the topic may lose records, because it is being deleted, allows unclean elections or has short retention. */
 export interface Doomed {
   readonly op: 'doomed';
   readonly topic: string;
 }
 
-/** The end of the log was asked for (`invoke`) and answered (`ok`), by an observer that asks one question at a time. */
+/** An observer requests a partition's end offset. Each observer has one request in flight at a time. */
 export interface EndAsked {
   readonly op: 'end';
   readonly type: 'invoke';
@@ -117,13 +117,13 @@ export interface EndAnswered {
   readonly process: string;
   readonly key: Key;
   readonly offset: number;
-  /** Of the leader that answered: one that does not know that it was replaced knows no end of those after it. */
+  /** The responding leader's epoch. A deposed leader does not know the end offsets of later epochs. */
   readonly leaderEpoch?: number;
-  /** The history knows that another leader was there already, as only a simulator can. */
+  /** True if a newer leader already existed. Only the simulator can know this. */
   readonly isReplaced?: boolean;
 }
 
-/** Where the records of an epoch end was asked for, and answered. */
+/** A client sends an OffsetForLeaderEpoch request. */
 export interface EpochEndAsked {
   readonly op: 'epoch-end';
   readonly type: 'invoke';
@@ -134,36 +134,36 @@ export interface EpochEndAnswered {
   readonly type: 'ok';
   readonly process: string;
   readonly key: Key;
-  /** As asked for. */
+  /** The requested leader epoch. */
   readonly epoch: number;
   readonly endOffset: number;
 }
 
-/** A group's offset for a partition was committed, or read back, by the group's only user. */
+/** A group's only client commits an offset or reads it back. */
 export interface Committed {
   readonly op: 'commit';
   readonly type: 'invoke' | 'ok' | 'info' | 'read';
   readonly process: string;
   readonly key: Key;
-  /** For `read`: −1 when the group has none. */
+  /** The committed offset. A `read` has −1 if the group has none. */
   readonly offset: number;
 }
 
-/** A member of a group was given partitions. */
+/** A group member was assigned partitions. */
 export interface Owned {
   readonly op: 'own';
-  /** The member: its instance id where it has one. */
+  /** The member's instance id if it is static, and otherwise its member id. */
   readonly process: string;
   readonly group: string;
   readonly generation: number;
   readonly keys: readonly Key[];
-  /** Under this name it polls until it gives them up. */
+  /** The process name under which the member's polls are recorded for this assignment. */
   readonly reader: string;
 }
 
 /**
- * A member commits an offset, one attempt. `fail`: refused for good, because the member or its generation is not the group's
- * any more.
+ * One attempt by a member to commit an offset. `fail` means that it was definitely rejected, because the member or its
+ * generation is stale.
  */
 export interface GroupCommitted {
   readonly op: 'group-commit';
@@ -175,18 +175,18 @@ export interface GroupCommitted {
   readonly offset: number;
 }
 
-/** Somebody asks what a group has committed. */
+/** A client fetches a group's committed offset. */
 export interface GroupRead {
   readonly op: 'group-read';
   readonly type: 'invoke' | 'ok';
   readonly process: string;
   readonly group: string;
   readonly key: Key;
-  /** −1 when there is none, and for `invoke`. */
+  /** The committed offset, or −1 if there is none or the type is `invoke`. */
   readonly offset: number;
 }
 
-/** The cluster's only administrator sets something, one attempt, or reads it when the world is whole again. */
+/** One attempt by the only admin client to change a setting, or its final read of that setting. */
 export interface SettingChanged {
   readonly op: 'setting';
   readonly type: 'invoke' | 'ok' | 'fail' | 'info' | 'read';
@@ -195,19 +195,19 @@ export interface SettingChanged {
   readonly value: string;
 }
 
-/** A producer without a transactional id was given this id. */
+/** An id was issued to a producer without a transactional id. */
 export interface ProducerIdGiven {
   readonly op: 'producer-id';
   readonly process: string;
   readonly id: number;
 }
 
-/** Topic operations that somebody is allowed by access control lists, and loses again. */
+/** The topic operations that the workload grants and revokes through ACLs. */
 export type Right = 'READ' | 'WRITE' | 'DESCRIBE';
 
 /**
- * Somebody without rights of its own asks one broker for something, one attempt at a time. `served`: it was done. `refused`: with
- * an authorization error.
+ * One request by the guest principal to one broker. `served` means that it was authorized, and `refused` that it got an
+ * authorization error.
  */
 export interface RightUsed {
   readonly op: 'right';
@@ -217,21 +217,21 @@ export interface RightUsed {
   readonly right: Right;
 }
 
-/** The administrator has set these rights, and will not change them any more. */
+/** The administrator has set the final ACLs. */
 export interface RightsSettled {
   readonly op: 'rights-settled';
   readonly process: string;
   readonly rights: readonly Right[];
 }
 
-/** A broker has answered somebody who has not logged in. */
+/** A broker responded to an unauthenticated client. */
 export interface Intruded {
   readonly op: 'intruded';
   readonly process: string;
   readonly request: string;
 }
 
-/** An answer or an error that no fault explains. */
+/** A response or an error that no fault explains. */
 export interface Unexpected {
   readonly op: 'unexpected';
   readonly process: string;
@@ -265,16 +265,18 @@ export type HistoryEvent =
   | Unexpected;
 
 export interface History {
-  /** Senders whose records the broker must write once and in order; the others may repeat a record by a retry. */
+  /**
+   * The idempotent producers, whose records must be written once and in order. Other producers' retries may create duplicates.
+   */
   readonly idempotent: ReadonlySet<string>;
-  /** The cluster was allowed to lose what it acknowledged: only inventions are wrong then. */
+  /** True if the cluster was allowed to lose acknowledged records, so that only violations unrelated to loss are reported. */
   readonly isLossy?: boolean;
-  /** Epochs were damaged in an only copy: its records have another one than they were read with (B3). */
+  /** True if a sole replica repaired corrupt epochs, so that a record's epoch may have changed since it was read (B3). */
   readonly hasRepairedEpochs?: boolean;
   readonly events: readonly HistoryEvent[];
 }
 
-/** One event a line, after a line that names the idempotent senders: what is kept of a run that failed. */
+/** Serializes a history for a failure report: a line with the idempotent producers, then one event per line. */
 export function* historyLines({ idempotent, events }: History): Generator<string> {
   yield JSON.stringify({ idempotent: [...idempotent] });
   for (const event of events) yield JSON.stringify(event);

@@ -1,21 +1,20 @@
 /**
- * Which leader epochs of a partition a history shows to have begun, and by when.
+ * Infers from a history when each leader epoch of a partition had started.
  *
- * A record that is acknowledged or read was written under an epoch, and an end is answered under one: from then on that epoch
- * has begun, whatever a leader of an older one still believes. The checker's rules about ends ask this, to tell the answer
- * of a leader that was replaced and could not know it from one that is wrong.
+ * An acknowledged record, a consumed record and an end offset response each prove that their epoch has started. The end offset
+ * rules use this to distinguish a deposed leader's stale response from a wrong one.
  */
 import type { HistoryIndex } from './checker-index.ts';
 import type { Key } from './history.ts';
 
 interface Sign {
-  /** Place in the history. */
+  /** The history index of the evidence. */
   readonly at: number;
   readonly epoch: number;
 }
 
 export class Leadership {
-  /** By partition, in the order of the history, epochs rising. */
+  /** Each partition's first evidence of each epoch, in increasing order of both history index and epoch. */
   readonly #signs = new Map<Key, Sign[]>();
 
   constructor(index: HistoryIndex) {
@@ -28,7 +27,7 @@ export class Leadership {
     }
   }
 
-  /** The newest epoch that has begun before a place in the history; −1 when it shows none. */
+  /** Returns the latest epoch known to have started before history index `at`, or −1. */
   epochBefore(key: Key, at: number): number {
     return (this.#signs.get(key) ?? []).findLast((sign) => sign.at < at)?.epoch ?? -1;
   }

@@ -1,16 +1,16 @@
 /**
- * What something that one user sets, and anybody may read, can be at a time when some of the attempts are of unknown fate.
+ * Tracks the possible values of a single-writer register when some writes have unknown outcomes.
  *
- * An attempt that nobody saw the end of may take effect whenever its request arrives, even after later ones that were
- * acknowledged: it stays possible. The value `unknownValue` stands for any value but `noValue`.
+ * Such a write may take effect at any time, even after later acknowledged writes, so its value stays possible. `unknownValue`
+ * matches any value except `noValue`.
  */
 
-/** The attempt sets something that its caller cannot name beforehand, such as the id of a new topic. */
+/** Stands for a value that the writer cannot know in advance, such as a new topic's id. */
 export const unknownValue = '?';
 export const noValue = 'none';
 
 export class Register {
-  /** Last acknowledged. */
+  /** The last acknowledged value. */
   #settled: string;
   readonly #open: string[] = [];
 
@@ -22,13 +22,13 @@ export class Register {
     this.#open.push(value);
   }
 
-  /** The attempt that set `value`, or the unknown one that turned out to be it, was done. */
+  /** Records that the write of `value`, or of an unknown value that turned out to be `value`, succeeded. */
   ok(value: string): void {
     this.fail(this.#open.includes(value) ? value : unknownValue);
     this.#settled = value;
   }
 
-  /** The attempt certainly did nothing. */
+  /** Records that the write of `value` definitely failed. */
   fail(value: string): void {
     const at = this.#open.lastIndexOf(value);
     if (at >= 0) this.#open.splice(at, 1);

@@ -1,8 +1,8 @@
 /**
- * What the checker can find wrong, and how a rule says so.
+ * The kinds of violations that the history checker reports.
  */
 
-/** README.md of test/faults explains each. */
+/** Each kind is explained in test/faults/README.md. */
 export type ViolationKind =
   | 'inconsistent-offset'
   | 'duplicate'
@@ -40,5 +40,5 @@ export interface Violation {
   readonly detail: string;
 }
 
-/** Collects violations; every rule is given one. */
+/** The callback through which a rule reports a violation. */
 export type Report = (kind: ViolationKind, detail: string) => void;

@@ -1,17 +1,16 @@
 /**
- * Virtual time: one queue of events for the whole world, ordered by time and then by birth.
+ * The simulator's event loop: one queue for all processes, ordered by virtual time and then by creation order.
  *
- * After each event everything that it set going in promises is run to its end, as Node does between two callbacks, so
- * that nothing is left to chance but what the seed decides. An event belongs to a process, which may be paused (its
- * events wait) or dead (they never come).
+ * After each event, all pending microtasks are drained, as Node does between callbacks, so that a run depends only on its seed.
+ * An event may belong to a process. A paused process's events are delayed, and a dead process's events are dropped.
  */
 import type { Trace } from './trace.ts';
 
-/** A process of the simulated world, as far as the queue cares. */
+/** The state of a simulated process that the event queue needs. */
 export interface Owner {
   readonly name: string;
   isDead: boolean;
-  /** Virtual ms until which the process stands still; its events come then, in their order. */
+  /** The virtual time until which the process is paused. Its delayed events then run in order. */
   pausedUntilMs: number;
 }
 
@@ -27,14 +26,14 @@ interface Event {
   callback: (() => void) | null;
 }
 
-/** Promise continuations and ticks, run now. It is what Node calls between two callbacks of its own loop. */
+/** Runs all pending promise continuations and ticks. Node calls the same function between callbacks. */
 const drainMicrotasks = (process as unknown as { _tickCallback: () => void })._tickCallback;
 
 export class EventLoop {
   readonly trace: Trace;
   /** Called after each event; throws when a check fails. */
   onSettled: (() => void) | null = null;
-  /** An error that nobody caught in a process of the world: it has crashed. */
+  /** Called when an event's callback throws. */
   onUncaught: ((owner: Owner | null, error: unknown) => void) | null = null;
   readonly #heap: Event[] = [];
   #nowMs = 0;
@@ -50,12 +49,12 @@ export class EventLoop {
     return this.#nowMs;
   }
 
-  /** Events that were run. */
+  /** The number of events executed so far. */
   get executed(): number {
     return this.#executed;
   }
 
-  /** Whose event is being run, or has just been run when it is asked by `onSettled`. */
+  /** The owner of the current event. Still set while `onSettled` runs. */
   get current(): Owner | null {
     return this.#current;
   }
@@ -64,7 +63,7 @@ export class EventLoop {
     return this.at(this.#nowMs + Math.max(0, delayMs), event);
   }
 
-  /** At a moment that is told to the last bit: two events of one moment come in the order of their making. */
+  /** Schedules an event at an exact virtual time. Events with the same time run in creation order. */
   at(dueMs: number, event: { owner: Owner | null; label: string; callback: () => void }): Scheduled {
     const entry: Event = { dueMs: Math.max(this.#nowMs, dueMs), order: this.#nextOrder++, ...event };
     this.#push(entry);
@@ -76,8 +75,8 @@ export class EventLoop {
   }
 
   /**
-   * Runs events until the condition holds or nothing is left before `untilMs`; the time is then `untilMs` at most.
-   * Must be called from a callback of Node's loop, never from a promise: continuations would wait for it.
+   * Runs events until `isOver` returns true or no event is due by `untilMs`. Must be called from a callback of Node's event
+   * loop, because microtasks cannot be drained from inside a promise continuation.
    */
   run(untilMs: number, isOver: () => boolean = () => false): void {
     while (!isOver()) {
@@ -91,7 +90,7 @@ export class EventLoop {
     }
   }
 
-  /** Forgets all events: the world is over. */
+  /** Discards all pending events. */
   clear(): void {
     this.#heap.length = 0;
   }

@@ -1,8 +1,8 @@
 /**
- * What happened in a run: a hash over every event, which two runs of one seed must share, and a story for people.
+ * The trace of a run: a hash of all events, which must match between two runs of a seed, and a human-readable log.
  */
 
-/** How many of the last lines are kept for a failure when no story was asked for. */
+/** The number of recent lines kept for a failure report when tracing is off. */
 const keptLines = 200;
 
 export class Trace {
@@ -12,12 +12,12 @@ export class Trace {
   #low = 0x1b873593;
   #nowMs = 0;
 
-  /** `story` gets each line as it happens; without it only the last ones are kept. */
+  /** `story` receives every line. Without it, only the most recent lines are kept. */
   constructor(story: ((line: string) => void) | null = null) {
     this.#story = story;
   }
 
-  /** Whether somebody reads: details that cost something need not be made otherwise. */
+  /** Whether tracing is on. Expensive details can be skipped if it is not. */
   get isTold(): boolean {
     return this.#story !== null;
   }
@@ -29,7 +29,7 @@ export class Trace {
     this.text(label);
   }
 
-  /** Takes a text into the hash. */
+  /** Mixes a string into the hash. */
   text(text: string): void {
     for (let i = 0; i < text.length; i++) this.#mix(text.charCodeAt(i));
   }
@@ -38,14 +38,14 @@ export class Trace {
     this.#mix(value);
   }
 
-  /** Takes bytes that a process said into the hash: their length and a sample of them. */
+  /** Mixes a payload's length and a sample of its bytes into the hash. */
   bytes(bytes: Uint8Array): void {
     this.#mix(bytes.length);
     const step = Math.max(1, bytes.length >> 6);
     for (let i = 0; i < bytes.length; i += step) this.#mix(bytes[i] as number);
   }
 
-  /** A line of the story. */
+  /** Writes a line to the human-readable trace. */
   note(who: string, what: string): void {
     const line = `${this.#nowMs.toFixed(3).padStart(11)}  ${who.padEnd(10)} ${what}`;
     if (this.#story !== null) this.#story(line);
@@ -59,7 +59,7 @@ export class Trace {
     return this.#last.slice(-keptLines);
   }
 
-  /** 16 hexadecimal digits. */
+  /** The trace hash, as 16 hexadecimal digits. */
   get hash(): string {
     return hex(this.#high) + hex(this.#low);
   }

@@ -1,8 +1,8 @@
 /**
- * Requests that come late, or twice, over another connection: what a broker sees of a client that gave up a connection and asked
- * again, when the network had kept the first request.
+ * Delays or duplicates requests by sending them over another connection. This is what a broker sees when a client abandons a
+ * connection and retries, while the original request is still in the network.
  *
- * Only requests of transactions are treated so, each on its own (C6).
+ * Only transactional requests are affected, each independently (C6).
  */
 import { Buffer } from 'node:buffer';
 import type { Prng } from '@jackdaw/base';
@@ -13,9 +13,9 @@ import type { SimSocket } from '../world/sim-socket.ts';
 export interface LateRequestsOptions {
   readonly process: SimProcess;
   readonly prng: Prng;
-  /** Probability that a request is treated so. */
+  /** The probability that a request is delayed or duplicated. */
   readonly chance: number;
-  /** Another connection to the same broker. */
+  /** Opens another connection to the same broker. */
   readonly connect: () => Promise<BrokerSocket>;
 }
 
@@ -25,7 +25,7 @@ const maxDelayMs = 3_000;
 const answerMs = 1_000;
 const sizeBytes = 4;
 
-/** The socket, some of whose requests take another way. */
+/** Wraps a socket so that some of its requests are sent later over another connection. */
 export function withLateRequests(socket: SimSocket, options: LateRequestsOptions): BrokerSocket {
   const { prng, chance } = options;
   let pending = Buffer.alloc(0);
@@ -37,7 +37,7 @@ export function withLateRequests(socket: SimSocket, options: LateRequestsOptions
       pending = pending.subarray(end);
       const isLate = apiKeys.has(frame.readInt16BE(sizeBytes)) && prng.chance(chance);
       if (isLate) sendLater(frame, options);
-      // The client asks again when nobody has answered for long enough.
+      // If the original is withheld, the client times out and retries.
       if (!isLate || prng.chance(0.5)) socket.write(frame);
     }
   };

@@ -1,13 +1,13 @@
 /**
- * Runs in which clients log in: with SASL/PLAIN, whose exchange takes no random bytes from Node and waits for nothing outside the
- * simulation. Access control lists decide then, and every client that has no name of its own is the administrator.
+ * Authentication for simulated runs. It uses SASL/PLAIN, which needs neither Node's random bytes nor work outside the
+ * simulation. ACLs are enforced, and clients without their own credentials authenticate as the administrator.
  */
 import { Buffer } from 'node:buffer';
 import type { PasswordLogin } from '@jackdaw/client';
 import { ApiKey, apis, encodeRequestFrame } from '@jackdaw/protocol';
 
 export const administrator: PasswordLogin = { mechanism: 'PLAIN', username: 'admin', password: 'of-admin' };
-/** May do what the access control lists say, and nothing without them. */
+/** A user with no permissions except those granted by ACLs. */
 export const guest: PasswordLogin = { mechanism: 'PLAIN', username: 'guest', password: 'of-guest' };
 export const guestPrincipal = `User:${guest.username}`;
 
@@ -29,12 +29,12 @@ export function hasLogins(settings: Settings): boolean {
   return 'sasl.enabled.mechanisms' in settings;
 }
 
-/** Of the listener for clients; its name is the same. */
+/** Returns the security protocol of the client listener, which is also the listener's name. */
 export function clientProtocol(settings: Settings): 'SASL_PLAINTEXT' | 'PLAINTEXT' {
   return hasLogins(settings) ? 'SASL_PLAINTEXT' : 'PLAINTEXT';
 }
 
-/** The requests of a whole login, for whoever does not wait for the answers. */
+/** Encodes a complete SASL exchange, for a client that sends it without waiting for the responses. */
 export function loginFrames({ mechanism, username, password }: PasswordLogin): Uint8Array[] {
   const header = { correlationId: 0, clientId: username };
   const authBytes = Buffer.from(`\0${username}\0${password}`);

@@ -1,5 +1,5 @@
 /**
- * A client's process: our own client library on virtual time, over simulated sockets.
+ * A simulated client process, which runs Jackdaw's client library on virtual time and simulated sockets.
  */
 import { Prng } from '@jackdaw/base';
 import {
@@ -22,7 +22,7 @@ export interface SimClientOptions {
   readonly world: World;
   readonly seed: number;
   readonly bootstrap: readonly string[];
-  /** Probability that a request of a transaction comes late or twice. */
+  /** The probability that a transactional request is delayed or duplicated. */
   readonly lateRequests?: number;
   readonly settings?: Partial<Omit<ClientOptions, 'bootstrapServers' | 'clientId' | 'platform'>>;
 }
@@ -69,7 +69,7 @@ export class SimClient {
     return Cluster.connect(this.#clientOptions);
   }
 
-  /** A connection that nobody has logged in on: the broker has been asked for its versions, and nothing else. */
+  /** Opens an unauthenticated connection, on which only ApiVersions has been sent. */
   connectWithoutLogin(address: string): Promise<Connection> {
     return Connection.open(parseAddress(address), { ...resolveOptions(this.#clientOptions), sasl: undefined });
   }
@@ -80,7 +80,7 @@ export class SimClient {
     return { ...login, ...settings, bootstrapServers: bootstrap, clientId: this.name, platform: this.#platform };
   }
 
-  /** Starts something in the client's process. */
+  /** Starts an asynchronous task in the client's process. */
   spawn(work: () => Promise<void>, onError: (error: unknown) => void): void {
     this.process.after(0, 'spawn', () => void work().catch(onError));
   }

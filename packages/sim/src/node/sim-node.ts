@@ -1,8 +1,8 @@
 /**
- * A machine with a broker on it: a disk that outlives the broker's processes, wrong clocks, and the broker itself.
+ * A simulated machine: a broker, its skewed clocks, and a disk that persists across restarts.
  *
- * Starting it makes a process with a platform of its own; stopping, killing and power loss end that process. What the
- * broker is made of is looked at through `services`.
+ * Each start creates a new process with its own `Platform`. A stop, a kill or a power loss ends that process. The checks
+ * inspect the broker's components through `services`.
  */
 import { assert, Prng } from '@jackdaw/base';
 import { createLogger, loadConfig, startBroker, type Broker, type BrokerServices, type Platform } from '@jackdaw/broker';
@@ -19,21 +19,21 @@ export const clientPort = 9092;
 export const rpcPort = 9093;
 export const dataDirectory = '/data';
 
-/** Each stands for a disk of its own. */
+/** Returns the configured log directories, each of which represents a separate disk. */
 export function logDirectories(settings: Readonly<Record<string, string>>): readonly string[] {
   return (settings['log.dirs'] ?? dataDirectory).split(',');
 }
 
 export interface SimNodeOptions {
   readonly id: number;
-  /** Of the machine; by default its name follows from the id. */
+  /** The host name. Default: `node<id>`. */
   readonly host?: string;
   readonly world: World;
   readonly seed: number;
-  /** Broker configuration, over which the node's own addresses and directories are laid. */
+  /** The broker configuration. The node adds its own addresses and directories. */
   readonly settings: Readonly<Record<string, string>>;
   readonly clockFault: ClockFault;
-  /** The broker ended by itself: its disk failed, the cluster refused it, or it met a bug. */
+  /** Called when the broker exits on its own, after a disk failure, a rejected registration or a bug. */
   readonly onFatal: (node: SimNode, error: Error) => void;
 }
 
@@ -47,9 +47,9 @@ export class SimNode {
   fs: ProcessFs | null = null;
   broker: Broker | null = null;
   services: BrokerServices | null = null;
-  /** Starts of the broker so far. */
+  /** The number of times that the broker has been started. */
   starts = 0;
-  /** The last start was certainly not ended by a stop. */
+  /** True if the last process ended without having been asked to stop. */
   wasKilled = false;
   #isStopping = false;
   readonly #options: SimNodeOptions;
@@ -66,7 +66,7 @@ export class SimNode {
     this.#diskOptions = {
       nowMs: () => world.wallMs + this.clockFault.wallOffsetMs,
       prng: this.#prng,
-      // What nobody waits for any more, because its process is dead or stands still, is as if the device had not come to it.
+      // Disk completions are events of the process, so an operation does not complete while it is paused or after it has died.
       scheduler: {
         setTimer: (delayMs, callback) => world.loop.after(delayMs, { owner: this.process, label: 'disk', callback }),
         defer: (callback) => void world.loop.after(0, { owner: this.process, label: 'disk', callback }),
@@ -77,7 +77,7 @@ export class SimNode {
     this.database = new DatabaseDisk(() => world.diskLatencyMs(this.id, 'sync'));
   }
 
-  /** Whether clients are served here; else it is a controller only. */
+  /** Whether this node serves clients, rather than being only a controller. */
   get isBroker(): boolean {
     return this.#options.settings['process.roles'] !== 'controller';
   }
@@ -86,12 +86,12 @@ export class SimNode {
     return this.process !== null && !this.process.isDead;
   }
 
-  /** It was told to stop, as by SIGTERM, and has not been started since. */
+  /** True if the node has received SIGTERM and has not been started since. */
   get isStopping(): boolean {
     return this.#isStopping;
   }
 
-  /** Starts the broker; what becomes of it is told by events. */
+  /** Starts the broker asynchronously, in a new process. */
   start(): void {
     if (this.isRunning) return;
     const { world, settings, onFatal } = this.#options;
@@ -119,8 +119,8 @@ export class SimNode {
   }
 
   /**
-   * The process is gone at once. With `power`, so is what no sync has covered, as the mode says, whether or not a process
-   * was running.
+   * Kills the process immediately. A `power` loss also discards unsynced data according to `mode`, even if no process is
+   * running.
    */
   kill(kind: DeathKind, mode: CrashMode): void {
     const { process } = this;
@@ -139,36 +139,36 @@ export class SimNode {
     if (kind === 'power') this.database.crash(mode === 'random' ? this.#prng : null);
   }
 
-  /** The process dies at one of its next calls to the disk, between two effects (F13). */
+  /** Makes the process die after `calls` more mutating disk calls, in the middle of an operation (F13). */
   killAtEffect(calls: number, kind: DeathKind, mode: CrashMode): void {
     const { process, fs } = this;
     if (process === null || fs === null || process.isDead) return;
     fs.dieAfter(calls, () => {
       if (kind === 'power') this.#options.world.wires.setDark(this.host, true);
       process.die(kind);
-      // The disk is left as it is until the dead code has unwound.
+      // Apply the crash to the disk only after the dead process's stack has unwound.
       this.#options.world.loop.after(0, { owner: null, label: 'crash', callback: () => this.#afterDeath(kind, mode) });
     });
   }
 
-  /** Takes back {@link killAtEffect}, if it has not happened yet. */
+  /** Cancels a pending {@link killAtEffect}. */
   spare(): void {
     this.fs?.live();
   }
 
-  /** Another disk in the place of this machine's: an old image. The broker must be down. */
+  /** Replaces the machine's disks, for example with an old image. The broker must be down. */
   replaceDisks(disk: MemoryFs, database: DatabaseDisk): void {
     assert(!this.isRunning, 'disks are replaced while nobody uses them');
     this.disk = disk;
     this.database = database;
   }
 
-  /** What is durable on another machine is copied to this one, whoever uses it there. */
+  /** Replaces this machine's disks with a copy of another machine's durable state. The source may be running. */
   copyDisksOf({ disk, database }: Pick<SimNode, 'disk' | 'database'>): void {
     this.replaceDisks(disk.cloneDurable(this.#diskOptions), database.image());
   }
 
-  /** SIGTERM: leaderships are handed over, logs are marked clean. */
+  /** Shuts the broker down gracefully, as on SIGTERM. */
   stop(): void {
     const { process, broker } = this;
     if (process === null || process.isDead || broker === null) return;

@@ -7,7 +7,9 @@ import { basename } from 'node:path';
 
 interface FileKind {
   readonly pattern: RegExp;
-  /** The sweep's clusters must produce such a file. The others exist only for a moment, or hold nothing that the broker reads. */
+  /**
+   * Whether the sweep's workload must produce such a file. Optional kinds are transient, or hold nothing that the broker reads.
+   */
   readonly isRequired: boolean;
 }
 

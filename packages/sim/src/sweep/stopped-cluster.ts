@@ -28,7 +28,7 @@ export interface AcknowledgedRecord {
 
 export interface StoppedCluster extends Scenario {
   readonly seed: number;
-  /** By node, starting with broker 1. */
+  /** Each node's disks, starting with broker 1. */
   readonly disks: readonly { readonly disk: MemoryFs; readonly database: DatabaseDisk }[];
   readonly records: readonly AcknowledgedRecord[];
 }
@@ -99,7 +99,7 @@ function restartVictim(sweep: SweepCluster): void {
   victim.start();
 }
 
-/** The kernel writes out what a stopped broker has left unsynced. */
+/** Syncs every file, as the kernel eventually does after a broker has stopped. */
 function writeBack(disk: MemoryFs): void {
   for (const { path } of disk.files()) {
     const file = disk.open(path, 'write');
@@ -109,7 +109,7 @@ function writeBack(disk: MemoryFs): void {
   }
 }
 
-/** Leaves what a power cut leaves after compaction has finished a new file, and before the old segment is deleted. */
+/** Creates the state left by a power loss after compaction has finished a new file, but before the old segment is deleted. */
 function interruptCompaction(disk: MemoryFs): void {
   const directory = '/data/payments-0';
   const [first] = disk

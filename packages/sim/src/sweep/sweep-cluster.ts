@@ -25,7 +25,7 @@ const deadlineMs = 30_000;
 
 export class SweepCluster {
   readonly cluster: SimCluster;
-  /** What all nodes have logged. */
+  /** The log lines of all nodes. */
   readonly lines: string[] = [];
   #uncaught: Error | null = null;
   #clients = 0;
@@ -51,7 +51,7 @@ export class SweepCluster {
     loop.run(loop.nowMs + durationMs);
   }
 
-  /** Throws if the condition does not come true in time. */
+  /** Runs the simulation until `condition` holds. Throws on a timeout. */
   until(what: string, condition: () => boolean): void {
     const { loop } = this.cluster.world;
     loop.run(loop.nowMs + deadlineMs, () => this.#uncaught !== null || condition());
@@ -69,7 +69,7 @@ export class SweepCluster {
     );
   }
 
-  /** Runs a client to its end, and throws what it throws. */
+  /** Runs a client to completion and returns its result, or throws its error. */
   withClient<T>(what: string, work: (connection: Cluster, client: SimClient) => Promise<T>): T {
     const { world, bootstrap } = this.cluster;
     const settings = { codecs: nodeCodecs, connectTimeoutMs: 500, retryBackoffMs: 50 };
@@ -95,7 +95,7 @@ export class SweepCluster {
   }
 }
 
-/** A broker refuses connections until it has caught up. */
+/** Retries connecting, because a broker rejects connections until it has caught up. */
 async function connectWhenReady(client: SimClient): Promise<Cluster> {
   for (;;) {
     try {

@@ -16,7 +16,7 @@ import { SweepCluster } from './sweep-cluster.ts';
 
 export interface Flip {
   readonly path: string;
-  /** Counted from the start of the file. */
+  /** The bit's index from the start of the file. */
   readonly bit: number;
 }
 
@@ -28,11 +28,11 @@ export interface TrialResult {
   readonly lines: readonly string[];
 }
 
-/** For the control: a restart without damage. */
+/** The control trial: a restart without corruption. */
 export const noFlip: Flip = { path: '', bit: 0 };
 
 export function runTrial(stopped: StoppedCluster, flip: Flip): TrialResult {
-  // With the first run's seed, the brokers would draw their former incarnation ids again.
+  // Use a new seed, or the brokers would generate their previous incarnation ids again.
   const sweep = new SweepCluster({ replicas: stopped.replicas, seed: stopped.seed + 1 + flip.bit, wallOffsetMs: 60_000 });
   try {
     return { outcome: damageAndVerify(sweep, stopped, flip), lines: sweep.lines };
@@ -65,7 +65,7 @@ function damageAndVerify(sweep: SweepCluster, stopped: StoppedCluster, flip: Fli
   return loss ?? (wasRefused ? 'refused to start' : isReported ? 'recovered' : 'harmless');
 }
 
-/** Returns whether broker 1 refused to start until its operator had corrected the file. */
+/** Starts the cluster. Returns whether broker 1 failed to start until the flipped bit was corrected. */
 function start(sweep: SweepCluster, { path, bit }: Flip): boolean {
   const { cluster, victim } = sweep;
   // In half of the trials the damaged broker is back first, and is the only candidate for leader.
@@ -125,7 +125,7 @@ async function consumeToEnd(
     try {
       for (const record of await consumer.poll(200)) values.set(keyOf(record), Buffer.from(record.value ?? []).toString());
     } catch (error) {
-      // The read that finds a damaged batch fails, and sets off the repair.
+      // The read that finds a corrupt batch fails, and triggers the repair.
       if (!(error instanceof KafkaError) || error.code !== ErrorCode.CORRUPT_MESSAGE) throw error;
       await client.sleep(100);
     }
@@ -133,7 +133,10 @@ async function consumeToEnd(
   return values;
 }
 
-/** Returns the loss that one replica cannot avoid, if there is one. Throws on any other difference. */
+/**
+ * Compares what was read with what was acknowledged. Returns any loss that is unavoidable with one replica, and otherwise
+ * throws.
+ */
 function judge(stopped: StoppedCluster, flip: Flip, found: Found): 'batch lost' | 'deletion undone' | null {
   const isOnlyCopy = stopped.replicas === 1;
   const isInDamagedBatch = damagedBatch(stopped, flip);

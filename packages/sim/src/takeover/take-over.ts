@@ -1,11 +1,11 @@
 /**
- * What must hold in the moment in which somebody takes over: a replica that becomes leader, a coordinator that has loaded its
- * groups, a log that was opened or cut.
+ * Checks that apply at the moment of a takeover: a replica becomes leader, a coordinator finishes loading, or a log is opened
+ * or truncated.
  *
- *   LeaderKeepsHighWatermark  a replica that becomes leader goes on from the high watermark that it knew (A19)
- *   LeaderKnowsNobodyYet      a leader of a new epoch believes no position of a follower from an epoch before (A14)
- *   LoadedIsCommitted         a coordinator serves groups only when all that it has loaded is committed (D2, A10)
- *   SnapshotsInLog            no producer snapshot is of a place behind the end of its log (B5)
+ * - LeaderKeepsHighWatermark: a new leader starts from the high watermark that it knew as a follower (A19).
+ * - LeaderKnowsNobodyYet: a new leader uses no follower position from an earlier epoch (A14).
+ * - LoadedIsCommitted: a coordinator serves groups only once everything that it loaded is committed (D2, A10).
+ * - SnapshotsInLog: no producer snapshot is beyond its log's end offset (B5).
  */
 import type { BrokerServices, Partition } from '@jackdaw/broker';
 import type { PartitionLog } from '@jackdaw/log';
@@ -15,7 +15,7 @@ import { Watch, type Family, type LiveNode } from '../checks/watch.ts';
 
 type Shard = BrokerServices['groups'] extends { shards(): Iterable<infer S> } ? S : never;
 
-/** A replica as it was after the last event of its node. */
+/** A replica's state after its node's previous event. */
 interface Seen {
   log: PartitionLog | null;
   role: Partition['role'] | null;
@@ -76,7 +76,7 @@ function expectSnapshotsInLog({ label, node }: LiveNode, log: PartitionLog): voi
   }
 }
 
-/** Followers report in events of their own, never in the one in which the role begins. */
+/** Checks that a new leader has no follower positions. Followers can report only in later events. */
 function expectNobodyKnown(who: string, leader: PartitionLeader): void {
   for (const id of leader.replicas) {
     const position = leader.follower(id)?.fetchOffset ?? -1;

@@ -1,5 +1,5 @@
 /**
- * What an administrator looks at, and whether the answers make sense in themselves.
+ * The admin client's describe requests, and consistency checks of their responses.
  */
 import {
   apis,
@@ -22,7 +22,7 @@ import { groupName } from './group.ts';
 const topicResource = 2;
 const setOperation = 0;
 
-/** Asks for one of the many views. */
+/** Sends one randomly chosen describe request and records any inconsistency in the response. */
 export async function lookAround(context: WorkloadContext, client: SimClient, cluster: Cluster): Promise<void> {
   const views = [expectSaneTopics, expectSaneBrokers, expectSaneQuorum, expectSaneGroups];
   for (const complaint of await pick(client.prng, views)(context, cluster)) {
@@ -87,7 +87,7 @@ async function expectSaneGroups(context: WorkloadContext, cluster: Cluster): Pro
   return complaints;
 }
 
-/** One attempt, at one broker. */
+/** Sets a topic config with a single request, without retries. */
 export async function setTopicConfig(
   cluster: Cluster,
   { topic, key, value }: { readonly topic: string; readonly key: string; readonly value: string },
@@ -103,8 +103,8 @@ export async function setTopicConfig(
 }
 
 /**
- * The settings of those names as a broker knows them: "topic x", "partitions of x", and "key of x" for a configuration.
- * Those of topics that do not exist are left out.
+ * Reads the named settings from a broker. Names have the form "topic x", "partitions of x", or "key of x" for a config.
+ * Partition counts and configs of nonexistent topics are omitted.
  */
 export async function readSettings(cluster: Cluster, names: readonly string[]): Promise<Map<string, string>> {
   const metadata = await cluster.fetchMetadata(null);

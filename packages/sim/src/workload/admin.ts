@@ -1,8 +1,8 @@
 /**
- * An administrator who makes topics, extends, alters and deletes them, asks for elections, and looks at everything.
+ * An admin client that creates, expands, alters and deletes topics, requests elections, and describes the cluster.
  *
- * Its changes are single attempts on topics of its own, under names that are used once; the history holds what each was to
- * bring about. When the world is whole again, what the controller acknowledged must be there.
+ * Each change is a single attempt on one of its own uniquely named topics, and is recorded in the history. Once the cluster has
+ * healed, every acknowledged change must be in effect.
  */
 import { createPartitions, createTopics, deleteTopics, electLeaders, type Cluster, type Outcome } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -13,14 +13,14 @@ import { patient, pauseOf, pick, singleAttempt, type WorkloadContext } from './c
 import { uncleanPrefix } from './plan.ts';
 
 const meanPauseMs = 600;
-/** Topics of its own at a time. */
+/** The maximum number of topics that the admin client has at a time. */
 const maxTopics = 3;
 const maxPartitions = 4;
 const finalLookPauseMs = 200;
-/** Brokers may be behind for so long when the world is whole again. */
+/** How long brokers may lag behind the controller after the cluster has healed. */
 const finalLooksMs = 15_000;
 
-/** Keys and values that change how a log is kept; the topics are the admin's own. */
+/** The storage configs that the admin client sets on its topics, with their possible values. */
 const configs: readonly (readonly [key: string, values: readonly string[]])[] = [
   ['min.insync.replicas', ['1', '2']],
   ['retention.ms', ['1000', '60000', '604800000']],
@@ -30,8 +30,8 @@ const configs: readonly (readonly [key: string, values: readonly string[]])[] = 
 ];
 
 /**
- * Answers that say for certain that nothing was changed. That the topic exists, or does not, is none: the broker may have tried
- * again what had succeeded, and tells the answer to its second try.
+ * The errors that prove that nothing changed. "Already exists" and "unknown topic" do not, because the broker may have retried
+ * a request that had succeeded.
  */
 const refusals: ReadonlySet<number> = new Set([ErrorCode.INVALID_REPLICATION_FACTOR, ErrorCode.INVALID_CONFIG]);
 
@@ -50,7 +50,7 @@ interface OwnTopic {
 class Admin {
   readonly #context: WorkloadContext;
   readonly #client: SimClient;
-  /** What was tried, and by that what may be. */
+  /** The possible values of each setting, given the attempts so far. */
   readonly #registers = new Map<string, Register>();
   readonly #topics: OwnTopic[] = [];
   #created = 0;
@@ -94,7 +94,7 @@ class Admin {
     return pick(prng, actions)();
   }
 
-  /** One change: what it is about, and the value that it brings, which the outcome may know better. */
+  /** Attempts one change and records it. The outcome may supply the actual value. Returns whether it succeeded. */
   async #change(name: string, value: string, work: () => Promise<ChangeOutcome>): Promise<boolean> {
     this.#noteValue(name, value, 'invoke');
     let outcome: ChangeOutcome;
@@ -112,7 +112,7 @@ class Admin {
     return outcome.error === undefined;
   }
 
-  /** To the history, and to what this admin knows itself. */
+  /** Records an event in both the history and the local register. */
   #noteValue(name: string, value: string, type: 'invoke' | 'ok' | 'fail' | 'info' | 'read'): void {
     this.#context.recorder.add({ op: 'setting', type, process: this.#client.name, name, value });
     const register = this.#registers.get(name) ?? new Register(noValue);
@@ -174,7 +174,9 @@ class Admin {
     }
   }
 
-  /** Whether everything is as it may be; after a while the answer is recorded as it is. */
+  /**
+   * Reads all settings, and returns whether the result was recorded. A mismatch is retried until a deadline, and then recorded.
+   */
   async #finalLook(cluster: Cluster): Promise<boolean> {
     const { nowMs } = this.#context.cluster.world.loop;
     this.#finalLooksUntilMs ??= nowMs + finalLooksMs;

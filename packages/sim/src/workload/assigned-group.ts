@@ -1,6 +1,6 @@
 /**
- * A consumer group of KIP-848 whose members come, leave, vanish and come back, subscribe to something else, and whose topics
- * change meanwhile. When all is calm, the members have every partition of their topics, each once; then they leave.
+ * A KIP-848 consumer group whose members join, leave, crash, return and change subscriptions while its topics change. After
+ * healing, every subscribed partition must have exactly one owner. Then the members leave.
  */
 import { createPartitions, createTopics, deleteTopics, type Cluster } from '@jackdaw/client';
 import type { SimClient } from '../node/sim-client.ts';
@@ -66,7 +66,7 @@ class Party {
     while (context.hasOpen('assigned-topics') || !this.#isSettled()) await this.#conductor.sleep(lookPauseMs);
     await this.#readOffsets(cluster);
     for (const { member } of this.#slots) member?.endSoon(true);
-    // Who died, or left for a while, goes when its session ends.
+    // Crashed members and temporarily absent static members are removed when their sessions expire.
     while (!['Empty', 'Dead', undefined].includes(viewOfGroup(context.cluster)?.state)) await this.#conductor.sleep(lookPauseMs);
     await cluster.close();
   }
@@ -86,12 +86,12 @@ class Party {
     });
     slot.client = client;
     slot.member = member;
-    // A commit of a process that dies is one of unknown fate.
+    // If the process dies during a commit, the outcome is unknown and other members may commit again.
     client.process.onDeath(() => (this.#group.isCommitting = false));
     this.#context.run(client, 'be a member', () => member.run());
   }
 
-  /** It leaves, or vanishes; or it comes back, or asks for other topics. */
+  /** Makes a random change to one member: it joins, changes its subscription, leaves or crashes. */
   #change(slot: Slot): void {
     const { prng } = this.#conductor;
     const { client, member } = slot;
@@ -111,7 +111,7 @@ class Party {
     return { topicNames: prng.chance(0.7) ? [...planned, ...own] : planned, topicPattern: null };
   }
 
-  /** Each partition that somebody subscribes to has one owner, and nobody has any other. */
+  /** Whether every subscribed partition has exactly one owner, and no other partition has any. */
   #isSettled(): boolean {
     const { image } = this.#context.cluster;
     const subscriptions = this.#slots.flatMap(({ member }) => (member === null ? [] : [member.subscription]));
@@ -124,7 +124,7 @@ class Party {
   }
 }
 
-/** Topics come, grow and go; their names are used again. */
+/** Repeatedly creates, expands and deletes topics, reusing their names. */
 async function changeTopics(context: WorkloadContext, client: SimClient): Promise<void> {
   const { prng } = client;
   const cluster = await context.connect(client);
@@ -138,7 +138,7 @@ async function changeTopics(context: WorkloadContext, client: SimClient): Promis
       else if (prng.chance(0.6)) await createPartitions(cluster, [{ name, partitions: found.partitions.size + 1 }], options);
       else {
         await deleteTopics(cluster, [name], options);
-        // Nobody may have looked meanwhile.
+        // Recreate the topic immediately, so that the coordinator may never see it absent.
         if (prng.chance(0.5))
           await createTopics(cluster, [{ name, partitions: found.partitions.size, replicationFactor: 1 }], options);
       }

@@ -1,7 +1,7 @@
 /**
- * A member of a consumer group of KIP-848. It reads nothing: it takes what it is given, gives up what it must, and takes its time
- * for that, now and then longer than it may. It commits for one partition of all, while that is its own; and when it is not any
- * more, as if the request had been on its way all the time (KIP-1251).
+ * A member of a KIP-848 consumer group. It consumes nothing, but takes and revokes partitions, sometimes more slowly than the
+ * rebalance timeout allows. It commits offsets for one shared partition while it owns it. It also commits after losing it, to
+ * simulate a delayed request (KIP-1251).
  */
 import { apis, isRetriable, KafkaError, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -16,13 +16,13 @@ const rebalanceTimeoutMs = 1_000;
 const commitChance = 0.3;
 const lateCommitChance = 0.3;
 
-/** What all members share. */
+/** The state that all members share. */
 export interface AssignedGroup {
   readonly owners: AssignedOwners;
   readonly about: WatchedPartition;
-  /** Offsets grow from one attempt to the next, whoever makes it: none may go back (D2). */
+  /** The offset for the next commit by any member. It only increases, so any regression is a violation (D2). */
   nextOffset: number;
-  /** One attempt at a time: of two, nobody could say which came first. */
+  /** Only one commit is in flight at a time, because the order of concurrent commits would be unknown. */
   isCommitting: boolean;
 }
 
@@ -41,16 +41,16 @@ export class AssignedMember {
   subscription: Subscription;
   epoch = 0;
   #owned: Partitions = new Map();
-  /** What it was told last, and has not done yet. */
+  /** The latest assignment from the coordinator, or null if it has been applied. */
   #wanted: Partitions | null = null;
-  /** When it will have done so. */
+  /** The time at which the member will have applied the pending assignment. */
   #readyAtMs = 0;
-  /** It has to tell all: it joins, subscribes to something else, or does not know what the coordinator has heard. */
+  /** Whether the next heartbeat must have all fields: on joining, after a subscription change, or after an error. */
   #tellsAll = true;
   #tellsOwned = true;
-  /** Of the partition that all commit for: the epoch in which this member got it, last. */
+  /** The member epoch in which this member last acquired the shared partition. */
   #ownerSince = -1;
-  /** The same of a time that is over: the coordinator knows that the member gave it up. */
+  /** The member epoch of an earlier ownership that the coordinator knows to have ended. */
   #lostSince = -1;
   #ending: 'leave' | 'be away' | null = null;
 
@@ -72,7 +72,7 @@ export class AssignedMember {
     this.#tellsAll = true;
   }
 
-  /** It stops working, says so and ends; a static one may come back. */
+  /** Makes the member leave the group and exit. A static member may leave only temporarily. */
   endSoon(isForGood: boolean): void {
     this.#ending = isForGood || this.#instanceId === null ? 'leave' : 'be away';
   }
@@ -117,11 +117,11 @@ export class AssignedMember {
     return { memberEpoch: this.epoch, instanceId: this.#instanceId, topicPartitions: owned };
   }
 
-  /** Returns when the next one is due. */
+  /** Sends a heartbeat and returns the delay until the next one. */
   async #beat(cluster: Cluster): Promise<number> {
     const isWhole = this.#tellsAll || this.epoch === 0 || (this.#tellsOwned && this.#wanted !== null);
     const fields = { ...this.#fields(), ...(isWhole || this.#tellsOwned ? {} : { topicPartitions: null }) };
-    // Whoever says what it owns must not begin with more behind that: the answer tells all again.
+    // After reporting its partitions the member must not apply an older assignment. The response will contain the current one.
     if (isWhole) this.#wanted = null;
     this.#tellsAll = false;
     this.#tellsOwned = false;
@@ -148,14 +148,14 @@ export class AssignedMember {
     return this.#context.cluster.world.loop.nowMs;
   }
 
-  /** How long it takes to stop working on what was taken from it. Its heartbeats go on meanwhile. */
+  /** Draws the time that revoking partitions takes. Heartbeats continue meanwhile. */
   #drawWork(): number {
     const { prng } = this.#client;
     if (prng.chance(0.7)) return 0;
     return prng.between(1, prng.chance(0.8) ? longestWorkMs : 3 * rebalanceTimeoutMs);
   }
 
-  /** It has stopped working on what was taken from it, and begins with what it was given. */
+  /** Applies the pending assignment once the revocation time has passed. */
   #reconcile(): void {
     if (this.#wanted === null || this.#nowMs < this.#readyAtMs) return;
     this.#own(this.#wanted);
@@ -182,7 +182,7 @@ export class AssignedMember {
     return partitions.get(topicId)?.has(partition) === true;
   }
 
-  /** `hasTold`: the coordinator has just heard what the member owns. */
+  /** Occasionally commits an offset. `hasReported` means that the last heartbeat included the owned partitions. */
   async #commit(cluster: Cluster, hasTold: boolean): Promise<void> {
     const group = this.#group;
     const { prng, name } = this.#client;

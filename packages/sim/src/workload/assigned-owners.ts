@@ -1,8 +1,7 @@
 /**
- * Which partitions the members of the assigned group work on, as they know it themselves: no two have the same one (D5).
+ * Tracks the partitions that the KIP-848 group's members believe they own, and checks that no two own the same one (D5).
  *
- * Who was expelled and has not heard of that yet does not count: the coordinator that the newest metadata names says who is a
- * member.
+ * A member that has been removed but does not know it yet is ignored. Membership is taken from the current coordinator.
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimClient } from '../node/sim-client.ts';
@@ -10,10 +9,10 @@ import type { WorkloadContext } from './context.ts';
 import { coordinationOf } from './leaders.ts';
 import { assignedGroup } from './plan.ts';
 
-/** `topicId/partition` of each. */
+/** A set of partitions, each written as `topicId/partition`. */
 export type Places = ReadonlySet<string>;
 
-/** How the coordinator sees the group now; undefined while there is none, or it has no such group. */
+/** Returns the group's state on its coordinator, or undefined if there is no coordinator or no such group. */
 export function viewOfGroup(cluster: SimCluster) {
   const coordinator = coordinationOf(cluster, assignedGroup);
   if (coordinator === null) return undefined;
@@ -31,7 +30,7 @@ export class AssignedOwners {
     this.#context = context;
   }
 
-  /** A member whose process dies works on nothing any more. */
+  /** Starts tracking a member until its process dies. */
   add(client: SimClient, memberId: string): void {
     this.#owned.set(memberId, new Set());
     client.process.onDeath(() => this.#owned.delete(memberId));
@@ -41,7 +40,7 @@ export class AssignedOwners {
     this.#owned.delete(memberId);
   }
 
-  /** From now on the member works on these alone. */
+  /** Replaces a member's owned partitions, and reports any that another member also owns. */
   set(memberId: string, places: Places): void {
     this.#owned.set(memberId, places);
     const members = viewOfGroup(this.#context.cluster)?.members;
@@ -53,7 +52,7 @@ export class AssignedOwners {
     }
   }
 
-  /** Of all members, each as often as somebody works on it. */
+  /** Returns the partitions owned by all members, with one entry per owner. */
   all(): string[] {
     return [...this.#owned.values()].flatMap((places) => [...places]);
   }

@@ -1,8 +1,8 @@
 /**
- * What the clients of one run share: who they are, how long they go on, and what is still open.
+ * The state shared by a run's clients: the topics, the phase of the run and the unfinished tasks.
  *
- * Each client is a process of its own. A task is a piece of a client's work that the run waits for in the end; it is over
- * when it returns or when its process dies.
+ * Each client is a separate process. A task is client work that the run waits for at the end. It finishes when it returns or
+ * when its process dies.
  */
 import { nodeCodecs } from '@jackdaw/broker';
 import { Prng } from '@jackdaw/base';
@@ -25,7 +25,7 @@ export interface LogBounds {
   readonly ends: readonly FoundOffset[];
 }
 
-/** Patience of clients that try again by themselves, virtual ms. */
+/** The settings of clients that retry automatically. Times are in virtual ms. */
 export const patient = {
   connectTimeoutMs: 1_000,
   requestTimeoutMs: 2_000,
@@ -33,7 +33,7 @@ export const patient = {
   deadlineMs: 8_000,
   metadataMaxAgeMs: 10_000,
 } as const;
-/** One attempt and no more, so that the history knows of each. */
+/** Settings that disable retries, so that every attempt appears in the history. */
 export const singleAttempt = { ...patient, deadlineMs: 1 } as const;
 
 const reconnectMs = 200;
@@ -43,17 +43,17 @@ export class WorkloadContext {
   readonly recorder: Recorder;
   readonly plan: RunPlan;
   readonly prng: Prng;
-  /** Topics whose records must last, and which everybody uses. */
+  /** The planned topics, which all ordinary clients use. */
   readonly topics: readonly TopicPlan[];
   readonly partitions: readonly WatchedPartition[];
-  /** Nothing new is begun any more. */
+  /** True once clients must stop starting new work. */
   isDraining = false;
-  /** By partition: where reading may end. Null until all sends are settled. */
+  /** The end offset that readers must reach in each partition. Null until all sends have completed. */
   ends: ReadonlyMap<Key, number> | null = null;
-  /** By partition: where the log began when the ends were asked for. */
+  /** Each partition's log start offset when the end offsets were fetched. */
   starts: ReadonlyMap<Key, number> = new Map();
   readonly #clients: SimClient[] = [];
-  /** What each open task does. */
+  /** The description of each unfinished task. */
   readonly #open = new Map<number, string>();
   #nextTask = 0;
   #recordsLeft: number;
@@ -106,7 +106,7 @@ export class WorkloadContext {
     return this.#open.size > 0;
   }
 
-  /** Whether a task of these clients goes on; names are compared by their beginning. */
+  /** Whether any client whose name starts with `prefix` has an unfinished task. */
   hasOpen(prefix: string): boolean {
     for (const what of this.#open.values()) if (what.startsWith(prefix)) return true;
     return false;
@@ -116,12 +116,12 @@ export class WorkloadContext {
     return [...this.#open.values()];
   }
 
-  /** False when enough was sent. */
+  /** Takes one record from the run's send budget. Returns false if the budget is used up. */
   takeRecord(): boolean {
     return this.#recordsLeft-- > 0;
   }
 
-  /** A connection as soon as there is one to be had. */
+  /** Connects to the cluster, retrying until it succeeds. */
   async connect(client: SimClient): Promise<Cluster> {
     for (;;) {
       try {
@@ -133,7 +133,7 @@ export class WorkloadContext {
     }
   }
 
-  /** Records an error that no fault explains. */
+  /** Records an error in the history, unless injected faults can explain it. */
   noteError(process: string, error: unknown, what: string): void {
     if (isExplained(error)) return;
     const text = error instanceof Error ? `${error.name}: ${error.stack ?? error.message}` : String(error);
@@ -145,7 +145,7 @@ export class WorkloadContext {
   }
 }
 
-/** Codes that say that somebody made a mistake: the broker, or the client. */
+/** The error codes that indicate a bug in the broker or the client. */
 const mistakes: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_SERVER_ERROR,
   ErrorCode.CORRUPT_MESSAGE,
@@ -159,7 +159,7 @@ const mistakes: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_SESSION_TIMEOUT,
 ]);
 
-/** What a client may be told, or find out, while brokers die and networks part. */
+/** Whether an error is expected while brokers crash and the network is partitioned. */
 function isExplained(error: unknown): boolean {
   if (error instanceof KafkaError) return !mistakes.has(error.code);
   return error instanceof ConnectionError || error instanceof TimeoutError;
@@ -169,7 +169,7 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** A pause of the given mean, virtual ms. */
+/** Returns an exponentially distributed delay with the given mean, in virtual ms. */
 export function pauseOf(prng: Prng, meanMs: number): number {
   return Math.min(10, -Math.log(1 - prng.float())) * meanMs;
 }

@@ -1,8 +1,8 @@
 /**
- * Consume, transform, produce, exactly once: a program that copies records, with its positions in the same transaction.
+ * An exactly-once consume-transform-produce job that copies records and commits its input offsets in the same transaction.
  *
- * Several instances run at once under one transactional id. Each begins by taking the id, which fences the one before, and goes
- * on from where the group's offsets are; the others write on until they notice. At the end each record has one copy.
+ * Several instances run concurrently with one transactional id. Each fences the previous one when it starts, and resumes from
+ * the group's offsets. Fenced instances keep writing until they notice. In the end each record must have exactly one copy.
  */
 import { apis, Consumer, KafkaError, partitionKey, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import type { TransactionalProducer } from '@jackdaw/client';
@@ -22,9 +22,9 @@ const meanPauseMs = 30;
 const maxInputs = 2;
 
 interface Job {
-  /** What is copied; nothing is deleted there. */
+  /** The input partitions, from which no records are deleted. */
   readonly inputs: readonly WatchedPartition[];
-  /** Copies of one partition go to one place, so that they stay in order. */
+  /** Maps each input partition to one output partition, which preserves the order. */
   readonly outputs: ReadonlyMap<string, WatchedPartition>;
 }
 
@@ -48,7 +48,7 @@ function inputsOf({ topics, partitions, plan, prng }: WorkloadContext): WatchedP
   return [...choice.slice(first), ...choice.slice(0, first)].slice(0, maxInputs);
 }
 
-/** Tells the history how far the program has come, when nobody copies any more. */
+/** Records the job's final committed offsets in the history, after all instances have stopped. */
 export async function noteCopied(context: WorkloadContext, client: SimClient, cluster: Cluster): Promise<void> {
   if ((context.plan.workload.copiers ?? 0) === 0) return;
   const offsets = await positionsOf(cluster, context.partitions);
@@ -87,7 +87,7 @@ class Copier {
   async #live(cluster: Cluster): Promise<void> {
     const { prng } = this.#client;
     const producer = await openProducer(this.#client, cluster, transactionalId);
-    // After the id was taken: what others commit from now on fails.
+    // Fetch the offsets after fencing, so that no other instance can still change them.
     const positions = await positionsOf(cluster, this.#job.inputs);
     const consumer = new Consumer(cluster, {
       isolationLevel: 'read_committed',
@@ -113,7 +113,7 @@ class Copier {
     }
   }
 
-  /** False when the instance has to begin again from what is committed. */
+  /** Copies records in one transaction. Returns false if the instance must restart from the committed offsets. */
   async #copy(producer: TransactionalProducer, records: readonly ConsumedRecord[]): Promise<boolean> {
     const { prng } = this.#client;
     const { recordBytes } = this.#context.plan.workload;
@@ -123,7 +123,7 @@ class Copier {
       const key = partitionKey(topic, partition);
       positions.set(key, { topic, partition, offset: offset + 1 });
       const output = this.#job.outputs.get(key);
-      // Copies are not copied.
+      // Skip records that are themselves copies.
       if (output === undefined || nameOf(value, recordBytes).startsWith(copierPrefix)) continue;
       void transaction.send(output, { key, offset });
     }
@@ -134,7 +134,7 @@ class Copier {
   }
 }
 
-/** The group's offsets, by partition; −1 where it has none. Waits for transactions that may change them. */
+/** Fetches a group's committed offsets by partition, with −1 for none. Waits for pending transactional commits. */
 export async function positionsOf(
   cluster: Cluster,
   partitions: readonly WatchedPartition[],

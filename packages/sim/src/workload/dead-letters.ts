@@ -1,12 +1,11 @@
 /**
- * What the share group has given up, and what its dead-letter topic has of that (KIP-1191).
+ * Checks the share group's dead-letter topic against what its workers did (KIP-1191).
  *
- *   - a record that nobody has accepted has a letter once a broker has said that it is rejected, or that it comes back for the
- *     last time;
- *   - no other record has one;
- *   - none has two, unless the partition has had another leader since.
+ * - A record that no worker accepted has a dead-letter record once a broker has confirmed its rejection or its final release.
+ * - No other record has one.
+ * - No record has two, unless its partition's leader has changed.
  *
- * The last workers are gone when this is asked: what a dead leader owes is written without them.
+ * The check runs after all workers have left, so a failed leader's pending dead-letter records must be written without them.
  */
 import { Consumer, createTopics, listOffsets, partitionKey, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import type { SimClient } from '../node/sim-client.ts';
@@ -19,7 +18,7 @@ const partitions = 2;
 const pollMs = 500;
 const lookPauseMs = 200;
 
-/** What the group's configuration says of them. */
+/** The group config that enables the dead-letter topic. */
 export const deadLetterConfigs = { 'errors.deadletterqueue.topic.name': deadLetterTopic };
 
 export async function createDeadLetterTopic({ cluster }: WorkloadContext, connection: Cluster): Promise<void> {
@@ -29,7 +28,7 @@ export async function createDeadLetterTopic({ cluster }: WorkloadContext, connec
   }
 }
 
-/** Waits for those that are due; then none may be there that is not. */
+/** Waits for all required dead-letter records, and then checks that there are no unexpected ones. */
 export async function expectDeadLetters(
   context: WorkloadContext,
   { name: process, ...client }: Pick<SimClient, 'name' | 'sleep'>,
@@ -60,7 +59,7 @@ function complaintOf(
   return count > 1 && epoch === 0 ? `${record} has ${count} dead letters, and always the same leader` : null;
 }
 
-/** How many there are of each record. */
+/** Reads the dead-letter topic, and counts the dead-letter records for each source record. */
 async function lettersIn(context: WorkloadContext, connection: Cluster, process: string): Promise<ReadonlyMap<string, number>> {
   const letters = new Map<string, number>();
   const consumer = new Consumer(connection, { autoOffsetReset: 'none', maxWaitMs: pollMs });

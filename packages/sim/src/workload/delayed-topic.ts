@@ -1,6 +1,6 @@
 /**
- * A topic with `jackdaw.delivery.delay.ms`: one client writes, one reads everything, one asks for the ends again and again, and
- * in some runs an operator takes the delay away and sets it again. `checks/visible-ends.ts` looks at the brokers meanwhile.
+ * The workload for a topic with `jackdaw.delivery.delay.ms`: a producer, a consumer, a client that polls the end offsets, and
+ * in some runs an operator who removes and restores the delay. `checks/visible-ends.ts` checks the brokers meanwhile.
  */
 import { alterConfigs, Consumer, KafkaError, listOffsets } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -21,7 +21,7 @@ const pollMs = 300;
 export class DelayedTopic {
   readonly #context: WorkloadContext;
   readonly #ends: VisibleEnds;
-  /** Values in the order in which they were sent, of each partition; those that were read are taken out. */
+  /** Each partition's values that have been sent but not yet read, in send order. */
   readonly #unread: string[][] = partitions.map(() => []);
 
   constructor(context: WorkloadContext, ends: VisibleEnds) {
@@ -29,7 +29,7 @@ export class DelayedTopic {
     this.#ends = ends;
   }
 
-  /** `prefix` begins the names of the clients that begin something new. */
+  /** Creates the topic and starts the clients. Clients that write or change configs get names that start with `prefix`. */
   async start(owner: SimClient, prefix: string): Promise<void> {
     const context = this.#context;
     const { deliveryDelayMs = 0, changesDelay = false } = context.plan.workload;
@@ -55,7 +55,7 @@ export class DelayedTopic {
       const value = `delayed-${sent.length}`;
       this.#unread[partition]?.push(value);
       sent.push(producer.send({ topic, partition, value }));
-      // Now and then nothing is appended while records fall due.
+      // Occasionally pause for longer, so that records become due while nothing is appended.
       await client.sleep(pauseOf(client.prng, meanWritePauseMs * (client.prng.chance(0.05) ? 10 : 1)));
     }
     await Promise.all(sent);
@@ -88,7 +88,7 @@ export class DelayedTopic {
     await connection.close();
   }
 
-  /** A leader that does not know that it was replaced answers what was so in its time. */
+  /** Polls the end offsets and checks them. Responses from an older leader epoch are ignored, because they may be stale. */
   async #askForEnds(client: SimClient): Promise<void> {
     const context = this.#context;
     const connection = await context.connect(client);

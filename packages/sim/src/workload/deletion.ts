@@ -1,20 +1,20 @@
 /**
- * What an answer to DeleteRecords promises, which a client cannot know and a simulator can.
+ * Determines, from the simulator's global view, whether records removed by DeleteRecords may legitimately reappear.
  *
- * A leader waits until all live replicas have the new start, and not for those that it takes for fenced, as Kafka does. Such a
- * replica can lead before it has heard of the start if it is in the ELR, or if the leader that answered was replaced and did
- * not know it: then the records are there again. One that is in neither list has to join the ISR first, and hears by that.
+ * As in Kafka, a leader waits for all live replicas to reach the new log start offset, but not for fenced ones. A fenced
+ * replica can become the leader before it learns the new offset if it is in the ELR, or if the responding leader was already
+ * deposed. The records then reappear. Any other replica must first rejoin the ISR, and learns the offset that way.
  */
 import type { Partition } from '@jackdaw/broker';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 
-/** A replica for which a leader does not wait. */
+/** A fenced replica that a leader does not wait for. */
 interface Passed {
   readonly leaderId: number;
   readonly fencedId: number;
 }
 
-/** A deletion that is asked for now. */
+/** Tracks one DeleteRecords request. Construct it just before sending the request. */
 export class Deletion {
   readonly #cluster: SimCluster;
   readonly #topic: string;
@@ -28,7 +28,7 @@ export class Deletion {
     this.#passedBefore = this.#passedNow();
   }
 
-  /** To be asked when the answer is there: whether records before the offset that it names may be read again. */
+  /** Whether records below `offset` may reappear. Call this when the response has arrived. */
   mayComeBack(offset: number): boolean {
     const state = this.#cluster.image?.topicByName(this.#topic)?.partitions.get(this.#partition);
     const candidates = new Set([...(state?.isr ?? []), ...(state?.elr ?? [])]);
@@ -38,7 +38,7 @@ export class Deletion {
     );
   }
 
-  /** Whoever takes itself for the leader may be the one that answers. */
+  /** Lists the fenced replicas of every node that believes it is the leader, since any of them may respond. */
   #passedNow(): Passed[] {
     const leaders = this.#cluster.running.filter(({ id }) => this.#hostedBy(id)?.role.kind === 'leader');
     return leaders.flatMap(({ id: leaderId, services }) =>

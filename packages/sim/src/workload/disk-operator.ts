@@ -1,8 +1,7 @@
 /**
- * An operator who moves replicas between the disks of their brokers, changes his mind, and cares little for what else goes on
- * (KIP-113).
+ * An operator who repeatedly moves replicas between log directories, regardless of earlier moves and faults (KIP-113).
  *
- * Nothing is expected of a single move. That each log is there once and whole is looked at by the checks of logs and replicas.
+ * No individual move has to succeed. The log and replica checks verify that each log exists once and is complete.
  */
 import { alterReplicaLogDirs, type Cluster } from '@jackdaw/client';
 import { logDirectories } from '../node/sim-node.ts';

@@ -1,6 +1,6 @@
 /**
- * An administrator who gives guests rights to their topic and takes them away, by all kinds of entries, and says in the end
- * what is to hold.
+ * An administrator who grants and revokes the guests' access to their topic with various kinds of ACLs, and then sets the final
+ * ACLs.
  */
 import { createAcls, createTopics, deleteAcls, listAcls, type Acl, type Cluster } from '@jackdaw/client';
 import type { Right } from '../history/history.ts';
@@ -11,7 +11,7 @@ import { leadershipOf } from './leaders.ts';
 import { guestTopic } from './plan.ts';
 
 const meanPauseMs = 120;
-/** A change that nobody has answered may still come through for so long after the controller answers again. */
+/** How long a timed-out change may still take effect after the controller has become responsive again. */
 const lateChangeMs = 1_500;
 
 const entry: Acl = {
@@ -33,15 +33,15 @@ const entries: readonly Acl[] = [
   { ...entry, permission: 'DENY', operation: 'WRITE' },
 ];
 
-/** What guests may do in the end. */
+/** The possible final permissions of the guests. */
 const lastWords: readonly (readonly Right[])[] = [[], ['DESCRIBE'], ['READ', 'DESCRIBE'], ['WRITE', 'DESCRIBE']];
 
 export class Gatekeeper {
   readonly #context: WorkloadContext;
   readonly #client: SimClient;
-  /** Given and not taken away, as far as is known here. */
+  /** The ACLs that this client has created and not yet tried to delete. */
   readonly #given = new Set<Acl>();
-  /** The last word is spoken and acknowledged. */
+  /** True once the final ACLs have been acknowledged. */
   isDone = false;
 
   constructor(context: WorkloadContext) {
@@ -58,7 +58,7 @@ export class Gatekeeper {
     const cluster = await this.#context.connect(this.#client);
     while (leadershipOf(this.#context.cluster, guestTopic, 0) === null) await this.#attempt(() => this.#createTopic(cluster));
     while (!this.#context.isDraining) await this.#attempt(() => this.#change(cluster));
-    // The controller may stand still for longer than the world is broken.
+    // Wait for the controller, which may stay paused after the cluster has healed.
     for (let isAnswered = false; !isAnswered;) {
       await this.#attempt(async () => {
         await deleteAcls(cluster, [{ resourceType: 'TOPIC' }]);
@@ -89,7 +89,7 @@ export class Gatekeeper {
 
   async #change(cluster: Cluster): Promise<void> {
     const chosen = pick(this.#client.prng, entries);
-    // What fails may have happened: then the same is asked for once more, or taken back, some time.
+    // A failed request may still have taken effect. That is harmless, because the ACL is toggled again later.
     if (this.#given.delete(chosen)) await deleteAcls(cluster, [chosen]);
     else {
       this.#given.add(chosen);

@@ -1,5 +1,5 @@
 /**
- * Offsets of groups, committed and asked for in single attempts: the history knows of each, and of its fate.
+ * Commits and fetches group offsets without retries, so that every attempt and its outcome appear in the history.
  */
 import { apis, KafkaError, partitionKey, type Cluster, type CommitMember, type OffsetToCommit } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -13,12 +13,14 @@ export interface Commit {
   readonly group: string;
   readonly offsets: readonly OffsetToCommit[];
   readonly member: CommitMember;
-  /** In which epoch the member got the partition, where that fences a commit and not the member's own epoch (KIP-1251). */
+  /**
+   * The epoch in which the member acquired the partition, if commits are fenced by that instead of the member epoch (KIP-1251).
+   */
   readonly ownerSince?: number;
 }
 
 const lane = 'offsets';
-/** Refusals that tell for certain that nothing was committed. */
+/** The errors that prove that nothing was committed. */
 const refusals: ReadonlySet<number> = new Set([
   ErrorCode.ILLEGAL_GENERATION,
   ErrorCode.UNKNOWN_MEMBER_ID,
@@ -28,7 +30,7 @@ const refusals: ReadonlySet<number> = new Set([
   ErrorCode.GROUP_ID_NOT_FOUND,
 ]);
 
-/** True when every offset was committed. */
+/** Sends one commit and records it. Returns true if every offset was committed. */
 export async function commitOnce(context: WorkloadContext, commit: Commit): Promise<boolean> {
   const { cluster, process, group, offsets, member, ownerSince = member.generationId } = commit;
   const { recorder } = context;
@@ -55,7 +57,7 @@ export async function commitOnce(context: WorkloadContext, commit: Commit): Prom
   return isDone;
 }
 
-/** Error codes by partition; undefined when no answer came. */
+/** Sends the commit request. Returns the error code per partition, or undefined if there was no response. */
 async function askToCommit(context: WorkloadContext, commit: Commit): Promise<Map<Key, number> | undefined> {
   const { cluster, process, group, offsets, member } = commit;
   const draft = {
@@ -97,7 +99,7 @@ export interface OffsetsQuestion {
   readonly partitions: readonly WatchedPartition[];
 }
 
-/** What a group has committed, −1 where it has not; undefined when nobody says. */
+/** Fetches a group's committed offsets, with −1 for none. Returns undefined if the request fails. */
 export async function readGroupOffsets(
   context: WorkloadContext,
   question: OffsetsQuestion,
@@ -142,7 +144,7 @@ async function askOffsets(context: WorkloadContext, question: OffsetsQuestion, n
   return offsets;
 }
 
-/** Committed beside an offset, so that an answer which mixes two commits is found. */
+/** Returns the metadata to commit with an offset, which reveals a response that mixes two commits. */
 function metadataOf(offset: number): string {
   return `at ${offset}`;
 }

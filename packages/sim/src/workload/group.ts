@@ -1,8 +1,8 @@
 /**
- * A consumer group whose members come, go, die and come back, and commit what they have read.
+ * A classic consumer group whose members join, leave, crash and return, and commit what they have read.
  *
- * A member commits by requests of its own, one attempt each, so that the history knows of every attempt: the group consumer
- * would repeat one by itself. Now and then it commits for a generation that is over, which must be refused (D1).
+ * Members send their own commit requests without retries, so that every attempt appears in the history. Occasionally a member
+ * commits with a stale generation, which must be rejected (D1).
  */
 import {
   describeGroup,
@@ -27,19 +27,19 @@ const staleCommitChance = 0.1;
 const restartPauseMs = 500;
 const heartbeatIntervalMs = 500;
 const rebalanceTimeoutMs = 3_000;
-/** Smallest that brokers allow by default. */
+/** The minimum session timeout that brokers allow by default. */
 const defaultSessionTimeoutMs = '6000';
-/** The group's offsets are looked at so often while it finishes. */
+/** The interval at which the group's offsets are polled at the end of the run. */
 const lookPauseMs = 300;
 interface Slot {
   readonly number: number;
-  /** Null while nobody is there. */
+  /** The slot's current client, or null while the slot is vacant. */
   client: SimClient | null;
   member: Member | null;
   starts: number;
 }
 
-/** Starts the members, somebody who makes them come and go, and in the end waits until they have committed everything. */
+/** Starts the members, and a driver that churns them and finally waits until they have committed everything. */
 export function startGroup(context: WorkloadContext): void {
   const { groupMembers } = context.plan.workload;
   if (groupMembers === 0) return;
@@ -73,7 +73,7 @@ async function conduct(context: WorkloadContext, conductor: SimClient, slots: re
   await cluster.close();
 }
 
-/** One member comes, leaves, or dies without a word. */
+/** Starts a member in a vacant slot, or makes the current member leave or crash. */
 function change(context: WorkloadContext, slot: Slot, isKind: boolean): void {
   const { client, member } = slot;
   if (client === null || member === null) startMember(context, slot);
@@ -85,7 +85,7 @@ function change(context: WorkloadContext, slot: Slot, isKind: boolean): void {
   }
 }
 
-/** Those who died, and static members, are expelled when their sessions end. */
+/** Whether the group is empty. Crashed and static members are removed only when their sessions expire. */
 async function isDeserted(context: WorkloadContext, cluster: Cluster, process: string): Promise<boolean> {
   try {
     const { group } = await describeGroup(cluster, groupName);
@@ -96,12 +96,12 @@ async function isDeserted(context: WorkloadContext, cluster: Cluster, process: s
   }
 }
 
-/** The offsets of the group, by partition; undefined when nobody says. */
+/** Fetches the group's offsets by partition. Returns undefined if the request fails. */
 async function readOffsets(context: WorkloadContext, cluster: Cluster, process: string): Promise<Map<Key, number> | undefined> {
   return readGroupOffsets(context, { cluster, process, group: groupName, partitions: context.partitions });
 }
 
-/** Every partition's offset is behind its last record. */
+/** Whether the group has committed the end offset of every non-empty partition. */
 function isAtEnds({ ends, partitions, starts }: WorkloadContext, offsets: Map<Key, number> | undefined): boolean {
   if (ends === null || offsets === undefined) return false;
   const isBehind = (key: Key): boolean => (offsets.get(key) ?? -1) >= (ends.get(key) ?? 0);
@@ -114,12 +114,12 @@ class Member {
   readonly #instanceId: string | null;
   #isLeaving = false;
   #consumer: GroupConsumer | null = null;
-  /** Assignments that this process has had. */
+  /** The number of assignments that this process has received. */
   #assignments = 0;
   #reader = '';
-  /** By partition: behind the last record that was polled, and not committed yet. */
+  /** The positions that have been polled but not yet committed, by partition. */
   readonly #positions = new Map<Key, OffsetToCommit>();
-  /** By partition of this assignment: behind the last record that was polled. */
+  /** The latest position in each partition of the current assignment. */
   readonly #reached = new Map<Key, OffsetToCommit>();
 
   constructor(context: WorkloadContext, client: SimClient, slot: number) {
@@ -128,7 +128,7 @@ class Member {
     this.#instanceId = context.plan.workload.hasStaticMembers ? `instance-${slot}` : null;
   }
 
-  /** It commits, leaves and ends; later, if it is busy now. */
+  /** Asks the member to commit, leave the group and exit. */
   leaveSoon(): void {
     this.#isLeaving = true;
     this.#client.process.after(0, 'interrupt', () => this.#consumer?.interrupt());
@@ -137,7 +137,7 @@ class Member {
   async run(): Promise<void> {
     const context = this.#context;
     const cluster = await context.connect(this.#client);
-    // Offsets are committed over connections of their own, so that each attempt is one.
+    // Commit through a separate client, so that the consumer does not retry the commits.
     const commits = await context.connect(this.#client);
     while (!this.#isLeaving) {
       try {
@@ -222,9 +222,9 @@ class Member {
   }
 
   async #commit(cluster: Cluster, { memberId, generationId }: GroupConsumer): Promise<void> {
-    // At last, as clients that commit by the clock do, also what is committed: in page-cache mode a crash may have lost it.
+    // At the end, recommit all positions, as auto-commit would. In page-cache mode a crash may have lost earlier commits.
     const wanted = this.#context.isDraining ? this.#reached : this.#positions;
-    // Who is no member any more has nothing to say: a group that is empty by now would take it as from anybody.
+    // Do not commit without a generation, because an empty group would accept it as a standalone commit.
     if (wanted.size === 0 || generationId < 0) return;
     const offsets = [...wanted.values()];
     this.#positions.clear();
@@ -241,7 +241,7 @@ class Member {
       });
     }
     const isDone = await commitOnce(this.#context, { cluster, process, group: groupName, offsets, member });
-    // What was not committed is tried again with what is read next, unless the partitions are somebody else's by then.
+    // Retry failed offsets with the next commit, unless the generation has changed.
     if (isDone || this.#consumer?.generationId !== generationId) return;
     for (const one of offsets) {
       const key = partitionKey(one.topic, one.partition);

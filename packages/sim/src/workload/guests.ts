@@ -1,6 +1,6 @@
 /**
- * Guests: users who may do what access control lists allow them at the moment. They ask all brokers, on connections that stay
- * open while their rights change, and on new ones. What they are told is held against the brokers' metadata (`checks/rights.ts`).
+ * Clients that authenticate as the guest user, whose permissions keep changing. They send requests to all brokers, on both
+ * long-lived and new connections. `checks/rights.ts` compares the results with each broker's ACLs.
  */
 import { apis, KafkaError, type Cluster } from '@jackdaw/client';
 import { encodeBatch, ErrorCode, zeroUuid } from '@jackdaw/protocol';
@@ -17,7 +17,7 @@ const guests = 2;
 const meanPauseMs = 40;
 const partition = 0;
 const rights: readonly Right[] = ['READ', 'WRITE', 'DESCRIBE'];
-/** Names of connections: one stays open, the other is closed before each use. */
+/** The connection names. `main` stays open, and `new` is reconnected before each request. */
 const lanes = ['main', 'new'] as const;
 
 type Lane = (typeof lanes)[number];
@@ -57,7 +57,9 @@ class Guest {
     this.#nodeIds = context.cluster.nodes.filter(({ isBroker }) => isBroker).map(({ id }) => id);
   }
 
-  /** In the end every broker is asked for everything once more, until it says yes or no. */
+  /**
+   * Sends random requests until the ACLs are final, and then tries every operation on every broker until each gives a decision.
+   */
   async run(isSettled: () => boolean): Promise<void> {
     const { prng } = this.#client;
     const cluster = await this.#context.connect(this.#client);
@@ -74,7 +76,7 @@ class Guest {
     await cluster.close();
   }
 
-  /** Whether the broker has said yes or no. */
+  /** Sends one request. Returns whether the broker made an authorization decision. */
   async #ask(cluster: Cluster, question: Question): Promise<boolean> {
     const { recorder } = this.#context;
     const { nodeId, right, lane } = question;
@@ -85,7 +87,7 @@ class Guest {
     try {
       const errorCode = await this.#use(cluster, question);
       if (refusals.has(errorCode)) type = 'refused';
-      // Whoever is sent to another broker was let through by this one.
+      // NOT_LEADER_OR_FOLLOWER means that the request passed authorization.
       else if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) type = 'served';
       else throw new KafkaError(errorCode);
     } catch (error) {

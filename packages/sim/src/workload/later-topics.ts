@@ -1,9 +1,10 @@
 /**
- * What the workloads have in common whose records come later: topics of their own, producers that never give up, and the end.
+ * Helpers for the delayed-delivery workloads: topic creation, producers that never give up, and clock handling at the end of a
+ * run.
  *
- * Wrong clocks outlast the healing, and a record that a fast one has stamped waits for an hour under a slow one. So the end
- * has two steps. What is due by the clock of its leader must come. Then all clocks are put forward to the fastest, and the rest
- * must come.
+ * Clock skew persists after healing, so a record stamped by a fast clock could wait for an hour under a slow one. A run
+ * therefore ends in two steps. First, everything that is due by its leader's clock must be delivered. Then all clocks are
+ * advanced to the fastest one, and the rest must be delivered.
  */
 import { createTopics, Producer, type Cluster } from '@jackdaw/client';
 import type { TopicPlan } from '../cluster/plan.ts';
@@ -15,7 +16,7 @@ type OwnTopic = Pick<TopicPlan, 'name' | 'partitions' | 'configs'>;
 
 export const lookPauseMs = 100;
 
-/** Resolves when every broker that runs knows the topics. */
+/** Creates the topics, and resolves once all nodes are running and know them. */
 export async function createOwnTopics(context: WorkloadContext, client: SimClient, wanted: readonly OwnTopic[]): Promise<void> {
   const connection = await context.connect(client);
   const topics = wanted.map((topic) => {
@@ -36,15 +37,15 @@ export async function createOwnTopics(context: WorkloadContext, client: SimClien
   await connection.close();
 }
 
-/** The fate of each of its records is known in the end. */
+/** Returns an idempotent producer that retries for the whole run, so that every record's outcome is eventually known. */
 export function patientProducer(connection: Cluster): Producer {
   return new Producer(connection, { idempotent: true, requestTimeoutMs: patient.requestTimeoutMs, deliveryTimeoutMs: 600_000 });
 }
 
-/** Remembers how far ahead any clock has been. */
+/** Tracks the largest forward offset that any node's wall clock has had. */
 export class FastestClock {
   readonly name = 'FastestClock';
-  /** The clients' clocks are right. */
+  /** Starts at 0, which is the offset of the clients' clocks. */
   #offsetMs = 0;
 
   afterEvent({ nodes }: SimCluster): void {

@@ -1,6 +1,6 @@
 /**
- * The clients of a run whose records are delivered later: by a delay, a schedule or a retry. They have topics and checks of their
- * own, and the history knows nothing of them. `later-topics.ts` says how such a run ends.
+ * The workload for delayed delivery, through a topic delay, a schedule or a retry. It has its own topics and checks, and is not
+ * recorded in the history. `later-topics.ts` describes how such a run ends.
  */
 import type { Check } from '../checks/check.ts';
 import { Deliveries } from '../checks/deliveries.ts';
@@ -13,7 +13,7 @@ import { paymentPartitions, Payments } from './payments.ts';
 import { laterTopics, narrowBytes, retryDelaysMs } from './plan.ts';
 import { Scheduler } from './schedulers.ts';
 
-/** Of the clients that write. */
+/** The name prefix of the clients that write. */
 const writerPrefix = 'later-';
 
 export class LaterWorkload {
@@ -85,7 +85,7 @@ export class LaterWorkload {
 }
 
 const { schedules, orders, narrow, retries, payments, letters } = laterTopics;
-/** What is delivered goes soon, in the runs that look for it often. */
+/** A short retention, so that delivered records are deleted in runs with frequent retention checks. */
 const retention = { 'retention.ms': '300' };
 
 const letterTopic = { name: letters, partitions: 1, configs: { 'errors.deadletterqueue.group.enable': 'true' } };

@@ -1,8 +1,8 @@
 /**
- * Who leads what, as the newest metadata has it: what a client cannot know, and a simulator can.
+ * Looks up the current leaders in the latest metadata, which only the simulator can do.
  *
- * A leader that was replaced and could not hear of it answers what was so in its time. Answers that were given while the
- * leader was the same from the question on are held to everything; the others are not.
+ * A deposed leader may still return what was true in its epoch. A response is therefore checked strictly only if the leader did
+ * not change during the request.
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 
@@ -18,7 +18,7 @@ export function leadershipOf(cluster: SimCluster, topic: string, partition: numb
   return state === undefined || state.leader < 0 ? null : { nodeId: state.leader, epoch: state.leaderEpoch };
 }
 
-/** The node that coordinates a group, and the epoch in which it leads the partition where the group lives. */
+/** Returns a group's coordinator node, and its leader epoch for the group's offsets partition. */
 export function coordinationOf(cluster: SimCluster, group: string): Leadership | null {
   const partition = cluster.running[0]?.services?.groups.partitionOf(group) ?? null;
   return partition === null ? null : leadershipOf(cluster, offsetsTopic, partition);

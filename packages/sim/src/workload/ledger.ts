@@ -1,8 +1,8 @@
 /**
- * A client that keeps the newest values of a few keys in a compacted topic, as the changelog of a table does, and looks in the
- * end whether they are all there, and nothing that they replaced (B15).
+ * A client that writes a few keys to a compacted topic, like a table's changelog. At the end it checks that each key has its
+ * latest value (B15).
  *
- * It is outside of the history: there a record that somebody has read must not go.
+ * It is not recorded in the history, whose rules do not allow a record to disappear once it has been read.
  */
 import { Consumer, createTopics, listOffsets, partitionKey, Producer, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -14,13 +14,13 @@ import { compactedTopic } from './plan.ts';
 const topic = compactedTopic;
 const partition = 0;
 const keys = 5;
-/** Of a writer who gives up soon: what it wrote last may have been cut off, and what that replaced must be there. */
+/** The keys of a producer with a short timeout. If its last write is truncated, the previous value must still exist. */
 const rareKeys = 20;
 const hastyMs = 400;
 const meanPauseMs = 20;
 const maxBurst = 4;
 const pollMs = 500;
-/** Longer than any run: the fate of a record is known in the end. */
+/** Longer than any run, so that every record's outcome is eventually known. */
 const patienceMs = 600_000;
 
 interface Entry {
@@ -37,9 +37,9 @@ export function startLedger(context: WorkloadContext): void {
 class Ledger {
   readonly #context: WorkloadContext;
   readonly #client: SimClient;
-  /** By key, what was acknowledged at the highest offset. */
+  /** The acknowledged write with the highest offset for each key. */
   readonly #written = new Map<string, Entry>();
-  /** Of which nobody knows what was written last. */
+  /** The keys whose latest value is unknown because a write failed. */
   readonly #doubtful = new Set<string>();
   #sequence = 0;
 
@@ -69,7 +69,10 @@ class Ledger {
     await cluster.close();
   }
 
-  /** A producer who writes to each key once, and no more: of it nothing stays but what a retry needs (C1). */
+  /**
+   * Writes each key once with a separate producer, so that compaction leaves only the batch headers for duplicate detection
+   * (C1).
+   */
   async #found(cluster: Cluster): Promise<void> {
     const founder = this.#newProducer(cluster, patienceMs);
     await Promise.all(Array.from({ length: keys }, (_, key) => this.#write(founder, key)));
@@ -111,10 +114,10 @@ class Ledger {
     }
   }
 
-  /** By key, the newest record of the whole topic. */
+  /** Reads the whole topic and returns the latest record of each key. */
   async #read(cluster: Cluster): Promise<Map<string, Entry>> {
     for (;;) {
-      // In small pieces, some of which have nothing but batches without records.
+      // Sometimes use tiny fetches, some of which contain only empty batches.
       const maxPartitionBytes = this.#client.prng.chance(0.5) ? 70 : 1_048_576;
       const consumer = new Consumer(cluster, { autoOffsetReset: 'none', maxPartitionBytes });
       try {

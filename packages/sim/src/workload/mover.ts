@@ -1,8 +1,8 @@
 /**
- * An operator who gives partitions other brokers, more of them or fewer, changes his mind, and calls moves off (A24).
+ * An operator who reassigns partitions, changes their replication factor, and replaces or cancels reassignments (A24).
  *
- * Nothing is expected of a single move: brokers may die under it. That all of them end when the world is whole again is looked
- * at when the run is over (checks/at-end.ts), and what the metadata may do meanwhile after each change (checks/move-safety.ts).
+ * No individual reassignment has to succeed, since brokers may fail. checks/at-end.ts verifies that all of them finish after
+ * healing, and checks/move-safety.ts verifies each metadata change.
  */
 import { alterReassignments, listReassignments, type Cluster, type Reassignment } from '@jackdaw/client';
 import type { Prng } from '@jackdaw/base';
@@ -46,7 +46,7 @@ async function act(context: WorkloadContext, { prng }: SimClient, cluster: Clust
   await alterReassignments(cluster, moves, { allowsOtherFactor: prng.chance(0.9) });
 }
 
-/** Another set of brokers for a partition, mostly as many as it has; never fewer than must be in sync. */
+/** Draws a new replica set for a partition. It usually has the same size, and is never smaller than min ISR. */
 async function drawMove(context: WorkloadContext, prng: Prng, cluster: Cluster): Promise<Reassignment | null> {
   const planned = pick(prng, context.topics);
   const { topics } = await cluster.fetchMetadata(prng.chance(0.2) ? [offsetsTopic] : [planned.name]);

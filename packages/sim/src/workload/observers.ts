@@ -1,6 +1,5 @@
 /**
- * Clients that ask without reading: for ends of logs, and what the prober asks for; and one that commits offsets for a group of
- * which it is the only user.
+ * Clients that do not consume: one polls end offsets, one runs the probes, and one commits offsets as a group's only user.
  */
 import { listOffsets } from '@jackdaw/client';
 import { commitOnce, readGroupOffsets } from './group-offsets.ts';
@@ -11,7 +10,7 @@ import { probe, type Question } from './prober.ts';
 
 const meanPauseMs = 250;
 const committerGroup = 'committer-group';
-/** Every so many commits the offset is asked for. */
+/** The committed offset is read back once per this many commits. */
 const readEvery = 4;
 
 export function startObservers(context: WorkloadContext): void {
@@ -21,7 +20,7 @@ export function startObservers(context: WorkloadContext): void {
   if (hasCommitter) startCommitter(context);
 }
 
-/** Asks a question again and again, each about one partition. */
+/** Starts a client that repeatedly sends a request about a random partition. */
 function repeat(
   context: WorkloadContext,
   name: string,
@@ -53,7 +52,7 @@ async function observeEnd(context: WorkloadContext, { name: process }: SimClient
   context.recorder.add({ op: 'end', type: 'ok', process, key, offset, leaderEpoch, isReplaced });
 }
 
-/** Commits growing offsets for one partition, without being a member, and asks for them now and then. */
+/** Commits increasing offsets for one partition without joining the group, and periodically reads them back. */
 function startCommitter(context: WorkloadContext): void {
   const client = context.newClient('committer', singleAttempt);
   const about = pick(client.prng, context.partitions);

@@ -1,8 +1,9 @@
 /**
- * The payment that is tried again, as the manual has it: a consumer writes what fails to the topic for retries, and commits its
- * offset in the same transaction. Each payment fails as often as its value says, some more often than there are delays.
+ * The manual's payment retry example: a consumer writes each failed payment to the retry topic, and commits its offset in the
+ * same transaction. Each payment fails a preset number of times, sometimes more often than there are retry delays.
  *
- * In the end each has come once and then once for each failure that has a delay, and the others have one dead letter (D17).
+ * In the end each payment must have arrived once, plus once per retry. One that exhausts its retries must have exactly one
+ * dead-letter record (D17).
  */
 import { Consumer, partitionKey, type Cluster, type ConsumedRecord, type TransactionalProducer } from '@jackdaw/client';
 import { attemptOf, textOf, ticketHeader, type Deliveries } from '../checks/deliveries.ts';
@@ -23,7 +24,7 @@ const pollMs = 200;
 export class Payments {
   readonly #context: WorkloadContext;
   readonly #deliveries: Deliveries;
-  /** How often each fails, by its value. */
+  /** How many times each payment fails, keyed by its value. */
   readonly #failures = new Map<string, number>();
   #retried = 0;
 
@@ -47,7 +48,7 @@ export class Payments {
     await connection.close();
   }
 
-  /** Those that have not come as often as they have to, or have come more often. */
+  /** Describes the payments whose number of deliveries or dead-letter records is not yet the expected one. */
   unsettled(): string[] {
     const { paymentsSeen, lettersSeen } = this.#deliveries;
     return [...this.#failures].flatMap(([value, failures]) => {
@@ -76,7 +77,7 @@ export class Payments {
     return this.#context.isDraining && this.unsettled().length === 0;
   }
 
-  /** Goes on from the group's offsets, until a transaction is not committed. */
+  /** Processes payments from the group's committed offsets, until a transaction fails to commit. */
   async #live(client: SimClient, connection: Cluster): Promise<void> {
     const producer = await openProducer(client, connection, groupId);
     const places = Array.from({ length: paymentPartitions }, (_, partition) => {

@@ -1,105 +1,104 @@
 /**
- * Who uses the cluster in a run, and how.
+ * The workload part of a plan: which clients run, and how they behave.
  */
 
 export interface WorkloadPlan {
   readonly idempotentSenders: number;
   readonly plainSenders: number;
-  /** Senders whose delivery timeout is short, so that the fate of their records is often unknown. */
+  /** The number of producers with a short delivery timeout, whose outcomes are often unknown. */
   readonly hastySenders: number;
-  /** Plain senders with acks 1 and 0 in turn: their records may be lost, and may not come back. */
+  /** The number of non-idempotent producers with acks 1 or 0, whose records may be lost. */
   readonly weakSenders: number;
-  /** Consumers of all partitions, from the beginning. */
+  /** The number of consumers that read all partitions from the beginning. */
   readonly readers: number;
-  /** Members of one consumer group that commits what it has read. */
+  /** The number of members in the classic consumer group. */
   readonly groupMembers: number;
-  /** Mean virtual ms between two changes of the group: a member leaves, dies, comes back. 0: nobody does. */
+  /** The mean time in virtual ms between a member joining, leaving or crashing. 0 disables the churn. */
   readonly groupChurnMs: number;
-  /** Members have an instance id (KIP-345), so that a restarted one takes the place of its predecessor. */
+  /** Whether members have an instance id (KIP-345), so that a restarted member replaces its predecessor. */
   readonly hasStaticMembers: boolean;
-  /** Members of a group of their own that dawdle, repeat themselves and come as somebody they no longer are. */
+  /** The number of members in a separate group that stall, repeat requests and use stale identities. */
   readonly roughMembers: number;
-  /** Members of a group of KIP-848, whose topics change. */
+  /** The number of members in the KIP-848 group, whose topics change. */
   readonly assignedMembers?: number;
-  /** Workers of a share group, which has all planned topics. */
+  /** The number of workers in the share group, which subscribes to all planned topics. */
   readonly shareWorkers?: number;
-  /** How often a record may be handed out to them. */
+  /** The share group's delivery count limit. */
   readonly deliveryCountLimit?: number;
-  /** What they reject, or get too often, goes to a topic. */
+  /** Whether the share group has a dead-letter topic. */
   readonly hasDeadLetters?: boolean;
-  /** There is a topic whose records are delivered so much later. */
+  /** If set, the run has a topic with this delivery delay. */
   readonly deliveryDelayMs?: number;
-  /** An operator takes that delay away, and sets it again. */
+  /** Whether an operator repeatedly removes and restores the delivery delay. */
   readonly changesDelay?: boolean;
-  /** Clients of a schedule topic; every other one writes in transactions. */
+  /** The number of clients that write to a schedule topic. Every second one uses transactions. */
   readonly schedulers?: number;
-  /** Payments fail, and are tried again by way of a topic for retries. */
+  /** Whether to run the payments workload, which uses a retry topic. */
   readonly hasRetries?: boolean;
   readonly hasEndObserver: boolean;
   readonly hasCommitter: boolean;
-  /** Creates, extends, alters and deletes topics of its own, and asks for elections. */
+  /** Whether an admin client creates, expands, alters and deletes its own topics, and requests elections. */
   readonly hasAdmin: boolean;
-  /** The admin asks for unclean elections, too: on its own topics alone, whose names begin with `uncleanPrefix`. */
+  /** Whether the admin client also requests unclean elections, only on its topics that start with `uncleanPrefix`. */
   readonly mayElectUnclean: boolean;
-  /** Writes to a topic that is deleted and created under the same name, again and again (A25). */
+  /** Whether a client uses a topic that is repeatedly deleted and recreated under the same name (A25). */
   readonly hasTenant: boolean;
-  /** Keeps a table in a compacted topic. */
+  /** Whether a client maintains a table in a compacted topic. */
   readonly hasLedger?: boolean;
-  /** Gives partitions other replicas, and calls moves off. */
+  /** Whether an operator starts and cancels partition reassignments. */
   readonly hasMover?: boolean;
-  /** Moves replicas between the disks of their brokers, which have two. */
+  /** Whether an operator moves replicas between each broker's two log directories. */
   readonly movesBetweenDisks?: boolean;
-  /** Adds and removes voters of the metadata quorum. */
+  /** Whether an operator adds and removes voters of the metadata quorum. */
   readonly changesVoters?: boolean;
-  /** Producers with transactional ids. */
+  /** The number of transactional producers. */
   readonly transactors?: number;
-  /** Instances of one program that copies records exactly once. */
+  /** The number of instances of the exactly-once copy job. */
   readonly copiers?: number;
-  /** Level of `transaction.version` at the beginning; left out, the newest. */
+  /** The initial level of `transaction.version`. Default: the latest. */
   readonly transactionVersion?: 0 | 1 | 2;
-  /** It is raised to the newest in the midst of the run. */
+  /** Whether `transaction.version` is upgraded to the latest level during the run. */
   readonly raisesTransactionVersion?: boolean;
-  /** Probability that a request of a transaction comes late or twice. */
+  /** The probability that a transactional request is delayed or duplicated. */
   readonly lateRequests?: number;
-  /** Somebody whose rights are granted and revoked uses a topic; only where clients log in. */
+  /** Whether guest clients use a topic while their ACLs change. Applies only to runs with authentication. */
   readonly hasGuest?: boolean;
-  /** Deletes old records of the last planned topic. */
+  /** Whether a client deletes old records from the last planned topic. */
   readonly hasTrimmer: boolean;
-  /** Mean time between its requests; left out, a second. */
+  /** The mean time between DeleteRecords requests. Default: one second. */
   readonly trimPauseMs?: number;
-  /** Asks leaders for ends of epochs, and for producer ids. */
+  /** Whether a client requests epoch end offsets and producer ids. */
   readonly hasProber: boolean;
-  /** Repeats batches that it has sent, and leaves gaps in their sequence. */
+  /** Whether a producer deliberately resends batches and leaves sequence gaps. */
   readonly hasRepeater: boolean;
-  /** Keeps fetch sessions and jumps about in the logs. */
+  /** Whether a consumer keeps fetch sessions and seeks to random offsets. */
   readonly hasSeeker: boolean;
-  /** Mean pause between two bursts of a sender, virtual ms. */
+  /** The mean pause between a producer's bursts, in virtual ms. */
   readonly pauseMs: number;
   readonly maxBurst: number;
-  /** All senders together stop after so many records. */
+  /** The total number of records that the producers may send. */
   readonly maxRecords: number;
   readonly recordBytes: number;
-  /** No record has a key, so that all of a plan are as long. */
+  /** Whether all records lack a key, so that they all have the same size. */
   readonly isKeyless?: boolean;
-  /** Probability that a sender compresses its batches; the codec is drawn, too. */
+  /** The probability that a producer compresses its batches, with a random codec. */
   readonly compression: number;
 }
 
-/** Topics of the admin on which unclean elections may lose records. */
+/** The name prefix of the admin client's topics, on which unclean elections may lose records. */
 export const uncleanPrefix = 'unclean-';
-/** The topic that is deleted and created again and again. */
+/** The topic that is repeatedly deleted and recreated. */
 export const tenantTopic = 'phoenix';
-/** The group of KIP-848. */
+/** The id of the KIP-848 consumer group. */
 export const assignedGroup = 'the-assigned-group';
-/** The share group. */
 export const shareGroup = 'the-share-group';
 /** The topic that only guests use. */
 export const guestTopic = 'guests';
-/** The topic that is compacted: what was read of it once may go. */
+/** The compacted topic, whose records may disappear after they have been read. */
 export const compactedTopic = 'ledger';
 /** The topic with `jackdaw.delivery.delay.ms`. */
 export const delayedTopic = 'delayed';
-/** Those in which records wait until they are due, and those to which they go. */
+/** The schedule and retry topics, and their target topics. */
 export const laterTopics = {
   schedules: 'later',
   orders: 'orders',
@@ -108,7 +107,7 @@ export const laterTopics = {
   payments: 'payments',
   letters: 'dlq.later',
 } as const;
-/** `max.message.bytes` of the narrow topic. */
+/** The `max.message.bytes` of the `narrow` topic. */
 export const narrowBytes = 400;
 export const retryDelaysMs: readonly number[] = [100, 350];
 
@@ -116,12 +115,15 @@ export function hasTransactions({ transactors = 0, copiers = 0 }: WorkloadPlan):
   return transactors + copiers > 0;
 }
 
-/** Each transaction has an epoch of its own, so that a late request is known from one of the next transaction. */
+/** Whether each transaction has its own producer epoch, so that a late request cannot be attributed to the next transaction. */
 export function hasOwnEpochs({ transactionVersion = 2 }: WorkloadPlan): boolean {
   return transactionVersion === 2;
 }
 
-/** With the first protocol a late EndTxn may end the next transaction, as in Kafka (KAFKA-17754): nothing comes late there. */
+/**
+ * Returns the probability of late requests. It is 0 before version 2, where a late EndTxn can end the next transaction
+ * (KAFKA-17754).
+ */
 export function lateRequestsOf(workload: WorkloadPlan): number {
   return hasOwnEpochs(workload) ? (workload.lateRequests ?? 0) : 0;
 }

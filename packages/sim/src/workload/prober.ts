@@ -1,8 +1,8 @@
 /**
- * A client whose questions have one right answer whatever the faults: ids for producers, ends of epochs that are, that are not
- * and that are not yet, and two requests of which the second could be answered first.
+ * A client whose requests have one correct response regardless of faults: producer ids, the end offsets of past, unknown and
+ * future epochs, and two pipelined requests of which the second could finish first.
  *
- * What it finds out itself it records as unexpected; the rest is for the checker of the history.
+ * It records the violations that it can detect itself as unexpected events, and leaves the rest to the history checker.
  */
 import { apis, listOffsets, type Cluster } from '@jackdaw/client';
 import { ErrorCode, offsetForLeaderEpochRequest, offsetForLeaderEpochResponse } from '@jackdaw/protocol';
@@ -15,9 +15,9 @@ export interface Question {
 }
 
 const offsetForLeaderEpoch = { request: offsetForLeaderEpochRequest, response: offsetForLeaderEpochResponse };
-/** Further than any epoch of a run. */
+/** An epoch increment larger than any that occurs in a run. */
 const farAhead = 1_000;
-/** So many epochs are asked for together. */
+/** The maximum number of epochs in one request. */
 const maxEpochs = 8;
 
 type Probe = (context: WorkloadContext, client: SimClient, question: Question) => Promise<void>;
@@ -42,7 +42,7 @@ interface EpochQuestion {
   readonly leaderEpoch: number;
 }
 
-/** The answers of the leader that the client knows of; `known` is the epoch in which it must lead. */
+/** Sends OffsetForLeaderEpoch to the partition's leader. `known` is the leader epoch in the client's metadata. */
 async function epochEnds({ cluster, about }: Question, questionsOf: (known: number) => readonly EpochQuestion[]) {
   const { key, topic, partition } = about;
   const leader = await cluster.leaderOf(topic, partition);
@@ -55,7 +55,7 @@ async function epochEnds({ cluster, about }: Question, questionsOf: (known: numb
   return { known, answers };
 }
 
-/** Where an epoch ends, sometimes of a leader that must be in the epoch that the client knows of. */
+/** Requests the end offset of a random epoch, sometimes fenced by the current leader epoch. */
 async function askForEpoch(context: WorkloadContext, client: SimClient, question: Question): Promise<void> {
   const { prng, name: process } = client;
   let epoch = 0;
@@ -69,7 +69,7 @@ async function askForEpoch(context: WorkloadContext, client: SimClient, question
   context.recorder.add({ op: 'epoch-end', type: 'ok', process, key: question.about.key, epoch, endOffset: answer.endOffset });
 }
 
-/** Nobody knows an epoch that has not been: not where it ends (A4), nor as the one in which to serve (A7). */
+/** Checks that a leader neither reports an end offset for a future epoch (A4) nor accepts one as the current epoch (A7). */
 async function askAhead(context: WorkloadContext, client: SimClient, question: Question): Promise<void> {
   const isFenced = client.prng.chance(0.5);
   const { known, answers } = await epochEnds(question, (epoch) => [
@@ -86,8 +86,8 @@ async function askAhead(context: WorkloadContext, client: SimClient, question: Q
 }
 
 /**
- * All epochs up to now, of one leader in one answer. Epochs that it knows have records each, so no two end at one place, unless
- * it has deleted their records; an epoch that it does not know is answered under the name of the one below it (A3).
+ * Requests the recent epochs together, and checks that no two distinct epochs end at the same offset, unless their records were
+ * deleted. For an epoch that it does not know, the leader returns the next lower one (A3).
  */
 async function askForAll(context: WorkloadContext, client: SimClient, question: Question): Promise<void> {
   const { topic, partition, key } = question.about;
@@ -105,7 +105,7 @@ async function askForAll(context: WorkloadContext, client: SimClient, question: 
   if (doubted.size === 0 || context.cluster.damaged.size > 0) return;
   const [first] = await listOffsets(question.cluster, [{ topic, partition, at: 'earliest' }]);
   if (first === undefined) return;
-  // The log start of another leader may be lower than that of the one that has answered.
+  // Verify that the leader has not changed, because another leader's log start offset may be lower.
   const now = await epochEnds(question, (epoch) => [{ currentLeaderEpoch: epoch, leaderEpoch: epoch }]);
   if (now.known !== known || now.answers[0]?.errorCode !== 0) return;
   for (const [endOffset, epochs] of doubted) {
@@ -115,7 +115,7 @@ async function askForAll(context: WorkloadContext, client: SimClient, question: 
 
 const pipelineGroup = 'pipeline-group';
 
-/** A connection answers in the order in which it was asked (F8), though the first answer has to wait for a commit. */
+/** Checks that responses on a connection arrive in request order (F8), even if the first one has to wait for a commit. */
 async function pipeline(context: WorkloadContext, client: SimClient, { cluster, about }: Question): Promise<void> {
   const { topic, partition } = about;
   const { loop } = context.cluster.world;

@@ -1,5 +1,5 @@
 /**
- * Clients that read every partition from its beginning, and what all who poll have in common.
+ * Consumers that read every partition from the beginning, and helpers for recording polls.
  */
 import { Consumer, listOffsets, partitionKey, TimeoutError } from '@jackdaw/client';
 import type { Cluster, ConsumedRecord, ConsumerOptions } from '@jackdaw/client';
@@ -27,12 +27,12 @@ export function startReaders(context: WorkloadContext): void {
   }
 }
 
-/** Reads everything once more, with a new client. */
+/** Starts the final read, in which a new client reads everything again. */
 export function startFinalRead(context: WorkloadContext): void {
   const client = context.newClient('final-reader');
   context.run(client, 'read everything', async () => {
     const cluster = await context.connect(client);
-    // Again: when they were asked for first, a leader that was replaced may have answered.
+    // Fetch the end offsets again, because the first response may have come from a deposed leader.
     context.setEnds(await askForEnds(context, cluster));
     const reader = new Reader(context, { name: client.name, cluster, isFinal: true, maxWaitMs });
     while (!reader.isAtEnds) await reader.poll();
@@ -45,7 +45,7 @@ export function startFinalRead(context: WorkloadContext): void {
   });
 }
 
-/** What those see who read only what is committed. */
+/** Repeats the final read with `read_committed`. */
 async function readCommitted(context: WorkloadContext, cluster: Cluster): Promise<void> {
   const options = { name: 'final-committed-reader', isFinal: true, maxWaitMs, isolationLevel: 'read_committed' } as const;
   const reader = new Reader(context, { ...options, cluster });
@@ -53,7 +53,7 @@ async function readCommitted(context: WorkloadContext, cluster: Cluster): Promis
   reader.noteAllRead();
 }
 
-/** Where every log begins and ends. */
+/** Fetches every partition's start and end offsets. */
 export async function askForEnds({ partitions }: WorkloadContext, cluster: Cluster): Promise<LogBounds> {
   const where = partitions.map(({ topic, partition }) => ({ topic, partition }));
   const ends = await listOffsets(
@@ -67,7 +67,7 @@ export async function askForEnds({ partitions }: WorkloadContext, cluster: Clust
   return { starts, ends };
 }
 
-/** Small pieces now and then, so that batches come apart. */
+/** Draws consumer options, sometimes with small limits so that polls split batches. */
 function optionsOf({ prng }: SimClient): ConsumerOptions {
   return {
     maxWaitMs,
@@ -77,7 +77,7 @@ function optionsOf({ prng }: SimClient): ConsumerOptions {
   };
 }
 
-/** Beside one of the brokers, where these have racks. */
+/** Puts the consumer in a random broker's rack, if the run uses racks. */
 function placeOf({ plan }: WorkloadContext, { prng }: SimClient): ConsumerOptions {
   return plan.settings['replica.selector.class'] === undefined ? {} : { rack: rackOf(pick(prng, plan.nodes).id) };
 }
@@ -106,7 +106,7 @@ class Reader {
     this.#assign();
   }
 
-  /** All that was there when the sends had settled has been read. */
+  /** Whether the consumer has reached the final end offset of every partition. */
   get isAtEnds(): boolean {
     const { ends, partitions } = this.#context;
     if (ends === null) return false;
@@ -122,7 +122,7 @@ class Reader {
       const polled = { process: this.#name, isFinal: this.#isFinal, isCommitted: this.#isCommitted };
       for (const event of polledEvents(this.#context, records, polled)) recorder.add(event);
     } catch (error) {
-      // A partition that nobody leads for longer than the reader waits is no wrong answer: it asks again.
+      // A timeout only means that a partition has no leader yet. The next poll retries.
       if (error instanceof TimeoutError) return;
       const text = messageOf(error);
       recorder.add({ op: 'read-error', process: this.#name, error: text, ...positionIn(text) });
@@ -130,7 +130,7 @@ class Reader {
     }
   }
 
-  /** A partition without records was read to its end, too. */
+  /** Records a final poll for every partition, so that empty partitions also count as fully read. */
   noteAllRead(): void {
     for (const { key } of this.#context.partitions) {
       const isCommitted = this.#isCommitted;
@@ -150,7 +150,7 @@ class Reader {
   }
 }
 
-/** One event for each partition of which there are records. */
+/** Converts polled records into one history event per partition. */
 export function polledEvents(
   { plan }: WorkloadContext,
   polled: readonly ConsumedRecord[],
@@ -166,7 +166,7 @@ export function polledEvents(
   return [...byKey].map(([key, records]) => ({ op: 'poll', ...poll, key, records }));
 }
 
-/** The position that is outside the log, as the client's error names it. */
+/** Parses the partition and offset from the client's out-of-range error message. */
 function positionIn(text: string): { key?: Key; offset?: number } {
   const match = /^(.+)-(\d+): offset (\d+) is not within the log$/.exec(text);
   return match === null ? {} : { key: partitionKey(match[1] as string, Number(match[2])), offset: Number(match[3]) };

@@ -1,5 +1,5 @@
 /**
- * A history while it is being made.
+ * Records a history during a run.
  */
 import type { History, HistoryEvent } from '../history/history.ts';
 
@@ -8,7 +8,7 @@ export class Recorder implements History {
   readonly events: HistoryEvent[] = [];
   isLossy = false;
   hasRepairedEpochs = false;
-  /** Told of each event as it comes. */
+  /** Called for each new event. */
   onEvent: ((event: HistoryEvent) => void) | null = null;
 
   add(event: HistoryEvent): void {

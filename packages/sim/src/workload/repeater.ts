@@ -1,9 +1,9 @@
 /**
- * An idempotent producer that speaks the protocol itself, repeats what it has sent already and leaves gaps on purpose.
+ * An idempotent producer that sends raw requests, and deliberately resends batches and leaves sequence gaps.
  *
- * Real producers do so only when answers are lost. What must come back is laid down: any of the last five batches gives
- * its first offset again, a gap is refused, and after 2147483647 comes 0 (C1, C2). Whatever else a broker says is an answer
- * that it may give while leaders move.
+ * Real producers do this only when responses are lost. Each of the last five batches must return its original offset, a gap
+ * must be rejected, and sequence 0 must follow 2147483647 (C1, C2). Other errors are tolerated, because leaders may be
+ * changing.
  */
 import { apis, KafkaError, type Cluster } from '@jackdaw/client';
 import { encodeBatch, ErrorCode } from '@jackdaw/protocol';
@@ -14,10 +14,10 @@ import { toValue } from './values.ts';
 
 const meanPauseMs = 60;
 const maxSequence = 0x7fff_ffff;
-/** Batches that a broker remembers of each producer. */
+/** The number of batches that a broker retains per producer. */
 const remembered = 5;
 const maxBatches = 60;
-/** With names of topics. */
+/** The last Produce version that uses topic names. */
 const maxVersion = 12;
 
 interface Batch {
@@ -26,7 +26,7 @@ interface Batch {
   baseOffset: number;
 }
 
-/** What a partition's leader answered. */
+/** The leader's response for one partition. */
 interface Answer {
   readonly errorCode: number;
   readonly baseOffset: number;
@@ -82,7 +82,7 @@ class Repeater {
     this.#context.recorder.add({ op: 'producer-id', process: this.#client.name, id: producerId });
   }
 
-  /** Until its fate is known: the next batch would leave a gap. */
+  /** Sends a new batch and retries until it is acknowledged, because otherwise the next batch would leave a gap. */
   async #sendNew(cluster: Cluster): Promise<void> {
     const { recorder } = this.#context;
     const batch = this.#newBatch(this.#nextSequence);
@@ -126,7 +126,7 @@ class Repeater {
     return { values, firstSequence, baseOffset: -1 };
   }
 
-  /** Null when nobody has answered. */
+  /** Sends one batch. Returns null if there was no response. */
   async #produce(cluster: Cluster, { values, firstSequence }: Batch): Promise<Answer | null> {
     const { topic, partition: index } = this.#about;
     const { plan, cluster: simulated } = this.#context;

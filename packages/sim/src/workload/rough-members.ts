@@ -1,9 +1,9 @@
 /**
- * Members of a consumer group that speak the group protocol as badly as it may be spoken.
+ * Consumer group members that use the classic protocol as awkwardly as it allows.
  *
- * Our own group consumer joins at once when it is told to, asks for its assignment at once, and commits only what it owns. Real
- * ones stall between any two of these steps. These do: they dawdle, come as somebody they no longer are, repeat themselves over
- * another connection, leave while they are waited for, and speak of generations that are over. They consume nothing.
+ * Jackdaw's own consumer rejoins and syncs promptly, and commits only what it owns. Real clients can stall between any two
+ * steps. These members stall, use stale member ids, repeat requests on another connection, leave during a rebalance and use old
+ * generations. They consume nothing.
  */
 import { apis, describeGroup, type Cluster, type CommitMember } from '@jackdaw/client';
 import { ErrorCode, type JoinGroupResponse } from '@jackdaw/protocol';
@@ -12,9 +12,9 @@ import { pick, singleAttempt, type WatchedPartition, type WorkloadContext } from
 import { commitOnce, readGroupOffsets } from './group-offsets.ts';
 
 const groupName = 'the-rough-group';
-/** Nobody ever joins it. */
+/** A group that never has members. */
 const strangerGroup = 'nobodys-group';
-/** Where the members wait for each other, and where they say what cannot wait. */
+/** Separate connections for requests that block on a rebalance and for those that must not wait behind them. */
 const waitingLane = 'waiting';
 const hastyLane = 'hasty';
 const pauseMs = 100;
@@ -24,12 +24,12 @@ const maxSessionTimeoutMs = 1_500;
 const minRebalanceTimeoutMs = 250;
 const maxRebalanceTimeoutMs = 800;
 
-/** What all of them share. */
+/** The state that all members share. */
 interface Group {
-  /** Offsets that are committed grow from one attempt to the next, whoever makes it: none may go back (D2). */
+  /** The offset for the next commit by any member. It only increases, so any regression is a violation (D2). */
   nextOffset: number;
   readonly about: WatchedPartition;
-  /** One attempt at a time: of two, nobody could say which came first. */
+  /** Only one commit is in flight at a time, because the order of concurrent commits would be unknown. */
   isCommitting: boolean;
 }
 
@@ -40,7 +40,7 @@ export function startRoughMembers(context: WorkloadContext): void {
   const group = { nextOffset: 1, about: pick(observer.prng, context.partitions), isCommitting: false };
   for (let i = 1; i <= roughMembers; i++) {
     const client = context.newClient(`rough-${i}`, singleAttempt);
-    // Two of three are static, some of them under one name.
+    // Two thirds of the members are static, and some of those share an instance id.
     const instanceId = client.prng.chance(1 / 3) ? null : `rough-instance-${client.prng.chance(0.8) ? i : 1}`;
     context.run(client, 'be a rough member', () => new RoughMember(context, client, { group, instanceId }).run());
   }
@@ -77,7 +77,7 @@ class RoughMember {
   readonly #sessionTimeoutMs: number;
   readonly #rebalanceTimeoutMs: number;
   #memberId = '';
-  /** Ids that it had before. */
+  /** The member's previous id. */
   #formerId = '';
   #generationId = -1;
 
@@ -107,7 +107,7 @@ class RoughMember {
     await cluster.close();
   }
 
-  /** One generation, from the join to the next rebalance, or as much of it as the member takes part in. */
+  /** Takes part in one generation, from JoinGroup until the next rebalance or until the member drops out. */
   async #live(cluster: Cluster): Promise<void> {
     const { prng } = this.#client;
     if (prng.chance(0.05)) await this.#commit(cluster, { groupId: strangerGroup, generationId: 1 });
@@ -126,7 +126,7 @@ class RoughMember {
     }
   }
 
-  /** One step of a member that has its assignment. False when it shall join again. */
+  /** Performs one random step as an assigned member. Returns false if the member must rejoin. */
   async #stayOn(cluster: Cluster): Promise<boolean> {
     const { prng } = this.#client;
     await this.#client.sleep(prng.between(10, this.#sessionTimeoutMs / 3));
@@ -147,7 +147,7 @@ class RoughMember {
     return error === ErrorCode.NONE;
   }
 
-  /** It shows that it lives, and does nothing that it is waited for. */
+  /** Keeps sending heartbeats, but neither rejoins nor syncs, until the rebalance timeout has passed. */
   async #dawdle(cluster: Cluster): Promise<void> {
     const { loop } = this.#context.cluster.world;
     const endMs = loop.nowMs + this.#rebalanceTimeoutMs * (1 + this.#client.prng.float());
@@ -157,18 +157,21 @@ class RoughMember {
     }
   }
 
-  /** As after a crash: a dynamic member's session runs out, a static one comes back under another id. */
+  /**
+   * Simulates a restart by dropping the member id. A dynamic member's session expires, and a static member rejoins with a new
+   * id.
+   */
   #forgetItself(): void {
     this.#formerId = this.#memberId;
     this.#memberId = '';
   }
 
-  /** Null when it did not become a member of a generation. */
+  /** Joins the group. Returns null if the member did not become part of a generation. */
   async #join(cluster: Cluster): Promise<JoinGroupResponse | null> {
     const { prng } = this.#client;
     const isImpostor = this.#formerId !== '' && prng.chance(0.15);
     const joining = this.#askToJoin(cluster, isImpostor ? this.#formerId : this.#memberId, waitingLane);
-    // Its fate is told below; until then nobody listens to a refusal.
+    // The promise is awaited below. Until then, suppress an unhandled rejection.
     joining.catch(() => undefined);
     const isPatient = prng.chance(0.6);
     if (!isPatient) await this.#pester(cluster, joining);
@@ -193,7 +196,7 @@ class RoughMember {
     return joined;
   }
 
-  /** While its join waits for the others: it asks again, or leaves. */
+  /** While a JoinGroup is pending, sends another one or leaves the group. */
   async #pester(cluster: Cluster, joining: Promise<unknown>): Promise<void> {
     const { prng } = this.#client;
     await Promise.race([joining.catch(() => undefined), this.#client.sleep(prng.between(5, this.#rebalanceTimeoutMs))]);
@@ -216,7 +219,7 @@ class RoughMember {
     return await cluster.callNode(await this.#coordinator(cluster), apis.joinGroup, draft, { lane, timeoutMs });
   }
 
-  /** True when it has its assignment. */
+  /** Sends SyncGroup. Returns true if the member received its assignment. */
   async #sync(cluster: Cluster, joined: JoinGroupResponse, generationId: number): Promise<boolean> {
     const isLeader = joined.leader === this.#memberId;
     const assignments = isLeader
@@ -261,7 +264,7 @@ class RoughMember {
     this.#group.isCommitting = false;
   }
 
-  /** By its id; or, as an administrator would, by its name. */
+  /** Leaves the group by member id, or by instance id as an administrator would. */
   async #leave(cluster: Cluster): Promise<void> {
     const isNamed = this.#instanceId !== null && this.#client.prng.chance(0.5);
     if (this.#memberId === '' && !isNamed) return;

@@ -1,7 +1,7 @@
 /**
- * Clients of a schedule topic. They write records for a time or after one, replace and cancel them by their ids, and send some to
- * a topic for which they are too large. Every other client does so in transactions, which it commits, aborts or abandons.
- * What has to come of it is for `checks/deliveries.ts`.
+ * Clients that write to a schedule topic. They schedule records with absolute or relative times, replace and cancel them by id,
+ * and send some to a topic for which they are too large. Every second client uses transactions, which it commits, aborts or
+ * abandons. `checks/deliveries.ts` verifies the results.
  */
 import type { Cluster, ProducerRecord } from '@jackdaw/client';
 import { ticketHeader } from '../checks/deliveries.ts';
@@ -19,7 +19,7 @@ const maxAheadMs = 1_200;
 export class Scheduler {
   readonly #context: WorkloadContext;
   readonly #client: SimClient;
-  /** Tickets that a broker has acknowledged. */
+  /** The tickets of the records that a broker has acknowledged. */
   readonly #acknowledged: Set<string>;
   #written = 0;
 
@@ -35,7 +35,7 @@ export class Scheduler {
     const producer = patientProducer(connection);
     const sent: Promise<void>[] = [];
     while (!this.#context.isDraining) {
-      // Those of a burst are often due together, and go in one round.
+      // A burst shares one delay, so its records are often delivered in the same round.
       const afterMs = prng.below(maxAheadMs);
       for (let left = prng.between(1, 4); left > 0; left--) sent.push(this.#send(producer, afterMs));
       await this.#client.sleep(pauseOf(prng, meanPauseMs));
@@ -59,7 +59,7 @@ export class Scheduler {
     await connection.close();
   }
 
-  /** From one InitProducerId to the next. */
+  /** Runs transactions for the lifetime of one producer instance. */
   async #transact(connection: Cluster): Promise<void> {
     const { prng, name } = this.#client;
     const producer = await openProducer(this.#client, connection, name);
@@ -67,7 +67,7 @@ export class Scheduler {
       producer.begin();
       const afterMs = prng.below(prng.chance(0.5) ? 50 : maxAheadMs);
       await Promise.all(Array.from({ length: prng.between(1, 3) }, () => this.#send(producer, afterMs)));
-      // Some are due before their transaction ends.
+      // Some records become due before their transaction ends.
       await this.#client.sleep(pauseOf(prng, meanPauseMs));
       if (prng.chance(0.05)) return;
       await (prng.chance(0.3) ? producer.abort() : producer.commit());
@@ -92,7 +92,7 @@ export class Scheduler {
       ? { key: 'deliver-after', value: String(afterMs) }
       : { key: 'deliver-at', value: String(process.clock.wallMs() + afterMs) };
     const to = pick(prng, [orders, orders, narrow]);
-    // Random bytes, or it would fit compressed.
+    // Use random bytes, so that compression cannot make the record fit.
     const value = prng.chance(0.15) ? Uint8Array.from({ length: narrowBytes + 1 }, () => prng.below(256)) : ticket;
     return { topic, key, value, headers: [...named, time, { key: 'deliver-to', value: to }] };
   }

@@ -1,8 +1,8 @@
 /**
- * A consumer that speaks the protocol itself: it keeps a fetch session over all that one broker leads, jumps about in the
- * logs, takes partitions out of the session and back in (KIP-227).
+ * A consumer that sends raw Fetch requests. It keeps a fetch session for all partitions that one broker leads, seeks to random
+ * offsets, and removes and re-adds partitions (KIP-227).
  *
- * Whatever comes must be of a partition that is in the session, and begin with the batch that holds the offset asked for.
+ * Every response must contain only partitions in the session, and start with the batch that contains the requested offset.
  */
 import { apis, listOffsets, type Cluster } from '@jackdaw/client';
 import { eachBatch, ErrorCode, isValidCrc, readBatchHeader } from '@jackdaw/protocol';
@@ -10,9 +10,9 @@ import type { SimClient } from '../node/sim-client.ts';
 import { pauseOf, pick, singleAttempt, type WatchedPartition, type WorkloadContext } from './context.ts';
 
 const meanPauseMs = 80;
-/** With names of topics. */
+/** The last Fetch version that uses topic names. */
 const maxVersion = 12;
-/** Requests in one session; then another broker is asked. */
+/** The number of requests per session, after which a new session is started. */
 const maxRequests = 25;
 
 interface Place {
@@ -82,7 +82,7 @@ class Session {
     this.#places.set(about.key, { about, start, end, position: this.#client.prng.between(start, end) });
   }
 
-  /** What the next request says: partitions with another position or new, and partitions that go. */
+  /** Randomly changes the session. Returns the added or repositioned partitions, and the removed ones. */
   #change(): [Place[], Place[]] {
     const { prng } = this.#client;
     const dropped: Place[] = [];
@@ -104,7 +104,7 @@ class Session {
     return [[...changed], dropped];
   }
 
-  /** False when the broker keeps no such session, or a partition is not to be had. */
+  /** Sends one fetch. Returns false if the broker has no session for it, or if a partition returns an error. */
   async #fetch(leader: number, changed: readonly Place[], dropped: readonly Place[]): Promise<boolean> {
     const draft = {
       ...{ maxWaitMs: 20, minBytes: 1, maxBytes: 1_048_576, isolationLevel: 0, sessionId: this.#id, sessionEpoch: this.#epoch },

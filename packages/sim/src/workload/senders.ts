@@ -1,7 +1,7 @@
 /**
- * Clients that write: idempotent and plain ones with acks all, patient and hasty, and weak ones with acks 1 and 0.
+ * The producers: idempotent and plain ones with acks=all, with long or short delivery timeouts, and weak ones with acks 1 or 0.
  *
- * They send in bursts with pauses between them, some records by key and some by partition, some in compressed batches.
+ * They send in bursts. Some records are partitioned by key and others explicitly, and some batches are compressed.
  */
 import { KafkaError, partitionForKey, partitionKey, Producer, type CompressionName, type ProducerRecord } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -16,17 +16,17 @@ interface SenderPlan {
   readonly deliveryTimeoutMs: number;
 }
 
-/** Longer than any run: the fate of a patient sender's record is known in the end. */
+/** Longer than any run, so that every record's outcome is eventually known. */
 const patienceMs = 600_000;
 const hastyTimeoutMs = 1_500;
-/** Records that a sender may have under way; then it waits. */
+/** The maximum number of unacknowledged records per producer. */
 const maxOutstanding = 50;
-/** Keys that records have, so that each is used often. */
+/** The number of distinct keys, small enough that each is used often. */
 const keys = 16;
-/** A pause in which everything settles, every so many bursts, and how much longer it is. */
+/** The probability of a long pause after a burst, which lets the cluster go idle, and how many times longer that pause is. */
 const longPauseChance = 0.05;
 const longPauseFactor = 10;
-/** Errors after which the record is certainly not in the log. */
+/** The errors that prove that the record was not written. */
 const refusals: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.INVALID_RECORD,
@@ -34,7 +34,7 @@ const refusals: ReadonlySet<number> = new Set([
 ]);
 const codecs: readonly CompressionName[] = ['gzip', 'snappy', 'lz4', 'zstd'];
 
-/** All senders' names begin with it. */
+/** The name prefix of all producers. */
 export const senderPrefix = 'sender-';
 
 export function startSenders(context: WorkloadContext): void {

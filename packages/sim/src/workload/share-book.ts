@@ -1,19 +1,19 @@
 /**
- * What became of each record of the share group, as its workers know it (KIP-932).
+ * Tracks each record of the share group from the workers' point of view, and checks these rules (KIP-932):
  *
- *   - no two workers have a record at the same time while both locks hold;
- *   - nobody gets a record again once it was answered without an error that it is accepted or rejected;
- *   - whoever says in time what became of its records is heard;
- *   - in the end each record was worked on, or has been handed out as often as the limit allows.
+ * - No two workers hold a valid acquisition lock on the same record.
+ * - A record is not redelivered after it was successfully accepted or rejected.
+ * - An acknowledgement that is sent in time succeeds.
+ * - In the end, every record has been processed or has reached the delivery count limit.
  *
- * A leader that was replaced and has not heard of it promises nothing. Neither does a session that has broken: what it got may
- * be on its way still while others have it. So a complaint counts only when all sessions in it have gone on.
+ * A deposed leader gives no guarantees. Neither does a broken session, whose records may still be in flight after others have
+ * acquired them. A violation is therefore reported only once all sessions involved have proved to be alive.
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { WatchedPartition, WorkloadContext } from './context.ts';
 import { leadershipOf } from './leaders.ts';
 
-/** One session of a worker with a leader, known by identity. */
+/** A worker's share session with one leader. Compared by object identity. */
 export interface WorkerSession {
   readonly worker: string;
   readonly nodeId: number;
@@ -25,10 +25,10 @@ export interface HandedOut {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly deliveryCount: number;
-  /** From when the leader could lock the records. */
+  /** The time at which the fetch was sent, which is the earliest that the lock can have started. */
   readonly sentMs: number;
   readonly lockMs: number;
-  /** In which the leader served all the time; −1 when nobody knows. */
+  /** The leader epoch that was current throughout the fetch, or −1 if unknown. */
   readonly leaderEpoch: number;
 }
 
@@ -41,14 +41,14 @@ interface Holder {
 interface Entry {
   deliveries: number;
   isDone: boolean;
-  /** Who was told that the record is done; null for nobody. */
+  /** The worker whose accept or reject was confirmed, or null. */
   settledBy: string | null;
-  /** What somebody may have said of it, whatever was answered. */
+  /** Whether any worker has sent an accept or a reject, regardless of the response. */
   mayBeAccepted: boolean;
   mayBeRejected: boolean;
-  /** Somebody was told that it is rejected, or has come back for the last time. */
+  /** True once a reject, or a release on the last allowed delivery, has been confirmed. */
   isGivenUp: boolean;
-  /** Who had it last, and for which time. */
+  /** The worker and delivery count of the latest delivery. */
   lastDelivery: { readonly worker: string; readonly count: number } | null;
   readonly holders: Map<string, Holder>;
 }
@@ -56,11 +56,11 @@ interface Entry {
 interface Doubt {
   readonly error: string;
   readonly sinceMs: number;
-  /** Whose sessions have yet to go on. */
+  /** The sessions that must still prove to be alive before the violation is reported. */
   readonly sessions: Set<WorkerSession>;
 }
 
-/** What is said of records. */
+/** The acknowledgement types of the share protocol. */
 export const word = { accept: 1, release: 2, reject: 3, renew: 4 } as const;
 
 export interface Word {
@@ -68,14 +68,14 @@ export interface Word {
   readonly type: number;
 }
 
-/** Of the fastest clocks. */
+/** The maximum factor by which a simulated clock runs fast. */
 const drift = 1.06;
 
 export class ShareBook {
   readonly deliveryCountLimit: number;
   readonly #context: WorkloadContext;
   readonly #entries = new Map<string, Entry>();
-  /** Fetches whose answer never came, by partition: each may have been a delivery. */
+  /** The number of fetches per partition that got no response. Each may have counted as a delivery. */
   readonly #lostFetches = new Map<string, number>();
   readonly #leaderEpochs = new Map<string, number>();
   #doubts: Doubt[] = [];
@@ -89,7 +89,7 @@ export class ShareBook {
     return this.#context.cluster.world.loop.nowMs;
   }
 
-  /** The epoch in which the node leads the partition, if nobody has followed it yet; else −1. */
+  /** Returns the node's leader epoch for the partition, or -1 if it is not the current leader. */
   servedEpoch(nodeId: number, { key, topic, partition }: WatchedPartition): number {
     const { cluster } = this.#context;
     const newest = leadershipOf(cluster, topic, partition);
@@ -106,7 +106,7 @@ export class ShareBook {
     this.#lostFetches.set(key, (this.#lostFetches.get(key) ?? 0) - 1);
   }
 
-  /** The worker has these records from now on. */
+  /** Records that a worker has acquired these records, and checks for conflicting deliveries. */
   onHandedOut(given: HandedOut): void {
     const { session, about, deliveryCount, sentMs, lockMs, leaderEpoch } = given;
     const { key } = about;
@@ -128,7 +128,7 @@ export class ShareBook {
     }
   }
 
-  /** The epoch in which the worker has the record until then at least; −1 for none. */
+  /** Returns the leader epoch in which the worker holds the record until at least `untilMs`, or −1. */
   heldIn(session: WorkerSession, about: WatchedPartition, { offset, untilMs }: { offset: number; untilMs: number }): number {
     const holder = this.#entryOf(about.key, offset).holders.get(session.worker);
     const isSafe = holder?.session === session && holder.untilMs > untilMs;
@@ -140,7 +140,7 @@ export class ShareBook {
     if (holder?.session === session) holder.untilMs = untilMs / drift;
   }
 
-  /** It is about to say what became of the record: from now on others may have it. */
+  /** Called before a worker sends an acknowledgement, after which others may acquire the record. */
   onGivenUp(worker: string, { key }: WatchedPartition, { offset, type }: Word): void {
     const entry = this.#entryOf(key, offset);
     entry.holders.delete(worker);
@@ -149,7 +149,7 @@ export class ShareBook {
     entry.mayBeRejected ||= type === word.reject;
   }
 
-  /** It was told that what it has said counts. */
+  /** Called when a worker's acknowledgement has succeeded. */
   onSettled(worker: string, { key }: WatchedPartition, { offset, type }: Word): void {
     const entry = this.#entryOf(key, offset);
     if (type !== word.release) entry.settledBy ??= worker;
@@ -158,7 +158,7 @@ export class ShareBook {
     entry.isGivenUp ||= type === word.reject || (type === word.release && isLastTime);
   }
 
-  /** A request that was sent then was served in the session: it had not broken before. */
+  /** Records that a request sent at `sentMs` succeeded, which proves that the session was alive until then. */
   onGoneOn(session: WorkerSession, sentMs: number): void {
     for (const { sessions, sinceMs } of this.#doubts) if (sentMs > sinceMs) sessions.delete(session);
     for (const { error, sessions } of this.#doubts) if (sessions.size === 0) this.#complain(session, error);
@@ -172,7 +172,7 @@ export class ShareBook {
     }
   }
 
-  /** Records up to the ends that nobody has worked on. */
+  /** Lists the records below the final end offsets that are neither processed nor at the delivery count limit. */
   missing(): string[] {
     const { starts, ends } = this.#context;
     if (ends === null) return ['ends'];
@@ -187,7 +187,7 @@ export class ShareBook {
     });
   }
 
-  /** Records that must have a dead letter: nobody can have done them. */
+  /** Lists the records that must have a dead-letter record, because they were given up and no worker may have accepted them. */
   dueLetters(): string[] {
     return [...this.#entries].filter(([, entry]) => entry.isGivenUp && !entry.mayBeAccepted).map(([record]) => record);
   }

@@ -1,6 +1,6 @@
 /**
- * A share group (KIP-932) whose workers come, leave and vanish while they have records. When all is calm, every record up to the
- * ends of the logs has to have been worked on; then they leave.
+ * A share group (KIP-932) whose workers join, leave and crash while they hold records. After healing, every record up to the
+ * end offsets must be processed. Then the workers leave.
  */
 import { alterConfigs, type Cluster } from '@jackdaw/client';
 import { configResourceTypes } from '@jackdaw/metadata';
@@ -63,7 +63,9 @@ function change({ prng }: SimClient, slot: Slot, start: (slot: Slot) => void): v
   else worker.endSoon();
 }
 
-/** Nobody works before every broker knows where the group begins: records that it begins behind were never its own. */
+/**
+ * Configures the group, and waits until every broker has the config. A worker that started earlier could skip existing records.
+ */
 async function configure(
   context: WorkloadContext,
   foreman: SimClient,

@@ -1,6 +1,6 @@
 /**
- * A worker of a share group (KIP-932). It gets records for itself for a while, and accepts, releases or rejects them, or says
- * nothing; it may ask for more time, or take more than it has. What it says goes with its next fetch, or by itself.
+ * A share group worker (KIP-932). It acquires records and accepts, releases, rejects or ignores them. It may renew its locks or
+ * let them expire. Acknowledgements are sent with the next fetch or in a separate request.
  */
 import { apis, isRetriable, KafkaError, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -10,12 +10,12 @@ import { shareGroup } from './plan.ts';
 import { word, type ShareBook, type Word, type WorkerSession } from './share-book.ts';
 
 const maxWaitMs = 150;
-/** What takes longer may have come when the locks were over. */
+/** An acknowledgement that takes longer than this may have arrived after the locks expired. */
 const longestAnswerMs = 400;
 const { accept, release, reject, renew } = word;
 const lane = 'share';
 
-/** What it has to say about records of a partition. */
+/** The acknowledgements for consecutive records of one partition. */
 interface Words {
   readonly about: WatchedPartition;
   readonly firstOffset: number;
@@ -172,7 +172,7 @@ export class ShareWorker {
     return given;
   }
 
-  /** A request of a session: if it fails, so has the session. */
+  /** Sends a request in a share session. If it fails, the session is discarded. */
   async #ask<T extends { readonly errorCode: number; readonly errorMessage: string | null }>(
     session: Session,
     sentMs: number,
@@ -205,7 +205,7 @@ export class ShareWorker {
     const { prng } = this.#client;
     if (given.length === 0) return;
     const mood = this.#context.isDraining ? 0 : prng.float();
-    // It forgets them: the locks end by themselves.
+    // Ignore the records, so that their locks expire.
     if (mood > 0.95) return;
     if (mood > 0.4) await this.#client.sleep(prng.between(1, mood > 0.88 ? 1_500 : 150));
     if (mood > 0.8 && prng.chance(0.5)) await this.#renew(cluster, session, given);
@@ -247,7 +247,7 @@ export class ShareWorker {
     return this.#ask(session, this.#nowMs, () => cluster.callNode(session.nodeId, apis.shareAcknowledge, request, { lane }));
   }
 
-  /** By partition: the epoch in which the worker has all these records for long enough; −1 for none. */
+  /** Returns, per partition, the leader epoch in which the worker holds all these records for long enough, or −1. */
   #epochsOf(session: Session, words: readonly Words[]): ReadonlyMap<string, number> {
     const untilMs = this.#nowMs + longestAnswerMs;
     const epochs = new Map<string, number>();

@@ -1,8 +1,8 @@
 /**
- * A client whose topic is deleted and created under the same name, again and again (A25).
+ * A client whose topic is repeatedly deleted and recreated under the same name (A25).
  *
- * In the history each incarnation is a topic of its own. Requests name it by its id: records that were sent to one id and
- * are read under another have moved, which the checker finds. Some requests for an incarnation come after its end.
+ * The history treats each incarnation as a separate topic, and requests address it by topic id. The checker therefore detects a
+ * record that is sent to one incarnation and read from another. Some requests deliberately target a deleted incarnation.
  */
 import { apis, createTopics, deleteTopics, KafkaError, type Cluster } from '@jackdaw/client';
 import { decodeRecords, eachBatch, encodeBatch, isValidCrc, readBatchHeader } from '@jackdaw/protocol';
@@ -16,16 +16,16 @@ import { nameOf, toValue } from './values.ts';
 const topic = tenantTopic;
 const partition = 0;
 const meanPauseMs = 150;
-/** Requests in one life. */
+/** The maximum number of requests per incarnation. */
 const maxRequests = 12;
 const maxDecompressedBytes = 1_048_576;
 
 interface Incarnation {
   readonly topicId: string;
-  /** As the history calls it. */
+  /** The incarnation's topic name in the history. */
   readonly name: string;
   readonly key: Key;
-  /** Where it is read from next. */
+  /** The next offset to fetch. */
   position: number;
 }
 
@@ -72,7 +72,7 @@ class Tenant {
     await this.#client.sleep(pauseOf(this.#client.prng, meanPauseMs));
   }
 
-  /** The new topic; null when there is none, or one of which nothing is known: it is deleted then. */
+  /** Creates the next incarnation. Returns null on failure, after trying to delete any leftover topic of that name. */
   async #create(cluster: Cluster): Promise<Incarnation | null> {
     const replicationFactor = Math.min(this.#client.prng.between(1, 3), this.#context.cluster.nodes.length);
     let topicId: string | null = null;
@@ -148,7 +148,7 @@ function readerOf({ name }: Incarnation): string {
   return `reader of ${name}`;
 }
 
-/** Throws RangeError when a batch is damaged. */
+/** Decodes fetched batches. Throws RangeError if a batch is corrupt. */
 function recordsIn(bytes: Uint8Array): { offset: number; value: Uint8Array | null; epoch: number }[] {
   return [...eachBatch(bytes)].flatMap((position) => {
     if (!isValidCrc(bytes, position)) throw new RangeError('a fetched batch fails its checksum');

@@ -1,8 +1,8 @@
 /**
- * Producers with transactional ids: several records, in any partitions, count together or not at all.
+ * Transactional producers, which write several records to arbitrary partitions atomically.
  *
- * They commit, abort, leave transactions open until their timeout, and take each other's id, so that whoever had it writes on as
- * a zombie. What anybody may see of it is for the checker of the history (history/checker-transactions.ts).
+ * They commit, abort, leave transactions to time out, and take over each other's transactional ids, which leaves zombies that
+ * keep writing. history/checker-transactions.ts checks what consumers see.
  */
 import {
   KafkaError,
@@ -23,7 +23,7 @@ import { toValue } from './values.ts';
 const restartPauseMs = 200;
 const sharedIdChance = 0.3;
 const deliveryTimeoutMs = 4_000;
-/** How often a commit is asked for again whose outcome nobody has told. */
+/** The number of attempts for a commit that keeps timing out. */
 const commitAttempts = 3;
 
 export function startTransactors(context: WorkloadContext): void {
@@ -64,7 +64,7 @@ class Transactor {
     await cluster.close();
   }
 
-  /** From one InitProducerId to the next. */
+  /** Runs transactions for the lifetime of one producer instance. */
   async #live(cluster: Cluster): Promise<void> {
     const { prng } = this.#client;
     const { pauseMs } = this.#context.plan.workload;
@@ -77,7 +77,7 @@ class Transactor {
     await producer.close();
   }
 
-  /** False when the producer is of no use any more. */
+  /** Runs one transaction. Returns false if the producer cannot be used any more. */
   async #transact(producer: TransactionalProducer): Promise<boolean> {
     const context = this.#context;
     const { prng } = this.#client;
@@ -88,19 +88,19 @@ class Transactor {
       const { topic, partition } = pick(prng, context.partitions);
       sent.push(transaction.send({ topic, partition }));
       if (prng.chance(0.3)) await this.#client.sleep(pauseOf(prng, 20));
-      // For longer than some transactions may take.
+      // Occasionally pause for longer than some transaction timeouts.
       if (prng.chance(0.03)) await this.#client.sleep(pauseOf(prng, 800));
     }
     const share = prng.float();
-    // Left to its timeout, or to whoever has the id next.
+    // Abandon the transaction, to be aborted by its timeout or by the next producer with this id.
     if (share < 0.05) return false;
     return (share < 0.25 ? await transaction.abort() : await transaction.commit()) !== 'lost';
   }
 }
 
 /**
- * Waits until no transaction is open, and writes a last record to each partition: a marker at the end of a log has no offset that
- * a group could commit behind it.
+ * Waits until no transaction is open, and then writes a final record to each partition. A group could not commit the end offset
+ * of a log that ends with a marker.
  */
 export async function closeLogs(context: WorkloadContext, client: SimClient, cluster: Cluster): Promise<void> {
   const { recorder, plan } = context;
@@ -120,7 +120,7 @@ export async function closeLogs(context: WorkloadContext, client: SimClient, clu
   await producer.close();
 }
 
-/** An operator raises the level of the protocol while transactions are under way. */
+/** Starts an operator that upgrades `transaction.version` while transactions are running. */
 function startUpgrade(context: WorkloadContext): void {
   const client = context.newClient('txn-operator');
   context.run(client, 'raise transaction.version', async () => {
@@ -156,7 +156,7 @@ interface Place {
   readonly partition: number;
 }
 
-/** The transactions of one client, as the history has them. */
+/** Starts one client's transactions and records them in the history. */
 export class Transactions {
   readonly #context: WorkloadContext;
   readonly #client: SimClient;
@@ -184,7 +184,7 @@ interface TransactionOptions {
   readonly nextValue: () => string;
 }
 
-/** `lost`: the producer cannot be used any more, and nobody has told it what has become of the transaction. */
+/** `lost` means that the producer is unusable and the transaction's outcome is unknown. */
 type Outcome = 'committed' | 'aborted' | 'lost';
 
 class RecordedTransaction {
@@ -194,7 +194,7 @@ class RecordedTransaction {
     this.#options = options;
   }
 
-  /** Settles when the record's fate is known; never rejects. */
+  /** Sends a record and resolves when the send completes. Never rejects. */
   async send({ topic, partition }: Place, copyOf?: { readonly key: string; readonly offset: number }): Promise<void> {
     const { context, client, producer, name: transaction, nextValue } = this.#options;
     const { recorder, plan } = context;
@@ -223,7 +223,7 @@ class RecordedTransaction {
         this.#note(error, 'commit');
         if (error instanceof KafkaError || !(error instanceof TimeoutError)) break;
       }
-      // Whoever does not know the outcome may still ask for the other one; the answer says which it was.
+      // After a commit timeout, sometimes try to abort instead. The response reveals the actual outcome.
       if (client.prng.chance(0.2)) break;
     }
     return this.abort();
@@ -233,7 +233,7 @@ class RecordedTransaction {
     const { producer, context } = this.#options;
     try {
       await producer.abort();
-      // In the first protocol the abort may have been of nothing: the commit came through after all.
+      // Before version 2, a successful abort may have been a no-op after the commit went through.
       if (hasOwnEpochs(context.plan.workload)) this.#tell('aborted');
       return 'aborted';
     } catch (error) {

@@ -6,7 +6,7 @@ import { pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts
 import { Deletion } from './deletion.ts';
 
 const meanPauseMs = 1_000;
-/** Of what is there, at most so much is deleted at a time. */
+/** The largest fraction of a partition's records that one request deletes. */
 const largestShare = 0.5;
 
 export function startTrimmer(context: WorkloadContext): void {

@@ -1,5 +1,6 @@
 /**
- * Somebody who does not log in, or fails to, and asks all the same. Every broker must end the connection without an answer.
+ * A client that sends requests without authenticating, or after failing to. Every broker must close the connection without
+ * responding.
  */
 import { apiNameOf, apis, type AnyApi, type Connection } from '@jackdaw/client';
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
@@ -10,7 +11,7 @@ const meanPauseMs = 250;
 
 type Step = (connection: Connection) => Promise<unknown>;
 
-/** What comes before the request. */
+/** The ways to start a connection: no SASL at all, only the handshake, or a wrong password. */
 const beginnings: readonly Step[] = [
   () => Promise.resolve(),
   (connection) => connection.call(apis.saslHandshake, { mechanism: 'PLAIN' }),

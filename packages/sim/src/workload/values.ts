@@ -1,7 +1,7 @@
 /**
- * Values of records: a name that is unique in the run, and a tail that makes it as long as the plan says.
+ * Record values, which consist of a name that is unique in the run, padded to the planned size.
  *
- * The history holds names alone. A value whose tail is not as it was written is taken as a whole, and known to nobody.
+ * The history stores only the names. A value with altered padding is recorded in full, so that it matches no send.
  */
 
 const tailByte = 'x';
@@ -10,7 +10,7 @@ export function toValue(name: string, bytes: number): string {
   return `${name} ${tailByte.repeat(Math.max(0, bytes - name.length - 1))}`;
 }
 
-/** The name in a value of a plan with that many bytes. */
+/** Extracts the name from a value that was padded to `bytes`. Returns the whole value if the padding is wrong. */
 export function nameOf(value: Uint8Array | null, bytes: number): string {
   const text = Buffer.from(value ?? []).toString();
   const name = text.slice(0, Math.max(0, text.indexOf(' ')));

@@ -1,9 +1,8 @@
 /**
- * An operator who changes who votes in the metadata quorum, one voter after the other (E8).
+ * An operator who adds and removes voters of the metadata quorum, one at a time (E8).
  *
- * Where the configuration says who votes, the voters go into the metadata first (`kraft.version` 1). Nothing is expected of a
- * single change: the quorum refuses what would cost it its majority, and a new voter may die before it has caught
- * up. What the quorum's log may say is looked at after each entry (checks/raft-identities.ts).
+ * A static voter set is first upgraded to `kraft.version` 1. No individual change has to succeed: the quorum rejects one that
+ * would lose its majority, and a new voter may fail before it catches up. checks/raft-identities.ts verifies each entry.
  */
 import { addVoter, describeQuorum, KafkaError, removeVoter, updateFeatures, type Cluster } from '@jackdaw/client';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
@@ -23,7 +22,7 @@ export function startVoterOperator(context: WorkloadContext): void {
       try {
         await act(context, client, cluster);
       } catch (error) {
-        // So a change is refused that would leave no majority.
+        // INVALID_REQUEST is how the quorum rejects a change that would leave no majority.
         const isRefusal = error instanceof KafkaError && error.code === ErrorCode.INVALID_REQUEST;
         if (!isRefusal) context.noteError(client.name, error, 'change voters');
       }

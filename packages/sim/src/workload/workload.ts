@@ -1,8 +1,8 @@
 /**
- * Everybody who uses the cluster in a run, from the first record to the final read.
+ * Starts and stops all of a run's clients, from the first record to the final read.
  *
- * In the end nothing new is begun and all requests come to their ends; then the ends of all logs are asked for, readers and
- * the group read up to them, and only then is the workload quiet.
+ * At the end, clients stop starting new work and finish their requests. The final end offsets are then fetched, and the
+ * workload is quiet once all consumers have reached them.
  */
 import type { Check } from '../checks/check.ts';
 import { mayLose } from '../cluster/plan.ts';
@@ -32,7 +32,7 @@ import { startTrimmer } from './trimmer.ts';
 import { startVoterOperator } from './voter-operator.ts';
 
 const pauseMs = 100;
-/** Configurations under which records of a planned topic go by themselves. */
+/** The configs under which a planned topic may delete records by itself. */
 const lossyConfigs: readonly string[] = ['retention.ms', 'retention.bytes', 'cleanup.policy'];
 
 export class SimWorkload {
@@ -52,12 +52,12 @@ export class SimWorkload {
     };
   }
 
-  /** Those that know what its clients have done. */
+  /** The checks that depend on the workload's own state. */
   get checks(): readonly Check[] {
     return this.#later.checks;
   }
 
-  /** To be called when the planned topics are there. */
+  /** Starts the clients. The planned topics must already exist. */
   start(): void {
     const context = this.#context;
     for (const { name, configs } of context.topics) {
@@ -82,7 +82,7 @@ export class SimWorkload {
     startSeeker(context);
     startVoterOperator(context);
     startDiskOperator(context);
-    // Nothing is asked of what a cluster has lost by its configuration, and a lost decision leaves its transaction open for good.
+    // Skip transactions in lossy runs, because a lost commit or abort would leave a transaction open forever.
     if (!mayLose(context.plan)) {
       startTransactors(context);
       startCopiers(context);
@@ -90,12 +90,12 @@ export class SimWorkload {
     this.#startCloser();
   }
 
-  /** Nothing new is begun; what was begun goes on to its end. */
+  /** Tells the clients to finish their current work and start nothing new. */
   stopSending(): void {
     this.#context.isDraining = true;
   }
 
-  /** All sends are settled, all requests answered, everything was read. */
+  /** Whether all requests have completed and all consumers have reached the end. */
   get isQuiet(): boolean {
     return this.#context.isDraining && !this.#context.hasOpenTasks;
   }
@@ -113,12 +113,12 @@ export class SimWorkload {
     return this.#context.openTasks.join('; ');
   }
 
-  /** All clients die. */
+  /** Kills all clients. */
   kill(): void {
     this.#context.kill();
   }
 
-  /** Finds out how far there is to read, as soon as nobody sends or deletes any more. */
+  /** Starts a client that fetches the final end offsets once all sends and deletions have finished. */
   #startCloser(): void {
     const context = this.#context;
     const client = context.newClient('closer');

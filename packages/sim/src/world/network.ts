@@ -1,29 +1,29 @@
 /**
- * The network between machines: how long a message takes from one to another, and which ways are shut.
+ * The simulated network: the latency between machines, and which links are blocked.
  *
- * Everything here behaves as TCP does: bytes come in order or the connection ends. A way that is shut holds what is
- * sent until it opens (TCP repeats it) and shows as silence, never as an error.
+ * It behaves like TCP: bytes arrive in order, or the connection ends. A blocked link holds data until it reopens, as
+ * retransmission would, so it appears as silence rather than as an error.
  */
 import type { Prng } from '@jackdaw/base';
 import type { EventLoop } from '../kernel/event-loop.ts';
 
 export interface NetworkKnobs {
   readonly meanDelayMs: number;
-  /** Probability that a message is a straggler. */
+  /** The probability that a message is delayed by up to `stragglerMs`. */
   readonly stragglers: number;
   readonly stragglerMs: number;
 }
 
-/** Mean delay of a healed network at most. */
+/** The upper limit on the mean latency after healing. */
 const calmDelayMs = 1;
 
 export class Network {
   readonly #loop: EventLoop;
   readonly #prng: Prng;
   readonly #knobs: NetworkKnobs;
-  /** `from>to` → since when it is shut, and by how many. */
+  /** The blocked links, keyed by `from>to`, each with its start time and the number of faults that block it. */
   readonly #shut = new Map<string, { readonly sinceMs: number; holders: number }>();
-  /** Extra delay of a way, ms. */
+  /** The extra latency of each slow link, in ms. */
   readonly #slow = new Map<string, number>();
   #isHealed = false;
   #hasStragglers = false;
@@ -40,12 +40,12 @@ export class Network {
     return this.#shut.size > 0 && this.#shut.has(`${from}>${to}`);
   }
 
-  /** Whether no answer can come, whichever of the two ways is shut. */
+  /** Whether either direction between two hosts is blocked, so that no response can arrive. */
   isSilent(a: string, b: string): boolean {
     return this.isShut(a, b) || this.isShut(b, a);
   }
 
-  /** Since when the way is shut, virtual ms; null while it is open. */
+  /** Returns the virtual time at which the link was blocked, or null if it is open. */
   shutSinceMs(from: string, to: string): number | null {
     return this.#shut.get(`${from}>${to}`)?.sinceMs ?? null;
   }
@@ -54,7 +54,7 @@ export class Network {
     return this.#isHealed;
   }
 
-  /** Until {@link open} was called as often. */
+  /** Blocks a link until a matching call to {@link open}. */
   shut(from: string, to: string): void {
     if (from === to) return;
     const known = this.#shut.get(`${from}>${to}`);
@@ -73,12 +73,12 @@ export class Network {
     this.#notifyOpen();
   }
 
-  /** The start of the cluster is over: from now on some messages take as long as the run's knobs say. */
+  /** Enables random long delays. Called once the cluster has started. */
   allowStragglers(): void {
     this.#hasStragglers = true;
   }
 
-  /** Every way is open and as fast as on a good day, for the rest of the run. */
+  /** Reopens all links and makes them fast for the rest of the run. */
   heal(): void {
     this.#isHealed = true;
     this.#shut.clear();
@@ -91,12 +91,12 @@ export class Network {
     else this.#slow.set(`${from}>${to}`, extraMs);
   }
 
-  /** By how much the way is slower than others now, ms. */
+  /** Returns the link's current extra latency, in ms. */
   slowedByMs(from: string, to: string): number {
     return this.#slow.size > 0 ? (this.#slow.get(`${from}>${to}`) ?? 0) : 0;
   }
 
-  /** One sample of the time from machine to machine, ms. */
+  /** Samples the one-way latency between two hosts, in ms. */
   delayMs(from: string, to: string): number {
     if (from === to) return 0.02;
     const { meanDelayMs, stragglers, stragglerMs } = this.#knobs;
@@ -106,7 +106,7 @@ export class Network {
     return extra + meanDelayMs * (0.5 + this.#prng.float());
   }
 
-  /** Calls the listener after some way has opened again. */
+  /** Registers a listener that is called whenever a link reopens. */
   onOpen(listener: () => void): void {
     this.#openListeners.push(listener);
   }

@@ -1,8 +1,8 @@
 /**
- * A process's view of its machine's disk: `Fs` over the disk that outlives it.
+ * A process's view of its machine's disk, which outlives the process.
  *
- * What waits for the disk ends in an event of the process, so that a pause or a death is respected. The process may be
- * told to die at a certain call, between any two effects (F13): the call throws, and so does every later one.
+ * Asynchronous operations complete in an event of the process, so they respect pauses and death. The process can be made to die
+ * at a chosen call (F13). That call and all later ones throw.
  */
 import type { DiskSpace, FileHandle, FileStat, Fs, MemoryFs, OpenMode } from '@jackdaw/log';
 import { ProcessDied, type SimProcess } from './process.ts';
@@ -10,7 +10,7 @@ import { ProcessDied, type SimProcess } from './process.ts';
 export class ProcessFs implements Fs {
   readonly #disk: MemoryFs;
   readonly #process: SimProcess;
-  /** Calls until the process dies; null: it does not. */
+  /** The number of mutating calls left before the process dies, or null if no death is scheduled. */
   #dieAfter: number | null = null;
   #die: () => void = () => undefined;
 
@@ -19,13 +19,13 @@ export class ProcessFs implements Fs {
     this.#process = process;
   }
 
-  /** The process dies at its n-th changing call from now, before or after that call's effect. */
+  /** Makes the process die after `calls` more mutating calls. The fatal call has no effect. */
   dieAfter(calls: number, die: () => void): void {
     this.#dieAfter = calls;
     this.#die = die;
   }
 
-  /** Takes back {@link dieAfter}. */
+  /** Cancels {@link dieAfter}. */
   live(): void {
     this.#dieAfter = null;
   }
@@ -36,7 +36,7 @@ export class ProcessFs implements Fs {
   }
 
   close(file: FileHandle): void {
-    // Letting go is harmless, and the dead let go of everything.
+    // A dead process's files are already closed.
     if (!this.#process.isDead) this.#disk.close(file);
   }
 
@@ -147,13 +147,13 @@ export class ProcessFs implements Fs {
     throw new ProcessDied();
   }
 
-  /** Ends in an event of the process; never when it is dead by then. */
+  /** Settles in an event of the process, or never if the process has died. */
   #later<T>(label: string, outcome: Promise<T>): Promise<T> {
     const process = this.#process;
     return new Promise((resolve, reject) => {
       const inProcess = (callback: () => void): void => {
         if (process.isDead) return;
-        // Most end in the process's own event of the disk; what was held back does not.
+        // Most operations already complete in one of the process's events, but a held sync does not.
         if (process.loop.current === process) callback();
         else process.after(0, label, callback);
       };

@@ -1,34 +1,34 @@
 /**
- * A process of the simulated world: one start of a broker, or a client. It dies once; a restart is another process.
+ * A simulated process: one incarnation of a broker, or a client. A restart creates a new process.
  *
- * Gives the process its own view of the world's time: a monotonic clock with an offset and a drift, a wall clock that may
- * be wrong and may jump, and timers that end with the process.
+ * Each process has its own view of time: a monotonic clock with an offset and drift, a wall clock that may be skewed or jump,
+ * and timers that die with it.
  */
 import type { Clock, Scheduler, Timer } from '@jackdaw/base';
 import type { EventLoop, Owner } from '../kernel/event-loop.ts';
 
-/** How the clocks of one machine are wrong. */
+/** The skew and drift of one machine's clocks. */
 export interface ClockFault {
-  /** Added to the wall clock; may change while the process runs. */
+  /** The wall clock's offset from true time. It may change while the process runs. */
   wallOffsetMs: number;
-  /** Monotonic milliseconds for each virtual one. */
+  /** The number of monotonic milliseconds per virtual millisecond. */
   readonly rate: number;
   readonly monotonicStartMs: number;
 }
 
 export const rightClock: Readonly<ClockFault> = { wallOffsetMs: 0, rate: 1, monotonicStartMs: 0 };
 
-/** Wall clock of the world when a run begins. */
+/** The true wall-clock time at the start of a run. */
 export const epochMs = 1_760_000_000_000;
 
-/** Thrown through a dead process's code, so that it does nothing more. */
+/** Thrown to unwind a dead process's code, so that it has no further effects. */
 export class ProcessDied extends Error {
   override readonly name = 'ProcessDied';
 }
 
 export class SimProcess implements Owner {
   readonly name: string;
-  /** The machine: what partitions and power cuts name. */
+  /** The machine's name, by which network partitions and power cuts identify it. */
   readonly host: string;
   readonly loop: EventLoop;
   readonly clock: Clock;
@@ -58,12 +58,12 @@ export class SimProcess implements Owner {
     return this.loop.after(delayMs, { owner: this, label, callback });
   }
 
-  /** Calls the listener when the process dies: its sockets close, its machine's power is gone. */
+  /** Registers a listener for the process's death. */
   onDeath(listener: (kind: DeathKind) => void): void {
     this.#onDeath.push(listener);
   }
 
-  /** Nothing of the process runs from now on, not even what is left of the current turn's promises. */
+  /** Kills the process. None of its events run from now on. */
   die(kind: DeathKind): void {
     if (this.isDead) return;
     this.isDead = true;
@@ -76,8 +76,8 @@ export class SimProcess implements Owner {
   }
 }
 
-/** `killed`: the machine's kernel closes its sockets. `power`: the machine is silent. */
+/** With `killed`, the kernel closes the process's sockets. With `power`, the machine simply goes silent. */
 export type DeathKind = 'killed' | 'power';
 
-/** Node's timers wait a millisecond at least. */
+/** Node's timers wait at least one millisecond. */
 const minTimerMs = 1;

@@ -1,11 +1,11 @@
 /**
- * The quorum's messages as a check may look at them: on their way out of a process, and just before a process gets them.
+ * A hook through which checks observe quorum messages as they are sent, and just before they are delivered.
  *
- * It is the only way to know what a voter was asked and told; who listens changes nothing and throws nothing.
+ * It is the only way to see which votes were requested and granted. A listener must not modify anything or throw.
  */
 import type { SimProcess } from './process.ts';
 
-/** Of RaftFrame in the broker, what checks ask for: of the kinds, exactly one is there. */
+/** The fields of the broker's RaftFrame that the checks use. Exactly one of the message kinds is set. */
 export interface QuorumFrame {
   readonly from: number;
   readonly to: number;
@@ -22,6 +22,6 @@ export interface QuorumFrame {
 
 export interface QuorumTap {
   onSent(process: SimProcess, frame: QuorumFrame): void;
-  /** Called before the process does anything about it. */
+  /** Called before the process handles the message. */
   onDelivered(process: SimProcess, frame: QuorumFrame): void;
 }

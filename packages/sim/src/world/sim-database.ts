@@ -1,8 +1,8 @@
 /**
- * The quorum's database in memory: `Database` with LevelDB's promises, and nothing more.
+ * An in-memory `Database` for the quorum's log, with exactly LevelDB's guarantees.
  *
- * A batch is atomic and batches are in order. A crash keeps everything up to the last synced batch and some of what came
- * after it, as a write-ahead log with a torn tail would.
+ * Batches are atomic and ordered. A crash keeps everything up to the last synced batch and a random prefix of the rest, like a
+ * write-ahead log with a torn tail.
  */
 import { Buffer } from 'node:buffer';
 import type { Prng } from '@jackdaw/base';
@@ -10,24 +10,24 @@ import type { Database, DatabaseOperation } from '@jackdaw/broker';
 import { StorageError } from '@jackdaw/log';
 import { ProcessDied, type SimProcess } from './process.ts';
 
-/** Counts the entries of the quorum's log as far as their writer was told that they are there. */
+/** The keys of the Raft log entries whose writes have been confirmed to the writer. */
 export interface WrittenLog {
   readonly keys: ReadonlySet<string>;
-  /** Grows with each batch that changes them. */
+  /** Incremented whenever `keys` is modified. */
   readonly changes: number;
 }
 
 const entryPrefix = 'e';
 
 export class DatabaseDisk {
-  /** As of the last open; its changes are told to the one process that has opened it. */
+  /** The confirmed entries of the process that last opened the database. */
   written: WrittenLog = { keys: new Set(), changes: 0 };
-  /** All batches that a reader sees, oldest first; those before `#durable` survive any crash. */
+  /** All written batches, oldest first. The first `#durable` of them survive any crash. */
   #batches: DatabaseOperation[][] = [];
   #durable = 0;
-  /** The next write fails, and every one after it, as long as this is set. */
+  /** While true, every write fails. */
   isFailing = false;
-  /** The files cannot be read any more: the next open fails, and only a new disk helps. */
+  /** If true, the database is corrupt and cannot be opened until the disk is wiped. */
   isDamaged = false;
   readonly #syncMs: () => number;
 
@@ -35,7 +35,7 @@ export class DatabaseDisk {
     this.#syncMs = syncMs;
   }
 
-  /** What a reader finds. */
+  /** Returns the current key-value content. */
   content(): Map<string, Buffer> {
     const content = new Map<string, Buffer>();
     for (const batch of this.#batches) {
@@ -47,7 +47,7 @@ export class DatabaseDisk {
     return content;
   }
 
-  /** Power is lost: an arbitrary tail of what was not synced goes. Null loses all of it. */
+  /** Simulates a power loss, dropping a random suffix of the unsynced batches, or all of them if `prng` is null. */
   crash(prng: Prng | null): void {
     const unsynced = this.#batches.length - this.#durable;
     this.#batches.length = this.#durable + (prng === null ? 0 : prng.below(unsynced + 1));
@@ -55,7 +55,7 @@ export class DatabaseDisk {
     this.#fold();
   }
 
-  /** A copy of what is durable: yesterday's image. */
+  /** Returns a copy of the durable state, for use as an old disk image. */
   image(): DatabaseDisk {
     const copy = new DatabaseDisk(this.#syncMs);
     copy.#batches = this.#batches.slice(0, this.#durable);
@@ -115,7 +115,7 @@ export class DatabaseDisk {
     return new Promise((resolve) => {
       if (!write.isSynced) process.after(0, 'database', resolve);
       else {
-        // The device goes on when the process is dead or stands still.
+        // The device completes the sync even if the process is paused or dead.
         process.loop.after(this.#syncMs(), {
           owner: null,
           label: 'database sync',
@@ -129,7 +129,7 @@ export class DatabaseDisk {
     });
   }
 
-  /** Few batches stand for many once nothing can be lost of them. */
+  /** Merges all batches into one, once they are all durable. */
   #fold(): void {
     const operations = [...this.content()].map(([key, value]): DatabaseOperation => ({ type: 'put', key, value }));
     this.#batches = [operations];

@@ -1,10 +1,10 @@
 /**
- * `RpcNetwork` over the simulated network: each stream is a connection of its own, and every message crosses it as the
- * bytes of the services' own codecs, so that no object is shared between nodes.
+ * `RpcNetwork` over the simulated network. Each stream has its own connection, and messages are serialized with the real
+ * codecs, so that nodes share no objects.
  *
- * Streams keep their order, as gRPC does. Raft's messages may also be lost, doubled or overtaken on the way when the
- * seed says so, because Raft must stand that (E10). What brokers ask each other about transactions may come seconds late,
- * each call and each answer for itself, because a broker may be slow to send or to carry out any of them (C6).
+ * Streams are ordered, as in gRPC. Depending on the seed, Raft messages may also be lost, duplicated or reordered, which Raft
+ * must tolerate (E10). Inter-broker transaction requests and responses may each be delayed by seconds, to simulate a slow
+ * broker (C6).
  */
 import { Buffer } from 'node:buffer';
 import { sometimes, type Prng } from '@jackdaw/base';
@@ -15,20 +15,20 @@ import type { QuorumFrame, QuorumTap } from './quorum-tap.ts';
 import type { EndEvents, WireEnd, Wires } from './wire.ts';
 
 export interface RpcKnobs {
-  /** Of Raft's messages. */
+  /** The probability that a Raft message is lost. */
   readonly loss: number;
   readonly duplicates: number;
-  /** Probability that a Raft message waits until a later one has passed it. */
+  /** The probability that a Raft message is held until a later one has overtaken it. */
   readonly reordering: number;
-  /** Probability that a call between brokers about a transaction, or its answer, comes late. */
+  /** The probability that an inter-broker transaction request or response is delayed. */
   readonly lateCalls?: number;
 }
 
 const maxLateMs = 10_000;
 
-/** Bytes under way on a stream past which its writer is asked to wait. */
+/** The number of in-flight bytes above which a stream applies backpressure. */
 const highWaterBytes = 256 * 1024;
-/** Keepalive time and timeout of the real channels together. */
+/** The sum of the real channels' keepalive time and keepalive timeout. */
 const keepaliveMs = 4_000;
 
 export interface SimRpcOptions {
@@ -36,7 +36,7 @@ export interface SimRpcOptions {
   readonly process: SimProcess;
   readonly prng: Prng;
   readonly knobs: RpcKnobs;
-  /** Who listens to the quorum's messages. */
+  /** Returns the observer of quorum messages, if any. */
   readonly tap: () => QuorumTap | null;
 }
 
@@ -145,21 +145,21 @@ interface StreamCodec<Out, In> {
   readonly path: string;
 }
 
-/** One end of a stream; the wire's events are told from the next turn on, never from within a call. */
+/** One end of an RPC stream. Its events are always delivered asynchronously. */
 class StreamEnd<Out, In> implements RpcStream<Out> {
   readonly #options: SimRpcOptions;
   readonly #codec: StreamCodec<Out, In>;
   readonly #isLossy: boolean;
   events: RpcStreamEvents<In> | null = null;
   #wire: WireEnd | null = null;
-  /** Written before the connection was there. */
+  /** The messages written before the connection was established. */
   #early: Buffer[] = [];
   #isConnected = false;
   #isOver = false;
   #isWritable = true;
   #wantsDrain = false;
   #queued = 0;
-  /** A Raft message that lets the next one pass. */
+  /** A Raft message that is being held back until the next one has been sent. */
   #overtaken: Buffer | null = null;
 
   constructor(options: SimRpcOptions, codec: StreamCodec<Out, In>) {
@@ -180,7 +180,7 @@ class StreamEnd<Out, In> implements RpcStream<Out> {
     this.#wire = wire;
   }
 
-  /** At the server, whose connection is there from the start. */
+  /** Attaches the server side, which is connected from the start. */
   attachConnected(wire: WireEnd): void {
     this.#wire = wire;
     this.#isConnected = true;
@@ -201,7 +201,7 @@ class StreamEnd<Out, In> implements RpcStream<Out> {
     this.#queued++;
     if (this.#isConnected) this.#transmit(bytes);
     else this.#early.push(bytes);
-    // Whoever was told to wait once waits for the drain, whatever later writes are told: as Node's streams have it.
+    // As with Node's streams, backpressure lasts until the drain event.
     this.#wantsDrain ||= (this.#wire?.inFlightBytes ?? 0) > highWaterBytes;
     return !this.#wantsDrain;
   }
@@ -254,7 +254,7 @@ class StreamEnd<Out, In> implements RpcStream<Out> {
     };
   }
 
-  /** At the server: the client is told that its stream was accepted. */
+  /** Notifies the client that the server has accepted its stream. */
   sendOpen(): void {
     this.#queued++;
     this.#wire?.send(Uint8Array.of(openMark));

@@ -1,7 +1,7 @@
 /**
- * Sockets between clients and brokers: `SocketNetwork` for the one side, `ClientPlatform.connect` for the other.
+ * Simulated sockets between clients and brokers: `SocketNetwork` for brokers, and `ClientPlatform.connect` for clients.
  *
- * Bytes are copied when they are written, as a kernel does, and may arrive in other pieces than they were written in.
+ * Data is copied when it is written, as by a kernel, and may arrive in different chunks.
  */
 import { Buffer } from 'node:buffer';
 import type { Prng } from '@jackdaw/base';
@@ -11,7 +11,7 @@ import type { SimProcess } from './process.ts';
 import type { EndEvents, WireEnd, Wires } from './wire.ts';
 
 export interface SocketKnobs {
-  /** Probability that what arrives is cut into small pieces. */
+  /** The probability that a received payload is split into smaller chunks. */
   readonly slicing: number;
 }
 
@@ -22,7 +22,7 @@ export interface SimSocketOptions {
   readonly knobs: SocketKnobs;
 }
 
-/** As Node's: past it, `write` asks to wait for `drain`. */
+/** As in Node, `write` returns false above this many queued bytes, until `drain`. */
 const highWaterBytes = 16 * 1024;
 
 export class SimSocket implements ClientSocket, BrokerSocket {
@@ -69,7 +69,7 @@ export class SimSocket implements ClientSocket, BrokerSocket {
   }
 
   setNoDelay(): void {
-    // Nothing is gathered here.
+    // Writes are never coalesced, so there is nothing to disable.
   }
 
   setTimeout(timeoutMs: number, listener: () => void): void {
@@ -79,11 +79,11 @@ export class SimSocket implements ClientSocket, BrokerSocket {
   }
 
   cork(): void {
-    // Each write is a payload of its own.
+    // Corking is not simulated. Each write is a separate payload.
   }
 
   uncork(): void {
-    // As above.
+    // Corking is not simulated.
   }
 
   write(chunk: Uint8Array, taken?: () => void): boolean {
@@ -175,7 +175,7 @@ export class SimSocket implements ClientSocket, BrokerSocket {
     }
   }
 
-  /** `close` comes in a later turn, as Node's does. */
+  /** Closes the socket. As in Node, the `close` event is emitted in a later turn. */
   #close(error: Error | null): void {
     if (this.#isDestroyed) return;
     this.#isDestroyed = true;
@@ -209,12 +209,12 @@ export function createSimSockets(options: SimSocketOptions): SocketNetwork {
   };
 }
 
-/** A client's side. Rejects as Node does: with a code for a refusal, or when the caller gives up. */
+/** Connects a client socket. Rejects with a Node-style error code if the connection fails, or when `signal` is aborted. */
 export function connectSimSocket(options: SimSocketOptions, address: string, signal: AbortSignal): Promise<SimSocket> {
   const { wires, process } = options;
   return new Promise((resolve, reject) => {
     const socket = new SimSocket(options, { localAddress: process.host, remoteAddress: address });
-    // A signal that somebody listens to keeps him, and with him the whole run.
+    // Remove the listener, or the signal would keep the whole run in memory.
     const settle = (): void => signal.removeEventListener('abort', giveUp);
     const wire = wires.dial({
       process,

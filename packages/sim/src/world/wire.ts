@@ -1,9 +1,8 @@
 /**
- * A connection between two processes: two ends, each of which sees what the other sent, in order, and one end of it all.
+ * Simulated TCP connections. Each has two ends, which receive each other's payloads in order.
  *
- * `Wires` holds all connections of the world and who listens where. It knows how connections fail: refused when nobody
- * listens, silent when the machine is off or the way is shut, reset when a process is killed, and ended by keepalive
- * where the protocol has one.
+ * `Wires` holds all connections and listeners, and models their failures. A connection is refused if nothing listens, silent if
+ * the machine is off or the link is blocked, reset if a process is killed, and closed by keepalive if its protocol has one.
  */
 import type { EventLoop } from '../kernel/event-loop.ts';
 import type { Network } from './network.ts';
@@ -12,8 +11,8 @@ import { ProcessDied, type SimProcess } from './process.ts';
 export interface EndEvents {
   onPayload(payload: Uint8Array): void;
   /**
-   * The other end has taken so much. Not told in an event of the process: what the process shall do about it is returned, if
-   * anything.
+   * Called when the peer has received `bytes`. It runs outside this process's events, so it must return any reaction as a
+   * callback.
    */
   onTaken(bytes: number): (() => void) | null;
   onEnd(reason: string): void;
@@ -21,24 +20,24 @@ export interface EndEvents {
 
 export interface Acceptor {
   readonly process: SimProcess;
-  /** Gives the events of the accepted end, or null to turn the caller away. */
+  /** Accepts a connection and returns its event handlers, or returns null to reject it. */
   accept(end: WireEnd, greeting: Uint8Array): EndEvents | null;
 }
 
 export interface DialOptions {
   readonly process: SimProcess;
   readonly address: string;
-  /** First bytes, seen by the acceptor when the connection is there. */
+  /** The initial bytes that are passed to the acceptor. */
   readonly greeting: Uint8Array;
-  /** Ends the connection when its peer has been silent for so long; null has none. */
+  /** The connection is closed after the peer has been silent for this long. Null disables keepalive. */
   readonly keepaliveMs: number | null;
   readonly events: EndEvents;
   readonly onConnected: () => void;
-  /** No connection came about. */
+  /** Called if the connection could not be established. */
   readonly onFailed: (reason: string, isRefused: boolean) => void;
 }
 
-/** A try to connect over a silent way ends after so long, as grpc-js and most systems do. */
+/** The timeout for connecting over a silent link, as in grpc-js and most systems. */
 const connectTimeoutMs = 20_000;
 const synRetryMs = 1_000;
 
@@ -50,9 +49,9 @@ export class WireEnd {
   isEnded = false;
   /** Bytes that were sent and have not arrived. */
   inFlightBytes = 0;
-  /** Arrival of the last payload, so that the next one does not overtake it. */
+  /** The arrival time of the last payload, which the next one must not overtake. */
   #lastDueMs = 0;
-  /** Sent while the way was shut. */
+  /** The payloads sent while the link was blocked. */
   #held: Uint8Array[] = [];
   #isEnding = false;
 
@@ -71,7 +70,7 @@ export class WireEnd {
     else this.#transmit(payload);
   }
 
-  /** Ends the connection in order: what was sent arrives first. */
+  /** Closes the connection gracefully, after all data sent so far has arrived. */
   end(): void {
     if (this.isEnded || this.#isEnding) return;
     this.#isEnding = true;
@@ -81,7 +80,7 @@ export class WireEnd {
     if (peer !== null) this.#sendFin(peer);
   }
 
-  /** Repeated, as TCP does, for as long as the way is shut; what was sent before goes first. */
+  /** Sends FIN after any held data, retrying like TCP while the link is blocked. */
   #sendFin(peer: WireEnd): void {
     const { loop, network } = this.#wires;
     if (network.isShut(this.process.host, peer.process.host)) {
@@ -92,7 +91,7 @@ export class WireEnd {
     this.#deliver(this.#dueMs(peer), 'fin', () => peer.finish('the peer ended the connection'));
   }
 
-  /** The peer's machine knows nothing of this connection any more, and says so if it can. */
+  /** Handles a send to a peer that has already closed. Its machine responds with a reset if it is reachable. */
   #onSentToNobody(): void {
     const { network } = this.#wires;
     const host = this.peer?.process.host ?? '';
@@ -100,7 +99,7 @@ export class WireEnd {
     this.process.after(2 * network.delayMs(this.process.host, host), 'rst', () => this.finish('connection reset by peer'));
   }
 
-  /** Ends it at once; what is under way is lost, and the peer is told if the way is open. */
+  /** Resets the connection, dropping any held data. The peer is notified if the link is open. */
   reset(reason: string): void {
     if (this.isEnded) return;
     this.isEnded = true;
@@ -116,7 +115,7 @@ export class WireEnd {
     this.#deliver(dueMs, 'rst', () => peer.finish(reason));
   }
 
-  /** This end is over, and its process is told. */
+  /** Closes this end and notifies its process. */
   finish(reason: string): void {
     if (this.isEnded) return;
     this.isEnded = true;
@@ -125,14 +124,14 @@ export class WireEnd {
     this.events?.onEnd(reason);
   }
 
-  /** No sign of life came for too long: this end gives up, and says so if it can. */
+  /** Aborts the connection, for example after a keepalive timeout, and notifies both ends if possible. */
   breakOff(reason: string): void {
     if (this.isEnded) return;
     this.reset(reason);
     this.events?.onEnd(reason);
   }
 
-  /** The way is open again: what waited goes out. */
+  /** Sends the held payloads once the link has reopened. */
   release(): void {
     const { peer } = this;
     if (this.#held.length === 0 || peer === null || this.#wires.network.isShut(this.process.host, peer.process.host)) return;
@@ -160,10 +159,10 @@ export class WireEnd {
     return this.#lastDueMs;
   }
 
-  /** Happens in the peer's process at that time. */
+  /** Schedules a callback in the peer's process at `dueMs`. */
   #deliver(dueMs: number, label: string, callback: () => void): void {
     const { loop } = this.#wires;
-    // Not as a delay: the sum of `now` and the difference may round down, and a payload overtake the one before it.
+    // Use the absolute time. Converting it to a delay could round down and reorder payloads.
     loop.at(dueMs, { owner: (this.peer as WireEnd).process, label, callback });
   }
 }
@@ -174,7 +173,7 @@ export class Wires {
   readonly #listeners = new Map<string, Acceptor>();
   readonly #ends = new Set<WireEnd>();
   readonly #keepalives = new Map<WireEnd, number>();
-  /** Machines that are switched off. */
+  /** The machines that are powered off. */
   readonly #dark = new Set<string>();
 
   constructor(loop: EventLoop, network: Network) {
@@ -186,7 +185,7 @@ export class Wires {
     network.onShut((from, to) => this.#watchKeepalives(from, to));
   }
 
-  /** Throws EADDRINUSE when somebody listens there already. */
+  /** Starts listening. Throws EADDRINUSE if a live process already listens on the address. */
   listen(address: string, acceptor: Acceptor): { close(): void } {
     const known = this.#listeners.get(address);
     if (known !== undefined && !known.process.isDead) {
@@ -213,7 +212,7 @@ export class Wires {
     return end;
   }
 
-  /** The machine is off: what is sent there gets no answer at all. */
+  /** Marks a machine as powered off or on. A powered-off machine responds to nothing. */
   setDark(host: string, isDark: boolean): void {
     if (isDark) this.#dark.add(host);
     else this.#dark.delete(host);
@@ -223,7 +222,7 @@ export class Wires {
     return this.#dark.has(host);
   }
 
-  /** A process stands still: it answers no keepalive, though its machine takes what is sent. */
+  /** Handles a paused process, which misses keepalives although its kernel still accepts data. */
   onPause(process: SimProcess, durationMs: number): void {
     const untilMs = process.pausedUntilMs;
     for (const [end, keepaliveMs] of this.#keepalives) {
@@ -238,7 +237,7 @@ export class Wires {
     });
   }
 
-  /** A process has died: its machine closes its connections, or is silent with it. */
+  /** Handles a process's death. A kill resets its connections, and a power loss leaves them silent. */
   onDeath(process: SimProcess, kind: 'killed' | 'power'): void {
     for (const end of [...this.#ends]) {
       if (end.process !== process) continue;
@@ -251,7 +250,7 @@ export class Wires {
     }
   }
 
-  /** Ends one connection in the middle of everything; what was sent may have arrived or not. */
+  /** Resets a connection abruptly. Data in flight may or may not arrive. */
   cut(end: WireEnd): void {
     if (!end.process.isDead) end.process.after(0, 'cut', () => end.breakOff('connection reset by peer'));
   }
@@ -286,7 +285,7 @@ export class Wires {
   #arrive(end: WireEnd, options: DialOptions, untilMs: number): void {
     const host = hostOf(options.address);
     if (end.isEnded || options.process.isDead) return;
-    // What was shut or switched off meanwhile swallows the answer.
+    // The machine may have lost power, or the link been blocked, while the SYN was in flight.
     if (this.#dark.has(host) || this.network.isSilent(options.process.host, host)) {
       this.#knock(end, options, untilMs);
       return;
@@ -318,7 +317,7 @@ export class Wires {
     });
   }
 
-  /** The far end of a new connection. The kernel makes it, whether or not the process there stands still. */
+  /** Creates the server end of a new connection. The kernel does this even if the process is paused. */
   #joined(end: WireEnd, process: SimProcess, { keepaliveMs }: DialOptions): WireEnd {
     const accepted = new WireEnd(this, process);
     accepted.peer = end;
@@ -334,7 +333,7 @@ export class Wires {
     return accepted;
   }
 
-  /** A way was shut: connections over it with a keepalive end after a while, at both ends. */
+  /** After a link is blocked, starts the keepalive timeout at both ends of each connection on it. */
   #watchKeepalives(from: string, to: string): void {
     for (const [end, keepaliveMs] of this.#keepalives) {
       const ownHost = end.process.host;
@@ -349,7 +348,9 @@ export class Wires {
     this.#breakOffLater(end, keepaliveMs, () => sinceMs !== null && this.network.shutSinceMs(way.from, way.to) === sinceMs);
   }
 
-  /** The peer of an end that is gone without a word: its keepalive notices, or its next send to the machine that is back. */
+  /**
+   * Handles an end that vanished silently. Its peer notices through keepalive, or when it next sends to the restarted machine.
+   */
   loseSilently(lost: WireEnd): void {
     const { peer } = lost;
     if (peer === null || peer.isEnded) return;

@@ -1,5 +1,5 @@
 /**
- * What all machines of one run share: virtual time, the network, and how slow disks are.
+ * The environment that all machines of a run share: virtual time, the network and disk latency.
  */
 import { Prng } from '@jackdaw/base';
 import type { PasswordLogin } from '@jackdaw/client';
@@ -32,17 +32,17 @@ export class World {
   readonly loop: EventLoop;
   readonly network: Network;
   readonly wires: Wires;
-  /** Its parts are shared by whoever they steer; `heal` changes them in place. */
+  /** The environment's settings. Components hold references to them, so `heal` modifies them in place. */
   readonly knobs: WorldKnobs;
-  /** How clients log in that have no login of their own; null where nobody has to. */
+  /** The default credentials of clients, or null if the run has no authentication. */
   readonly login: PasswordLogin | null;
-  /** Machines of clients, in the order in which they appeared. */
+  /** The client hosts, in order of creation. */
   readonly clientHosts = new Set<string>();
-  /** Machines whose disk is slow, and how many ms each operation takes longer. */
+  /** The extra latency of each disk operation in ms, keyed by node id. */
   readonly slowDisks = new Map<number, number>();
-  /** The same for reads alone. */
+  /** The extra latency of disk reads only, keyed by node id. */
   readonly slowReads = new Map<number, number>();
-  /** Listens to the quorum's messages, for checks. */
+  /** The checks' observer of quorum messages. */
   quorumTap: QuorumTap | null = null;
   readonly #diskPrng: Prng;
   #isHealed = false;
@@ -68,7 +68,7 @@ export class World {
     this.loop.trace.note(who, storyOf(line));
   }
 
-  /** From now on everything works: ways are open, no message is lost, disks are fast. Clocks stay wrong. */
+  /** Ends all environment faults: links reopen, no messages are lost, and disks are fast. Clocks stay skewed. */
   heal(): void {
     this.#isHealed = true;
     this.slowDisks.clear();
@@ -88,7 +88,7 @@ export class World {
   }
 }
 
-/** A broker's log line without what a story does not need. */
+/** Formats a broker's JSON log line for the trace, without its time and node id. */
 function storyOf(line: string): string {
   const { level, time, nodeId, msg, ...fields } = JSON.parse(line) as Record<string, unknown>;
   void time;

@@ -1,5 +1,5 @@
 /**
- * The arguments of the simulator's program.
+ * Tests the parsing of the simulator's command line.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * Program for a test: answers seeds at once, dies on 666 and hangs on 777.
+ * A fake worker process for tests. It reports seeds immediately, but crashes on seed 666 and hangs on seed 777.
  */
 process.on('message', ({ seeds }: { seeds: number[] }) => {
   for (const seed of seeds) {

@@ -1,5 +1,5 @@
 /**
- * The search for a short plan, on plans that "fail" by a rule.
+ * Tests plan minimization, using predicates in place of real runs.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * A plan with a bit of everything, for tests of what is done with plans.
+ * Builds a plan that uses a little of every feature, for tests of plan handling.
  */
 import { calmPlan } from '../../src/cluster/draw-plan.ts';
 import type { RunPlan } from '../../src/cluster/plan.ts';
