@@ -7,7 +7,7 @@ import { readCommand } from '../../src/batch/command-line.ts';
 
 const read = (...args: string[]): ReturnType<typeof readCommand> => readCommand(args, 4);
 
-test('a seed alone is run once, a number of seeds is a batch on all cores', () => {
+test('--seed selects a single run, and --seeds a batch on all cores', () => {
   assert.deepEqual(read('--seed', '42'), { kind: 'single', source: { seed: 42 }, isTraced: false });
   assert.deepEqual(read('--seeds', '2000'), {
     kind: 'batch',
@@ -22,13 +22,13 @@ test('a seed alone is run once, a number of seeds is a batch on all cores', () =
   });
 });
 
-test('a saved plan can be told as a story and shortened', () => {
+test('a saved plan can be traced and minimized', () => {
   assert.deepEqual(read('--plan', 'p.json', '--trace'), { kind: 'single', source: { file: 'p.json' }, isTraced: true });
   const short = { kind: 'minimise', source: { file: 'p.json' }, save: 'short.json', maxRuns: 50 };
   assert.deepEqual(read('--plan', 'p.json', '--minimise', '--save', 'short.json', '--max-runs', '50'), short);
 });
 
-test('what makes no sense is refused with a sentence', () => {
+test('invalid arguments are rejected', () => {
   for (const args of [
     [],
     ['--seed', 'x'],

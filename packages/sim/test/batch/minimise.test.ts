@@ -19,7 +19,7 @@ test('two faults that fail only together are found among many', async () => {
   assert.deepEqual(numbersOf(short), [7, 31]);
 });
 
-test('a failure that needs no fault keeps none', async () => {
+test('a failure that needs no faults is minimized to a plan without any', async () => {
   const { plan: short } = await search(plainPlan({ faults: 9 }), { fails: () => true });
   assert.deepEqual(short.faults, []);
   assert.equal(short.workload.idempotentSenders + short.workload.readers + short.workload.groupMembers, 0);
@@ -30,7 +30,7 @@ test('a failure that needs no fault keeps none', async () => {
   assert.ok(short.chaosMs < 200);
 });
 
-test('what the failure needs stays', async () => {
+test('minimization keeps everything that the failure needs', async () => {
   const needs = (plan: RunPlan): boolean =>
     plan.workload.readers >= 1 && plan.knobs.rpc.loss > 0 && plan.chaosMs > 900 && numbersOf(plan).includes(3);
   const { plan: short } = await search(plainPlan({ faults: 12 }), { fails: needs });
@@ -40,7 +40,7 @@ test('what the failure needs stays', async () => {
   assert.ok(needs(short));
 });
 
-test('no more runs are made than allowed, and what was found by then fails', async () => {
+test('minimization respects the run limit and still returns a failing plan', async () => {
   let runs = 0;
   const fails = (plan: RunPlan): boolean => {
     runs++;
@@ -52,7 +52,7 @@ test('no more runs are made than allowed, and what was found by then fails', asy
   assert.ok(numbersOf(outcome.plan).includes(5));
 });
 
-test('time is not cut below the last fault that is needed', async () => {
+test('the fault phase is not shortened past the last required fault', async () => {
   const { plan: short } = await search(plainPlan({ faults: 10 }), { fails: (one) => numbersOf(one).includes(9) });
   assert.ok(short.faults.every(({ atMs }) => atMs < short.chaosMs));
 });
