@@ -1,5 +1,5 @@
 /**
- * Partitions by topic, between the maps of groups and the lists of messages and records.
+ * Converts topic partitions between the maps used in group state and the lists used in messages and records.
  */
 import type { Partitions } from './consumer/assignor.ts';
 import type { TopicResolver } from './types.ts';
@@ -9,7 +9,7 @@ export interface ListedTopic {
   readonly partitions: readonly number[];
 }
 
-/** A set of partitions for each topic id, or a map with more about each of them. */
+/** Maps each topic id to a set of partitions, or to a map keyed by partition. */
 export type PartitionKeys = ReadonlyMap<string, { readonly keys: () => Iterable<number> }>;
 
 export function listOfPartitions(partitions: PartitionKeys): { topicId: string; partitions: number[] }[] {
@@ -20,7 +20,7 @@ export function partitionsOfList(list: readonly ListedTopic[]): Partitions {
   return new Map(list.map(({ topicId, partitions }) => [topicId, new Set(partitions)]));
 }
 
-/** All of them together. Topics that are gone have no name to show. */
+/** Merges sets of partitions and adds topic names. Deleted topics are omitted. */
 export function namedPartitions(
   topics: TopicResolver,
   ...all: readonly PartitionKeys[]

@@ -1,5 +1,5 @@
 /**
- * The int16 before the key and the value of every coordinator record: the type of the record, and the version of the value.
+ * Reads and writes the int16 prefix of coordinator records: the record type for a key, and the version for a value.
  */
 import { assert } from '@jackdaw/base';
 import { decodeBody, encodeBody, type MessageSchema, ProtocolError } from '@jackdaw/protocol';
@@ -19,12 +19,12 @@ export function prefixOf(bytes: Uint8Array): number {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getInt16(0);
 }
 
-/** In version 0, the only one of most values. */
+/** Encodes a value in version 0, which is the only version of most record types. */
 export function encodeValue<B, D>(schema: MessageSchema<B, D>, body: D): Uint8Array {
   return withPrefix(0, encodeBody(schema, 0, body));
 }
 
-/** Throws ProtocolError for bytes that are no such value. */
+/** Decodes a versioned value. Throws ProtocolError if it is malformed. */
 export function decodeValue<B, D>(schema: MessageSchema<B, D>, bytes: Uint8Array): B {
   return decodeBody(schema, prefixOf(bytes), bytes.subarray(prefixBytes));
 }

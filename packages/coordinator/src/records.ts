@@ -1,8 +1,8 @@
 /**
- * The records of `__consumer_offsets`, to and from bytes, in the versions that Kafka 4.4 writes.
+ * Serializes the records of `__consumer_offsets`, in the versions that Kafka 4.4 writes.
  *
- * A key is an int16 record type and a body of version 0; a value is an int16 version and a body of that version
- * (Kafka's GroupCoordinatorRecordSerde). `kafka-dump-log.sh --offsets-decoder` reads them.
+ * A key is an int16 record type and a version 0 body. A value is an int16 version and a body of that version (Kafka's
+ * GroupCoordinatorRecordSerde). `kafka-dump-log.sh --offsets-decoder` can read them.
  */
 import { expectDefined } from '@jackdaw/base';
 import {
@@ -31,7 +31,7 @@ import type { CoordinatorRecord } from './types.ts';
 const recordTypes = { legacyOffsetCommit: 0, offsetCommit: 1, groupMetadata: 2 } as const;
 const groupMetadataVersion = 3;
 const offsetCommitVersion = 4;
-/** The only version with an expiry time of its own, for requests that still give a retention. */
+/** The only value version with an explicit expiry time. Used for old requests that specify a retention. */
 const expiringOffsetCommitVersion = 1;
 const prefixBytes = 2;
 
@@ -53,7 +53,7 @@ export function offsetCommitRecord(key: OffsetKey, value: CommittedOffset | null
   return { key: encodedKey, value: withPrefix(version, body) };
 }
 
-/** The group as it is, with these assignments by member id. */
+/** Encodes the group's current state, with the given assignments by member id. */
 export function groupMetadataRecord(group: ClassicGroup, assignments: ReadonlyMap<string, Uint8Array>): CoordinatorRecord {
   const members = Array.from(group.members.values(), (member) => ({
     memberId: member.memberId,
@@ -78,7 +78,7 @@ export function groupMetadataRecord(group: ClassicGroup, assignments: ReadonlyMa
   });
 }
 
-/** What makes a group last before it has a first generation. */
+/** Encodes the record that persists a new group before its first generation. */
 export function newGroupRecord(group: ClassicGroup): CoordinatorRecord {
   return groupRecord(group.groupId, {
     protocolType: '',
@@ -103,7 +103,6 @@ function groupKey(groupId: string): Uint8Array {
   return withPrefix(recordTypes.groupMetadata, encodeBody(groupMetadataKey, 0, { group: groupId }));
 }
 
-/** What a record of the log says. */
 export type DecodedRecord =
   | { readonly kind: 'offset'; readonly key: OffsetKey; readonly value: CommittedOffset | null }
   | { readonly kind: 'group'; readonly groupId: string; readonly value: GroupMetadataValue | null }
@@ -111,7 +110,7 @@ export type DecodedRecord =
   | { readonly kind: 'share'; readonly groupId: string; readonly fact: ShareFact }
   | { readonly kind: 'unknown'; readonly recordType: number };
 
-/** Throws ProtocolError for bytes that are no such record. Byte fields are views of `value`. */
+/** Decodes a record. Throws ProtocolError if it is malformed. Byte fields are views into `value`. */
 export function decodeRecord(key: Uint8Array, value: Uint8Array | null): DecodedRecord {
   const recordType = prefixOf(key);
   switch (recordType) {
@@ -160,7 +159,7 @@ function offsetOf(bytes: Uint8Array): CommittedOffset {
   };
 }
 
-/** Members that are one and the same would break the group that is made of them. */
+/** Decodes group metadata, rejecting duplicate members, which would violate the group's invariants. */
 function groupOf(bytes: Uint8Array): GroupMetadataValue {
   const value = decodeValue(groupMetadataValue, bytes);
   const memberIds = value.members.map(({ memberId }) => memberId);

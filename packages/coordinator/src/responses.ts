@@ -1,5 +1,5 @@
 /**
- * Responses with every field filled in, so that an operation states only what is special about its answer.
+ * Builders for responses with default values in every field, so that handlers set only what differs.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { emptyBytes } from './classic/member.ts';
@@ -40,12 +40,12 @@ export function leaveGroupMember(member: LeaveGroupMember, errorCode: number): L
   return { memberId: member.memberId, groupInstanceId: member.groupInstanceId, errorCode };
 }
 
-/** A partition without a committed offset, or with an error instead of one. */
+/** Builds the result for a partition that has no committed offset or has an error. */
 export function noOffset(partitionIndex: number, errorCode: number = ErrorCode.NONE): OffsetFetchResponsePartition {
   return { partitionIndex, committedOffset: -1, committedLeaderEpoch: -1, metadata: '', errorCode };
 }
 
-/** From version 2 on the error stands beside the topics, before in each partition. */
+/** Builds an OffsetFetch error. It is reported per group from version 2, and per partition before that. */
 export function offsetFetchError(
   group: OffsetFetchRequestGroup,
   errorCode: number,

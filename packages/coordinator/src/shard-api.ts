@@ -1,8 +1,8 @@
 /**
- * The calls that a broker makes on a group coordinator: what `GroupShard` implements, as one page to read.
+ * The group coordinator's interface to the broker, implemented by `GroupShard`.
  *
- * A `reply` is called exactly once, during the call or later from another one (a result of an append, a tick, another
- * member's request, a resignation). Replies never throw back into the shard: the broker only queues them.
+ * Each `reply` is called exactly once, either synchronously or from a later call (an append result, a tick, another member's
+ * request, or resignation). Replies must not throw; the broker only queues them.
  */
 import type { Partitions } from './consumer/assignor.ts';
 import type {
@@ -55,15 +55,15 @@ export interface GroupShardApi {
   joinGroup(request: JoinGroupRequest, context: RequestContext, reply: Reply<JoinGroupResponse>): void;
   syncGroup(request: SyncGroupRequest, context: RequestContext, reply: Reply<SyncGroupResponse>): void;
   heartbeat(request: HeartbeatRequest, context: RequestContext, reply: Reply<HeartbeatResponse>): void;
-  /** Versions 0–2, with one `memberId`, included. */
+  /** Also handles versions 0–2, which carry a single `memberId`. */
   leaveGroup(request: LeaveGroupRequest, context: RequestContext, reply: Reply<LeaveGroupResponse>): void;
-  /** Members of groups of KIP-848: joining, living and leaving are all one request. */
+  /** Handles joins, heartbeats and leaves for consumer groups (KIP-848). */
   consumerGroupHeartbeat(
     request: ConsumerGroupHeartbeatRequest,
     context: RequestContext,
     reply: Reply<ConsumerGroupHeartbeatResponse>,
   ): void;
-  /** The same for share groups of KIP-932. */
+  /** Handles joins, heartbeats and leaves for share groups (KIP-932). */
   shareGroupHeartbeat(
     request: ShareGroupHeartbeatRequest,
     context: RequestContext,
@@ -79,25 +79,25 @@ export interface GroupShardApi {
     context: RequestContext,
     reply: Reply<DeleteShareGroupOffsetsResponse>,
   ): void;
-  /** Topics come with a name, or from version 10 on with an id that is resolved here. */
+  /** Topics are identified by name or, from version 10, by an id that the shard resolves. */
   offsetCommit(request: OffsetCommitRequest, context: RequestContext, reply: Reply<OffsetCommitResponse>): void;
-  /** Part of a transaction: they count from its marker on. */
+  /** Commits offsets in a transaction. They take effect with its commit marker. */
   transactionalCommit(request: TxnOffsetCommitRequest, context: RequestContext, reply: Reply<TxnOffsetCommitResponse>): void;
-  /** Writes the marker of a transaction into the log. The reply gets 0 or the error code of the log. */
+  /** Appends a transaction marker. The reply gets 0 or the log's error code. */
   endTransaction(end: EndOfTransaction, now: Now, reply: Reply<number>): void;
-  /** One group; see `offsetFetchGroupsOf` and `offsetFetchResponseOf` for the request and response around it. */
+  /** Fetches one group's offsets. `offsetFetchGroupsOf` and `offsetFetchResponseOf` split requests and merge responses. */
   offsetFetch(request: OffsetFetchOfGroup, context: RequestContext, reply: Reply<OffsetFetchResponseGroup>): void;
   offsetDelete(request: OffsetDeleteRequest, context: RequestContext, reply: Reply<OffsetDeleteResponse>): void;
-  /** The groups that `partitionFor` places here; committed state, answered at once. */
+  /** Returns the committed state of classic groups. The ids must belong to this shard (see `partitionFor`). */
   describeGroups(groupIds: readonly string[], context: RequestContext): DescribedGroup[];
-  /** The same for groups of KIP-848. */
+  /** Returns the committed state of consumer groups (KIP-848). */
   describeConsumerGroups(groupIds: readonly string[], context: RequestContext): DescribedConsumerGroup[];
   describeShareGroups(groupIds: readonly string[], context: RequestContext): DescribedShareGroup[];
-  /** Partitions in which a share group has a state, by topic id; or an error code. */
+  /** Returns the partitions for which a share group has state, by topic id, or an error code. */
   sharePartitions(groupId: string, context: RequestContext): Partitions | number;
-  /** Every group of this shard that passes the filters; none while the shard is loading or resigned. */
+  /** Lists this shard's groups that match the filters. The list is empty unless the shard is active. */
   listGroups(request: ListGroupsRequest, context: RequestContext): { errorCode: number; groups: ListedGroup[] };
-  /** The groups that `partitionFor` places here. */
+  /** Deletes groups. The ids must belong to this shard (see `partitionFor`). */
   deleteGroups(groupIds: readonly string[], context: RequestContext, reply: Reply<DeletableGroupResult[]>): void;
 
   /** Writes tombstones for every offset of these topics. */
@@ -105,29 +105,29 @@ export interface GroupShardApi {
   /** Expires sessions, rebalances and offsets. Call at `nextDeadlineMs` or a little later. */
   tick(now: Now): void;
   /**
-   * The broker's clock has come so far. To be called before a result of an append is handed over: what that sets going, the
-   * sessions of a new generation above all, begins now and not at the last call before.
+   * Advances the shard's clock. Call this before delivering an append result, so that any timers that the result starts, such
+   * as a new generation's sessions, count from now.
    */
   passTime(now: Now): void;
-  /** When to call `tick` next, on the monotonic clock: at most `maxTickIntervalMs` away when active, else Infinity. */
+  /** The monotonic time of the next `tick`: at most `maxTickIntervalMs` away if the shard is active, otherwise Infinity. */
   nextDeadlineMs(): number;
 
-  /** Takes one record of the log, in log order, before `onLoaded`. Types that it does not know are skipped. */
+  /** Replays one record, in log order, before `onLoaded`. Unknown record types are skipped. */
   replay(key: Uint8Array, value: Uint8Array | null, transaction?: TransactionOfRecord | null): void;
-  /** A transaction ends at this place of the log. */
+  /** Replays a transaction marker. */
   replayMarker(producerId: number, isCommit: boolean): void;
-  /** The log is read to its end: sessions of all known members restart and requests are served from here on. */
+  /** Activates the shard after loading, and restarts the sessions of all members. */
   onLoaded(now: Now): void;
-  /** This broker no longer leads the partition: all that waits is answered NOT_COORDINATOR, and so is all that follows. */
+  /** Called when this broker stops leading the partition. Pending and future requests get NOT_COORDINATOR. */
   onResigned(): void;
 
-  /** The whole live state. Once these records are committed, the log before the first of them can go. */
+  /** Returns records for the full live state. Once they are committed, the log before them can be deleted. */
   snapshotRecords(): CoordinatorRecord[];
-  /** What has to be written behind them, in the names of the producers whose transactions are open. */
+  /** Returns the records of open transactions, which must follow the snapshot under their producers' ids. */
   openRecords(): OpenRecords[];
-  /** False for a moment after the log has refused something. */
+  /** Whether a snapshot may be written. It is briefly false after an append has failed. */
   readonly mayBeWrittenAnew: boolean;
   counts(): GroupCounts;
-  /** Every committed offset, for metrics; none unless the shard is active. Take them in one go: a call may change them. */
+  /** Yields every committed offset of an active shard, for metrics. Consume it before making any other call on the shard. */
   committedOffsets(): Iterable<GroupOffset>;
 }

@@ -1,8 +1,8 @@
 /**
- * The state that the operations of one shard share, and the few things they all do with it.
+ * The state shared by a group shard's operations, and their common helpers.
  *
- * An operation is a function of this state and a request. It may read anything here; what must survive the broker it changes
- * by submitting records to `appends`, and what a client may see of such a change waits for their commit.
+ * An operation is a function of this state and a request. It persists changes by submitting records to `appends`, and must not
+ * reveal them to clients before they are committed.
  */
 import type { AppendQueue } from './append-queue.ts';
 import { ClassicGroup } from './classic/group.ts';
@@ -34,29 +34,29 @@ export interface ShardState {
   readonly onEvent: (event: GroupEvent) => void;
   readonly groups: Map<string, Group>;
   readonly offsets: OffsetStore;
-  /** Offsets of transactions that are open. */
+  /** The offsets in open transactions. */
   readonly transactions: TransactionalOffsets;
   readonly deadlines: Deadlines;
   readonly appends: AppendQueue;
-  /** Wall clock of the call in progress. */
+  /** The wall-clock time of the current call. */
   wallMs: number;
   trustedWallMs: number;
 }
 
-/** One request on its way through the shard. */
+/** A request with its context and reply callback. */
 export interface Call<Request, Response> {
   readonly request: Request;
   readonly context: RequestContext;
   readonly reply: Reply<Response>;
 }
 
-/** A group of the classic protocol; for its operations, one of another kind is not there. */
+/** Returns the classic group with this id. A group of another type is treated as missing. */
 export function classicGroup(state: ShardState, groupId: string): ClassicGroup | undefined {
   const group = state.groups.get(groupId);
   return group instanceof ClassicGroup ? group : undefined;
 }
 
-/** A new, empty group in the table. The caller sees to the record that makes it last. */
+/** Adds a new, empty classic group. The caller must write the record that persists it. */
 export function createGroup(state: ShardState, groupId: string): ClassicGroup {
   const group = new ClassicGroup({ groupId, wallMs: state.wallMs, deadlines: state.deadlines });
   state.groups.set(groupId, group);
@@ -69,7 +69,7 @@ export function hasRoomForGroup(state: ShardState, groupId: string): boolean {
   return false;
 }
 
-/** Takes a group out of the table for good; whoever waits for it gets the error. */
+/** Removes a group and fails its pending requests with the error. */
 export function dropGroup(state: ShardState, group: Group, errorCode: number): void {
   group.close(errorCode, state.wallMs);
   if (state.groups.get(group.groupId) === group) state.groups.delete(group.groupId);

@@ -1,12 +1,12 @@
 /**
- * What a group coordinator is given and what it gives back: configuration, request context, the ports to the log, to the
- * cluster's metadata and to the metrics.
+ * The group coordinator's inputs and outputs: configuration, request context, and its ports to the log, the cluster metadata
+ * and metrics.
  *
- * One `GroupShard` stands for one partition of `__consumer_offsets` that this broker leads. It holds no timers, sockets or
- * files: the broker calls it, hands it the time, and carries out the appends that it asks for.
+ * There is one `GroupShard` for each partition of `__consumer_offsets` that this broker leads. It owns no timers, sockets or
+ * files: the broker calls it, supplies the time and performs its appends.
  */
 
-/** Group settings, under the names of Kafka's configuration in lower camel case; times in milliseconds. */
+/** Group settings, named after Kafka's configs. Times are in milliseconds. */
 export interface GroupConfig {
   /** `group.min.session.timeout.ms` */
   readonly minSessionTimeoutMs: number;
@@ -14,7 +14,7 @@ export interface GroupConfig {
   readonly maxSessionTimeoutMs: number;
   /** `group.initial.rebalance.delay.ms` */
   readonly initialRebalanceDelayMs: number;
-  /** `group.max.size`: members in one group. */
+  /** The maximum number of members per group (`group.max.size`). */
   readonly maxSize: number;
   /** `offset.metadata.max.bytes`: measured in UTF-16 units, as Kafka does. */
   readonly offsetMetadataMaxBytes: number;
@@ -24,7 +24,7 @@ export interface GroupConfig {
   readonly offsetsRetentionCheckIntervalMs: number;
   /** `offsets.commit.timeout.ms`: how long a reply waits for its append to be committed. */
   readonly commitTimeoutMs: number;
-  /** Groups in one shard; by default `maxGroups` of limits.ts. */
+  /** The maximum number of groups per shard. Defaults to `maxGroups` in limits.ts. */
   readonly maxGroups?: number;
 }
 
@@ -40,21 +40,19 @@ export const defaultGroupConfig: GroupConfig = {
   commitTimeoutMs: 5_000,
 };
 
-/**
- * Settings of a group of KIP-848: `group.consumer.…` of the broker, or `consumer.…` of the group itself. Times in milliseconds.
- */
+/** Settings for a KIP-848 group, from the broker's `group.consumer.*` configs or the group's `consumer.*` overrides. */
 export interface ConsumerGroupConfig {
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
-  /** `max.size` */
+  /** The maximum number of members (`group.consumer.max.size`). */
   readonly maxSize: number;
-  /** The shortest time from one assignment to the next (KIP-1263). */
+  /** The minimum time between target assignments (KIP-1263). */
   readonly assignmentIntervalMs: number;
-  /** Names of those that members may ask for; the first is that of members who ask for none. */
+  /** The assignors that members may choose. The first is the default. */
   readonly assignors: readonly string[];
-  /** How long topics that a regular expression has matched are believed in while none is created. */
+  /** How often subscription patterns are rescanned if the topics have not changed. */
   readonly regexRefreshIntervalMs: number;
-  /** Which groups change their kind when members of the other protocol come, or are all that is left. */
+  /** The directions in which a non-empty group may convert between the classic and consumer protocols. */
   readonly migrationPolicy: 'disabled' | 'upgrade' | 'downgrade' | 'bidirectional';
 }
 
@@ -69,7 +67,7 @@ export const defaultConsumerGroupConfig: ConsumerGroupConfig = {
   migrationPolicy: 'bidirectional',
 };
 
-/** Settings of a share group: `group.share.…` of the broker, or `share.…` of the group itself. */
+/** Settings for a share group, from the broker's `group.share.*` configs or the group's `share.*` overrides. */
 export type ShareGroupConfig = Pick<
   ConsumerGroupConfig,
   'sessionTimeoutMs' | 'heartbeatIntervalMs' | 'assignmentIntervalMs' | 'maxSize'
@@ -88,48 +86,51 @@ export interface SharePartition {
   readonly partition: number;
 }
 
-/** How far a share group is in a partition is to be kept from now on. */
+/** A share partition whose state is to be initialized. */
 export interface NewSharePartition extends SharePartition {
-  /** Of the group: what knows an older one is refused. */
+  /** The group epoch at initialization. Requests with an older state epoch are fenced. */
   readonly stateEpoch: number;
-  /** −1 leaves it to the settings of the group. */
+  /** The start offset, or −1 to use the group's reset strategy. */
   readonly startOffset: number;
 }
 
-/** A wish to the share coordinators. */
+/** A request to the share coordinators. */
 export interface ShareStateOrder<Partition extends SharePartition> {
   readonly groupId: string;
   readonly partitions: readonly Partition[];
-  /** False once the asking coordinator is over: it must not be repeated behind the wishes of the next one. */
+  /**
+   * False once the requesting coordinator has resigned. Retries must then stop, so that they do not follow its successor's
+   * requests.
+   */
   readonly isWanted: () => boolean;
-  /** Gets an error code for each partition, in their order. Called exactly once, later. */
+  /** Called asynchronously, exactly once, with an error code for each partition in request order. */
   readonly onDone: (errorCodes: readonly number[]) => void;
 }
 
-/** The way to the share coordinators, which may be on other brokers. */
+/** The interface to the share coordinators, which may be on other brokers. */
 export interface ShareStatePort {
   readonly initialize: (order: ShareStateOrder<NewSharePartition>) => void;
   readonly delete: (order: ShareStateOrder<SharePartition>) => void;
 }
 
-/** The moment of a call. */
+/** The clock readings at the time of a call. */
 export interface Now {
-  /** Monotonic: sessions and timeouts (B19). */
+  /** Monotonic time, for sessions and timeouts (B19). */
   readonly nowMs: number;
-  /** Since the Unix epoch: only for timestamps in records. */
+  /** Wall-clock time, used only for timestamps in records. */
   readonly wallMs: number;
-  /** The same by a clock that follows no jump ahead: what the retention of offsets goes by (B19). */
+  /** Wall-clock time that ignores forward jumps, used for offset retention (B19). */
   readonly trustedWallMs: number;
 }
 
-/** Who asks, when and in which version. */
+/** A request's client, time and API version. */
 export interface RequestContext extends Now {
-  /** '' when the client gave none. */
+  /** Empty if the client sent no id. */
   readonly clientId: string;
-  /** As Kafka's tools show it: '/' and the address, such as '/127.0.0.1'. */
+  /** The address in Kafka's format, with a leading slash, such as '/127.0.0.1'. */
   readonly clientHost: string;
   readonly apiVersion: number;
-  /** Whether this client may know of a topic; by default of all. */
+  /** Whether the client is authorized to describe a topic. If omitted, all topics are allowed. */
   readonly mayRead?: (topic: string) => boolean;
 }
 
@@ -139,42 +140,43 @@ export interface CoordinatorRecord {
   readonly value: Uint8Array | null;
 }
 
-/** Records that are part of a producer's transaction, or the marker that ends it. */
+/** Identifies the transaction that an append belongs to or ends. */
 export interface TransactionPart {
   readonly producerId: number;
   readonly producerEpoch: number;
-  /** There are no records beside it. */
+  /** Set if the append is a transaction marker, in which case it has no records. */
   readonly marker?: EndMarker;
 }
 
 export interface EndMarker {
   readonly isCommit: boolean;
-  /** Of the transaction coordinator: the partition refuses the marker of an older one (C5). */
+  /** The transaction coordinator's epoch. The partition rejects markers from an older one (C5). */
   readonly coordinatorEpoch: number;
-  /** Of the protocol: see KIP-1228. */
+  /** The transaction protocol version (KIP-1228). */
   readonly transactionVersion: number;
 }
 
-/** A transaction ends in a partition of `__consumer_offsets`. */
+/** A transaction marker for a partition of `__consumer_offsets`. */
 export interface EndOfTransaction extends EndMarker {
   readonly producerId: number;
   readonly producerEpoch: number;
 }
 
-/** Who wrote a record that is replayed, when it is part of a transaction. */
+/** The producer of a replayed transactional record. */
 export type TransactionOfRecord = Omit<TransactionPart, 'marker'>;
 
-/** Records of a state that is written anew, as part of the open transaction that they belong to. */
+/** Snapshot records that belong to an open transaction. */
 export interface OpenRecords {
   readonly transaction: TransactionOfRecord;
   readonly records: readonly CoordinatorRecord[];
 }
 
 /**
- * Appends the records as one batch and later calls `onResult` exactly once, now or later: 0 when the batch is committed
- * (below the high watermark, durable on min.insync.replicas), else the Kafka error code with which it failed. A failure
- * must be definite (refused, or this broker lost the partition): waiting too long is not one, the shard itself stops
- * keeping a client waiting after `commitTimeoutMs`. Results are taken in the order of the appends.
+ * Appends the records as one batch and calls `onResult` exactly once, possibly synchronously. The result is 0 once the batch is
+ * committed (below the high watermark, durable on min.insync.replicas), or else a Kafka error code.
+ *
+ * A failure must be definitive: a rejection or loss of leadership, not a timeout. The shard itself times out clients after
+ * `commitTimeoutMs`. Results are applied in append order.
  */
 export type Append = (
   records: readonly CoordinatorRecord[],
@@ -182,24 +184,24 @@ export type Append = (
   transaction?: TransactionPart,
 ) => void;
 
-/** What the coordinator knows of the cluster's topics. */
+/** The coordinator's view of the cluster's topics. */
 export interface TopicResolver {
-  /** The id of a topic that exists, else null. */
+  /** Returns the topic's id, or null if it does not exist. */
   topicIdOf(name: string): string | null;
-  /** The name of a topic that exists, else null. */
+  /** Returns the topic's name, or null if it does not exist. */
   topicNameOf(topicId: string): string | null;
   hasPartition(name: string, partition: number): boolean;
-  /** How many partitions a topic that exists has; else 0. */
+  /** Returns the topic's partition count, or 0 if it does not exist. */
   partitionCountOf(topicId: string): number;
-  /** Racks of the brokers that have a replica of the partition, as far as they are known. */
+  /** Returns the known racks of a partition's replicas. */
   racksOf(topicId: string, partition: number): ReadonlySet<string>;
-  /** Of all topics that exist. */
+  /** Returns the names of all topics. */
   topicNames(): Iterable<string>;
-  /** Grows whenever a topic, its partitions, or the racks of its replicas change. */
+  /** Increases whenever a topic, its partitions or its replicas' racks change. */
   readonly version: number;
 }
 
-/** What happened, for log lines and metrics. */
+/** Events for logs and metrics. */
 export type GroupEvent =
   | { readonly kind: 'rebalance-started'; readonly groupId: string; readonly generationId: number; readonly reason: string }
   | { readonly kind: 'generation-formed'; readonly groupId: string; readonly generationId: number; readonly members: number }
@@ -219,12 +221,12 @@ export type GroupEvent =
 
 export interface GroupShardOptions {
   readonly config: GroupConfig;
-  /** By group id, as of now; by default Kafka's defaults for all. */
+  /** Returns a group's current config. If omitted, Kafka's defaults apply. */
   readonly consumerConfigOf?: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf?: (groupId: string) => ShareGroupConfig;
-  /** Without one, share groups get no partitions. */
+  /** If omitted, share groups are assigned no partitions. */
   readonly shareStates?: ShareStatePort;
-  /** A fresh random UUID in the usual text form; it ends a member id. */
+  /** Generates a random UUID string, for use in member ids. */
   readonly newUuid: () => string;
   readonly append: Append;
   readonly topics: TopicResolver;
@@ -236,14 +238,14 @@ export interface DeletedTopic {
   readonly topicId: string;
 }
 
-/** A group as others may look at it. */
+/** A read-only view of a group. */
 export interface GroupView {
   readonly groupId: string;
   /** Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, Stable or Dead. */
   readonly state: string;
   readonly generationId: number;
   readonly protocolType: string | null;
-  /** Of all members; null when unknown. */
+  /** The topics that any member subscribes to, or null if unknown. */
   readonly subscribedTopics: ReadonlySet<string> | null;
   readonly members: ReadonlyMap<string, GroupMemberView>;
 }
@@ -254,9 +256,9 @@ export interface GroupMemberView {
   readonly groupInstanceId: string | null;
   readonly assignment: Uint8Array;
   readonly sessionTimeoutMs: number;
-  /** When its session ends, on the shard's clock; Infinity while nothing would end it. */
+  /** The session's expiry time on the shard's clock, or Infinity if no timeout is running. */
   readonly session: { readonly atMs: number };
-  /** Its first generation has not been formed. */
+  /** True until the member's first generation forms. */
   readonly isNew: boolean;
 }
 
@@ -268,7 +270,7 @@ export interface GroupOffset {
   readonly offset: number;
 }
 
-/** For gauges. */
+/** Counts for gauge metrics. */
 export interface GroupCounts {
   readonly groups: number;
   readonly groupsByState: ReadonlyMap<string, number>;

@@ -1,22 +1,22 @@
 /**
- * The committed offsets of a shard's groups, and beside each one what is on its way into the log.
+ * Stores a shard's committed offsets, along with the in-flight writes for each.
  *
- * OffsetFetch sees `committed` only; deletion, expiry and snapshots go by `latest`, which is what the log will say once all
- * pending writes are through. Writes end in the order in which they began (see AppendQueue). An offset of a transaction counts
- * from its commit on, unless the log has a newer one: each write therefore knows its place.
+ * OffsetFetch sees only `committed`. Deletion, expiry and snapshots use `latest`, the value after all pending writes complete.
+ * Writes complete in submission order (see AppendQueue). A transactional offset takes effect on commit unless the log has a
+ * newer one, so each write carries its position in log order.
  */
 import { sometimes } from '@jackdaw/base';
 
 export interface CommittedOffset {
   readonly offset: number;
-  /** −1 when the client did not say. */
+  /** The leader epoch, or −1 if the client did not send one. */
   readonly leaderEpoch: number;
   readonly metadata: string;
-  /** Wall clock of the commit. */
+  /** The wall-clock time of the commit. */
   readonly commitTimestampMs: number;
-  /** −1 for an offset that follows the retention of its group (KIP-211). */
+  /** An explicit expiry time, or −1 to use the group's retention (KIP-211). */
   readonly expireTimestampMs: number;
-  /** Zero when unknown: written before topic ids. */
+  /** The zero UUID if the offset was written without a topic id. */
   readonly topicId: string;
 }
 
@@ -30,12 +30,12 @@ export interface OffsetEntry {
   committed: CommittedOffset | null;
   latest: CommittedOffset | null;
   pendingWrites: number;
-  /** Places of the two in the log; 0 before the first write. */
+  /** The log order of `committed` and, below, of `latest`. 0 before the first write. */
   committedOrder: number;
   latestOrder: number;
 }
 
-/** One offset, or its deletion (null), on its way into the log. */
+/** An in-flight write of one offset. A null value is a deletion. */
 export interface OffsetWrite {
   readonly key: OffsetKey;
   readonly value: CommittedOffset | null;
@@ -47,11 +47,11 @@ export type PartitionOffsets = ReadonlyMap<number, OffsetEntry>;
 interface GroupOffsets {
   readonly topics: Map<string, Map<number, OffsetEntry>>;
   entries: number;
-  /** Characters in the metadata of its committed offsets. */
+  /** The total length of the metadata strings of the group's committed offsets. */
   metadataLength: number;
 }
 
-/** Estimated memory of one offset without its metadata, and of a topic's table in a group. */
+/** The estimated memory of one offset, excluding its metadata. */
 export const offsetBytes = 250;
 const topicBytes = 300;
 
@@ -60,12 +60,12 @@ export class OffsetStore {
   #committed = 0;
   #order = 0;
 
-  /** Offsets that a fetch could return. */
+  /** The number of committed offsets. */
   get committedCount(): number {
     return this.#committed;
   }
 
-  /** What a fetch could return, of all groups. */
+  /** Yields the committed offsets of all groups. */
   *committedOffsets(): Generator<OffsetKey & { readonly offset: number }> {
     for (const [groupId, { topics }] of this.#groups) {
       for (const [topic, partitions] of topics) {
@@ -80,7 +80,7 @@ export class OffsetStore {
     return this.#groups.keys();
   }
 
-  /** Committed and pending ones of the group together. */
+  /** Returns the number of the group's committed and pending offsets. */
   entryCount(groupId: string): number {
     return this.#groups.get(groupId)?.entries ?? 0;
   }
@@ -99,12 +99,12 @@ export class OffsetStore {
     return this.#groups.get(groupId)?.topics.get(topic)?.get(partition) ?? null;
   }
 
-  /** The place of the next record in the log. */
+  /** Allocates the next position in log order. */
   nextOrder(): number {
     return ++this.#order;
   }
 
-  /** The offset, or its deletion (null), has been submitted. */
+  /** Registers a submitted write. A null value is a deletion. */
   beginWrite(key: OffsetKey, value: CommittedOffset | null, order: number = this.nextOrder()): OffsetWrite {
     const entry = this.#entryFor(key);
     entry.pendingWrites++;
@@ -115,7 +115,7 @@ export class OffsetStore {
     return { key, value, order };
   }
 
-  /** The oldest pending write of this key is through: it is the state now, or never happened. */
+  /** Completes the key's oldest pending write, applying it only if it was committed. */
   endWrite({ key, value, order }: OffsetWrite, { isCommitted }: { readonly isCommitted: boolean }): void {
     const entry = this.#entryFor(key);
     entry.pendingWrites--;
@@ -128,7 +128,7 @@ export class OffsetStore {
     this.#removeIfBlank(key, entry);
   }
 
-  /** For loading. An offset of a transaction has the place that it was written at. */
+  /** Applies an offset during loading. A transactional offset passes the order in which it was written, not committed. */
   load(key: OffsetKey, value: CommittedOffset | null, order: number = this.nextOrder()): void {
     const entry = this.#entryFor(key);
     if (order > entry.committedOrder) this.#setCommitted(entry, { key, value, order });

@@ -1,8 +1,8 @@
 /**
- * Tombstones for offsets and groups: asked for (OffsetDelete, DeleteGroups), of deleted topics, or out of retention.
+ * Writes tombstones for offsets and groups: on request (OffsetDelete, DeleteGroups), after topic deletion, and on expiry.
  *
- * A group that is being deleted is Dead from the moment its tombstones are submitted, so that nobody joins it or commits to
- * it behind them; members are sent to look for the coordinator again, and find no group once the tombstones are committed.
+ * A group becomes Dead as soon as its tombstones are submitted, so that no join or commit can follow them in the log. Clients
+ * get a retriable error meanwhile, and find no group once the tombstones are committed.
  */
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
@@ -14,13 +14,12 @@ import { type Call, createGroup, dropGroup, type ShardState } from '../shard-sta
 import type { DeletedTopic } from '../types.ts';
 import type { CommittedOffset, OffsetKey } from './offset-store.ts';
 
-/** What to remove. */
 interface Removal {
   readonly offsets: readonly OffsetKey[];
   readonly groups: readonly Group[];
 }
 
-/** Appends in pieces, the groups with the last of them. `onDone` gets 0 or the first error, for clients. */
+/** Appends the tombstones in batches, with the groups in the last. `onDone` receives 0 or the first error. */
 function submitRemoval(state: ShardState, { offsets, groups }: Removal, onDone: (errorCode: number) => void): void {
   for (const group of groups) group.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, state.wallMs);
   let error: number = ErrorCode.NONE;
@@ -37,7 +36,7 @@ function submitRemoval(state: ShardState, { offsets, groups }: Removal, onDone: 
 
 function submitPiece(state: ShardState, { offsets, groups }: Removal, onDone: (appendError: number) => void): void {
   const tombstones = offsets.map((key) => offsetCommitRecord(key, null));
-  // Whatever cannot be encoded is known before anything counts as being on its way.
+  // Encode first, so that an encoding error leaves no write pending.
   const records = [...tombstones, ...groups.flatMap((group) => group.tombstones())];
   const writes = offsets.map((key) => state.offsets.beginWrite(key, null));
   state.appends.submit({
@@ -60,7 +59,7 @@ function submitPiece(state: ShardState, { offsets, groups }: Removal, onDone: (a
 function onGroupRemoved(state: ShardState, group: Group): void {
   dropGroup(state, group, ErrorCode.COORDINATOR_NOT_AVAILABLE);
   state.onEvent({ kind: 'group-removed', groupId: group.groupId });
-  // An earlier piece was refused: what is left of the offsets needs a group, as it would get one when loaded.
+  // If an earlier batch failed, the remaining offsets need a group, just as they would get one on loading.
   if (state.offsets.topicsOf(group.groupId) !== null) createGroup(state, group.groupId).isCommitted = true;
 }
 
@@ -140,7 +139,7 @@ interface StoredOffset {
   readonly value: CommittedOffset;
 }
 
-/** The offsets that the group will have once all its pending writes are through. */
+/** Returns the offsets that the group will have once its pending writes complete. */
 function offsetsOf(state: ShardState, groupId: string): StoredOffset[] {
   const all: StoredOffset[] = [];
   for (const [topic, partitions] of state.offsets.topicsOf(groupId) ?? []) {
@@ -151,12 +150,12 @@ function offsetsOf(state: ShardState, groupId: string): StoredOffset[] {
   return all;
 }
 
-/** Offsets that the group would have only once an open transaction is committed. */
+/** Returns the keys of offsets that exist only in open transactions. */
 function onlyInTransactions(state: ShardState, groupId: string): OffsetKey[] {
   return state.transactions.keysOf(groupId).filter((key) => !hasOffset(state, key));
 }
 
-/** Offsets in topics that are gone, and not in a new topic of the same name. */
+/** Removes the offsets of deleted topics, but not those of a new topic with the same name. */
 export function onTopicsDeleted(state: ShardState, topics: readonly DeletedTopic[]): void {
   const idByName = new Map(topics.map(({ name, topicId }) => [name, topicId]));
   const offsets: OffsetKey[] = [];
@@ -171,10 +170,10 @@ export function onTopicsDeleted(state: ShardState, topics: readonly DeletedTopic
   submitRemoval(state, { offsets, groups: [] }, () => {});
 }
 
-/** One round of expiry over all groups (KIP-211). An empty group without offsets goes, too. */
+/** Runs one round of offset expiry (KIP-211), which also removes empty groups that have no offsets left. */
 export function expireOffsets(state: ShardState): void {
   let count = 0;
-  // A removal can put a group into the table again: go by those of the beginning.
+  // Iterate over a copy, because a removal can reinsert a group.
   const groups = Array.from(state.groups.values());
   for (const group of groups) {
     if (count >= maxExpiredPerRound) return;
@@ -182,7 +181,7 @@ export function expireOffsets(state: ShardState): void {
   }
 }
 
-/** How many tombstones were submitted. */
+/** Expires one group's offsets. Returns roughly the number of tombstones submitted. */
 function expireOffsetsOf(state: ShardState, group: Group): number {
   if (group.state === 'Dead' || !group.isCommitted) return 0;
   const isExpired = expiryOf(state, group);
@@ -198,7 +197,7 @@ function expireOffsetsOf(state: ShardState, group: Group): number {
   return expired.length + 1;
 }
 
-/** Whether an offset of this group that no member subscribes to is out of retention. */
+/** Returns a predicate that tests whether one of the group's offsets has exceeded its retention. */
 function expiryOf(state: ShardState, group: Group): (value: CommittedOffset) => boolean {
   const baseOf = group.expiryBase();
   if (baseOf === null) return () => false;

@@ -1,8 +1,8 @@
 /**
- * TxnOffsetCommit: positions as part of a producer's transaction, and the marker that makes them count or forgets them.
+ * TxnOffsetCommit: commits offsets within a producer's transaction. Also handles the marker that applies or discards them.
  *
- * Topics and members are checked as for an OffsetCommit, except that clients before version 3 name no member (KIP-447); that the
- * group is rebalancing does not matter. The fence against zombies is the producer's epoch, which the log knows (C3, C12).
+ * Validation matches OffsetCommit, except that clients before version 3 name no member (KIP-447) and commits are allowed during
+ * a rebalance. The log fences zombies by producer epoch (C3, C12).
  */
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
@@ -82,7 +82,7 @@ function valueOf({ wallMs }: ShardState, partition: RequestPartition, topicId: s
   return { offset, leaderEpoch, metadata, commitTimestampMs: wallMs, expireTimestampMs: -1, topicId };
 }
 
-/** 0, or the error of the whole commit. */
+/** Returns 0, or an error that applies to the whole commit. */
 function validate(state: ShardState, { request, context }: TransactionalCommitCall, accepted: readonly Accepted[]): number {
   const { groupId, generationIdOrMemberEpoch: generationId } = request;
   if (state.appends.size >= maxPendingAppends) {
@@ -105,13 +105,13 @@ function validate(state: ShardState, { request, context }: TransactionalCommitCa
 
 interface Submission {
   readonly writes: readonly Accepted[];
-  /** Gets 0 or the error for clients. */
+  /** Called with 0 or the error code to return to the client. */
   readonly onDone: (errorCode: number) => void;
 }
 
 function submit(state: ShardState, request: TxnOffsetCommitRequest, { writes, onDone }: Submission): void {
   const { groupId, producerId, producerEpoch } = request;
-  // Whatever cannot be encoded is known before anything counts as being on its way.
+  // Encode first, so that an encoding error leaves no write pending.
   const records = writes.map(({ key, value }) => offsetCommitRecord(key, value));
   const offsets = writes.map(({ key, value }): TransactionalOffset => {
     return { key, value, order: state.offsets.nextOrder(), isInLog: false };
@@ -136,8 +136,8 @@ function submit(state: ShardState, request: TxnOffsetCommitRequest, { writes, on
 }
 
 /**
- * The transaction coordinator has decided: the marker goes into the log, and the offsets count with it or are gone. The reply
- * gets the log's own error code, which the other coordinator knows what to do with.
+ * Appends a transaction marker, which applies or discards the transaction's offsets. The reply gets the log's unmapped error
+ * code, for the transaction coordinator to interpret.
  */
 export function endOffsetsOfTransaction(state: ShardState, end: EndOfTransaction, reply: Reply<number>): void {
   const transaction = state.transactions.beginEnd(end.producerId);

@@ -1,31 +1,31 @@
 /**
- * Offsets that were committed in transactions which are still open: they count from the transaction's marker on, or never (C12).
+ * Tracks the offsets in open transactions. They take effect only with a commit marker (C12).
  *
- * An offset belongs to a transaction as soon as it is submitted, and a transaction ends here when its marker is: what the log
- * will say once everything is through is then known at any time, so that it can be written anew (`openTransactions`).
+ * Offsets and markers are tracked from the moment they are submitted, so the log's eventual state is always known and can be
+ * written as a snapshot (`openTransactions`).
  */
 import type { ProducerIdentity } from '../transactions/types.ts';
 import { offsetBytes, type CommittedOffset, type OffsetKey, type OffsetWrite } from './offset-store.ts';
 
 export interface TransactionalOffset extends OffsetWrite {
   readonly value: CommittedOffset;
-  /** False until the log has said that it has the offset. */
+  /** False until the offset's append has been committed. */
   isInLog: boolean;
 }
 
 export interface OpenTransaction {
   readonly producerId: number;
   producerEpoch: number;
-  /** The last one of each partition of each group. */
+  /** The latest offset for each group and partition. */
   readonly offsets: Map<string, TransactionalOffset>;
 }
 
 export class TransactionalOffsets {
   readonly #open = new Map<number, OpenTransaction>();
-  /** Their markers are on the way. */
+  /** Transactions whose markers are in flight. */
   readonly #ending = new Set<OpenTransaction>();
 
-  /** Estimated bytes by group. */
+  /** The estimated memory per group, in bytes. */
   readonly #sizes = new Map<string, number>();
 
   sizeOf(groupId: string): number {
@@ -65,7 +65,7 @@ export class TransactionalOffsets {
     else this.#sizes.set(key.groupId, bytes);
   }
 
-  /** The log has refused it. */
+  /** Removes an offset whose append failed. */
   remove(producerId: number, offset: TransactionalOffset): void {
     const transaction = this.#open.get(producerId);
     const name = nameOf(offset.key);
@@ -74,7 +74,7 @@ export class TransactionalOffsets {
     if (transaction.offsets.size === 0) this.#open.delete(producerId);
   }
 
-  /** The marker is submitted: what follows belongs to the producer's next transaction. Null when there is nothing to end. */
+  /** Called when a marker is submitted. Later offsets belong to the producer's next transaction. Returns null if none is open. */
   beginEnd(producerId: number): OpenTransaction | null {
     const transaction = this.#open.get(producerId);
     if (transaction === undefined) return null;
@@ -83,7 +83,7 @@ export class TransactionalOffsets {
     return transaction;
   }
 
-  /** The marker is in the log, or was refused: then the transaction is open as before. */
+  /** Called when the marker's append completes. If it failed, the transaction is reopened. */
   finishEnd(transaction: OpenTransaction, { isInLog }: { readonly isInLog: boolean }): void {
     this.#ending.delete(transaction);
     if (isInLog) {
@@ -98,7 +98,7 @@ export class TransactionalOffsets {
     this.#open.set(transaction.producerId, transaction);
   }
 
-  /** A tombstone of the same partition came later. */
+  /** Discards transactional offsets that a later tombstone has superseded. */
   forget({ key, order }: OffsetWrite): void {
     const name = nameOf(key);
     for (const transaction of this.#all()) {
@@ -107,7 +107,7 @@ export class TransactionalOffsets {
     }
   }
 
-  /** Whether the partition's offset may be another one soon. */
+  /** Whether an open transaction has an offset for this key. */
   isOpen(key: OffsetKey): boolean {
     if (this.size === 0) return false;
     const name = nameOf(key);
@@ -127,7 +127,7 @@ export class TransactionalOffsets {
     for (const { offsets } of this.#all()) for (const { key } of offsets.values()) yield key;
   }
 
-  /** Those whose marker is not submitted yet. */
+  /** Returns the transactions whose marker has not been submitted yet. */
   openTransactions(): Iterable<OpenTransaction> {
     return this.#open.values();
   }

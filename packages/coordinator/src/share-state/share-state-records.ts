@@ -1,6 +1,6 @@
 /**
- * The records of `__share_group_state`, to and from bytes, as Kafka writes them: `kafka-dump-log.sh --share-group-state-decoder`
- * reads them.
+ * Serializes the records of `__share_group_state` in Kafka's format, so that `kafka-dump-log.sh --share-group-state-decoder`
+ * can read them.
  */
 import {
   decodeBody,
@@ -17,7 +17,7 @@ import type { ShareStateKey, ShareStateUpdate, ShareStateValue } from './types.t
 const recordTypes = { snapshot: 0, update: 1 } as const;
 const prefixBytes = 2;
 
-/** Null removes the state. */
+/** Encodes a snapshot record. A null value is a tombstone. */
 export function snapshotRecord(key: ShareStateKey, value: ShareStateValue | null): CoordinatorRecord {
   return {
     key: withPrefix(recordTypes.snapshot, encodeBody(shareSnapshotKey, 0, key)),
@@ -32,13 +32,12 @@ export function updateRecord(key: ShareStateKey, update: ShareStateUpdate): Coor
   };
 }
 
-/** What a record of the log says. */
 export type DecodedShareState =
   | { readonly kind: 'snapshot'; readonly key: ShareStateKey; readonly value: ShareStateValue | null }
   | { readonly kind: 'update'; readonly key: ShareStateKey; readonly value: ShareStateUpdate }
   | { readonly kind: 'unknown'; readonly recordType: number };
 
-/** Throws ProtocolError for bytes that are no such record. */
+/** Decodes a record. Throws ProtocolError if it is malformed. */
 export function decodeShareState(key: Uint8Array, value: Uint8Array | null): DecodedShareState {
   const recordType = prefixOf(key);
   const body = key.subarray(prefixBytes);

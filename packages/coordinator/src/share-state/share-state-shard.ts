@@ -1,11 +1,11 @@
 /**
- * The share coordinator for one partition of `__share_group_state`: how far share groups are in the partitions that belong to it.
+ * The share coordinator for one partition of `__share_group_state`. It stores the delivery state of share partitions.
  *
- * Like a `GroupShard` it goes from loading to active to resigned, once. A change counts for the next request as soon as the log
- * has it, and every answer waits until all that it builds on is committed.
+ * Like `GroupShard`, it goes from loading to active to resigned, once. A change is visible to later requests as soon as the log
+ * accepts it, but each response waits until everything that it depends on is committed.
  *
- * Two epochs keep out those whose time is over: a leader that has been replaced (`leaderEpoch`, which rises when the next one
- * reads), and whoever knows a state that was begun anew since (`stateEpoch`).
+ * Two epochs fence stale callers. `leaderEpoch` fences a replaced partition leader and rises when its successor reads the
+ * state. `stateEpoch` fences callers whose state has since been reinitialized.
  */
 import { assert } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -35,19 +35,19 @@ import {
 
 type Phase = 'loading' | 'active' | 'resigned';
 
-/** One state that is to become another; null for none. */
+/** A change to one share partition's state. A null `next` deletes it. */
 interface Change {
   readonly key: ShareStateKey;
   readonly next: StateEntry | null;
   readonly record: CoordinatorRecord;
 }
 
-/** As on the wire: a record that is done once it has its dead letter (KIP-1191). */
+/** The wire value of the Archiving state: the record is waiting to be written to the dead-letter topic (KIP-1191). */
 const archiving = 3;
-/** One acknowledged range can split a stored batch in three. Such a write passes the total, so that full state can drain. */
+/** One acknowledged range can split a stored batch in three. Such writes may exceed the memory limit, so that state can drain. */
 const maxBatchesAddedByOneRange = 2;
 const ok: ShareStateResult = { errorCode: ErrorCode.NONE, errorMessage: null };
-/** What a summary says of a group that has never been in the partition. */
+/** The summary of a share partition that has no state. */
 const notBegun = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1, deliveryCompleteCount: -1 };
 const notInitialized = shareStateFailure(ErrorCode.INVALID_REQUEST, 'The state of this group and partition was not initialized.');
 
@@ -56,7 +56,7 @@ export class ShareStateShard {
   readonly #deadlines = new Deadlines();
   readonly #appends: AppendQueue;
   readonly #entries = new Map<string, StateEntry>();
-  /** Those with records that wait for their dead letters. */
+  /** The keys of share partitions with records waiting to be dead-lettered. */
   readonly #owing = new Set<string>();
   #phase: Phase = 'loading';
   #wallMs = 0;
@@ -68,12 +68,12 @@ export class ShareStateShard {
     this.#appends = new AppendQueue({ append, deadlines: this.#deadlines, timeoutMs: config.writeTimeoutMs });
   }
 
-  /** The state batches of all share partitions. */
+  /** The total number of state batches in all share partitions. */
   get batchCount(): number {
     return this.#batchCount;
   }
 
-  /** Begins a state, or begins it anew in an epoch that is no older. */
+  /** Initializes a share partition's state, or resets it if the state epoch is not older than the stored one. */
   initialize({ key, asked, now, reply }: ShareStateCall<InitializeShareState, ShareStateResult>): void {
     const entry = this.#entries.get(shareStateKeyText(key));
     const refused =
@@ -86,7 +86,7 @@ export class ShareStateShard {
     this.#commit([{ key, next: withSnapshot(key, value, entry), record: snapshotRecord(key, value) }], reply);
   }
 
-  /** The asking leader is the one whose writes count from here on. */
+  /** Returns a share partition's state, and fences leaders with an older epoch than the caller's. */
   read({ key, asked, now, reply }: ShareStateCall<ReadShareState, ShareStateRead>): void {
     const { leaderEpoch } = asked;
     const entry = this.#entries.get(shareStateKeyText(key));
@@ -100,7 +100,7 @@ export class ShareStateShard {
     else this.#commit([this.#changeOf(entry, { ...entry.value, leaderEpoch, stateBatches: [] })], onDone);
   }
 
-  /** What has become of records, and from where on there are records to give out. */
+  /** Stores changes to record delivery states and the start offset. */
   write({ key, asked, now, reply }: ShareStateCall<WriteShareState, ShareStateResult>): void {
     const entry = this.#entries.get(shareStateKeyText(key));
     const refused =
@@ -115,7 +115,7 @@ export class ShareStateShard {
     else this.#commit([change], reply);
   }
 
-  /** Of a state that is not there, too: whoever asks again has not heard the answer. */
+  /** Deletes a share partition's state. Succeeds if there is none, so that retries are safe. */
   delete({ key, now, reply }: ShareStateCall<unknown, ShareStateResult>): void {
     const refused = this.#refusal(now, key) ?? this.#refusalOfTopic(key);
     if (refused !== null) reply(refused);
@@ -123,7 +123,7 @@ export class ShareStateShard {
     else this.#afterPending(reply);
   }
 
-  /** Where the group starts, without the states of records. */
+  /** Returns a share partition's start offset and epochs, without the state batches. */
   summarize({ key, now, reply }: ShareStateCall<unknown, ShareStateSummary>): void {
     const refused = this.#refusal(now, key) ?? this.#refusalOfTopic(key);
     if (refused !== null) return reply(refused);
@@ -134,7 +134,7 @@ export class ShareStateShard {
     });
   }
 
-  /** Their states go with them. */
+  /** Deletes the state of all partitions of these topics. */
   onTopicsDeleted(topicIds: ReadonlySet<string>, now: Now): void {
     if (this.#enter(now) !== ErrorCode.NONE) return;
     const removals = [...this.#entries.values()].filter(({ key }) => topicIds.has(key.topicId)).map(({ key }) => removalOf(key));
@@ -153,7 +153,7 @@ export class ShareStateShard {
     const text = shareStateKeyText(record.key);
     const entry = this.#entries.get(text);
     if (record.kind === 'update') {
-      // Without its snapshot, a change says nothing.
+      // Ignore an update whose snapshot is missing.
       if (entry !== undefined) this.#put(text, withUpdate(entry, record.value));
     } else this.#put(text, record.value === null ? null : withSnapshot(record.key, record.value, entry));
   }
@@ -185,13 +185,13 @@ export class ShareStateShard {
     return this.#phase === 'active' ? this.#deadlines.nextMonotonicMs() : Number.POSITIVE_INFINITY;
   }
 
-  /** Each state whole, as the log will say it once all that was submitted is committed. */
+  /** Returns a snapshot record for every share partition, including uncommitted changes. */
   snapshotRecords(): CoordinatorRecord[] {
     assert(this.#phase === 'active', 'a snapshot needs the whole state');
     return Array.from(this.#entries.values(), ({ key, value }) => snapshotRecord(key, value));
   }
 
-  /** Where records wait for their dead letters, which the leader of the partition writes. */
+  /** Yields the share partitions with records that their leader has yet to write to the dead-letter topic. */
   *owingLetters(): Generator<ShareStateKey, void> {
     if (this.#phase !== 'active') return;
     for (const text of this.#owing) {
@@ -204,7 +204,7 @@ export class ShareStateShard {
     return !this.#appends.hasRefusals;
   }
 
-  /** For figures: some of it may not be committed yet. */
+  /** Yields each share partition's position, for metrics. It may include uncommitted changes. */
   *positions(): Generator<ShareStatePosition> {
     for (const { key, value } of this.#entries.values()) {
       const { startOffset, deliveryCompleteCount } = value;
@@ -244,7 +244,7 @@ export class ShareStateShard {
     return shareStateFailure(ErrorCode.POLICY_VIOLATION, 'This share coordinator has no room for another state.');
   }
 
-  /** Leaders limit their state before it gets here. This stops direct writes, and state that piles up across restarts. */
+  /** Limits state growth. Leaders apply their own limits, so this catches direct writes and state accumulated across restarts. */
   #checkGrowth(before: StateEntry, after: StateEntry | null): ShareStateFailure | null {
     const { freeBatches, onEvent } = this.#options;
     const growth = batchCountOf(after) - batchCountOf(before);
@@ -259,7 +259,7 @@ export class ShareStateShard {
     return shareStateFailure(ErrorCode.POLICY_VIOLATION, message);
   }
 
-  /** A short record of what has changed, or now and then all of it. */
+  /** Builds an update record, or a full snapshot after `updatesPerSnapshot` updates. */
   #changeOf(entry: StateEntry, update: ShareStateUpdate): Change {
     const { key, value } = entry;
     const next = withUpdate(entry, update);
@@ -279,7 +279,7 @@ export class ShareStateShard {
     this.#appends.submit({
       records: changes.map(({ record }) => record),
       onRejected: () => {
-        // One that is refused later went with the partition, and with all that was built on it.
+        // Roll back unless a later change built on this one, which happens only if leadership was lost.
         for (const { text, before, next } of undo) if ((this.#entries.get(text) ?? null) === next) this.#put(text, before);
       },
       onCommitted: () => {},
@@ -301,7 +301,7 @@ export class ShareStateShard {
   }
 }
 
-/** The key as FindCoordinator has it: its partition of `__share_group_state` follows from this text. */
+/** Formats the FindCoordinator key, which also determines the partition of `__share_group_state`. */
 export function shareStateKeyText({ groupId, topicId, partition }: ShareStateKey): string {
   return `${groupId}:${topicId}:${partition}`;
 }

@@ -1,13 +1,13 @@
 /**
- * Batches of records in one state each, put together: where two speak of the same record, the one that was delivered more often
- * counts, and of equals the later state.
+ * Merges state batches, which are offset ranges with one delivery state. Where batches overlap, the higher delivery count wins,
+ * then the higher state.
  *
- * A leader writes only what has changed, and requests may pass each other. What comes out does not depend on their order (Kafka's
+ * Leaders write only changes, and their requests may be reordered, so the result must not depend on order (Kafka's
  * PersisterStateBatchCombiner).
  */
 import type { StateBatch } from './types.ts';
 
-/** In the order of offsets, without overlap and without what is before the start offset; −1 cuts off nothing. */
+/** Returns sorted, non-overlapping batches, dropping offsets below `startOffset`. Pass −1 to keep all. */
 export function combineBatches(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
   if (isCombined(batches, startOffset)) return batches.slice();
   const half = batches.length >> 1;
@@ -45,7 +45,7 @@ function isBefore(batch: StateBatch | undefined, offset: number): boolean {
   return batch !== undefined && batch.lastOffset < Math.max(offset, batch.firstOffset);
 }
 
-/** The last offset, from `offset` on, before the batch begins or ends. */
+/** Returns the last offset, from `offset` on, before the batch next starts or ends. */
 function lastUnchanged(batch: StateBatch | undefined, offset: number): number {
   if (batch === undefined) return Infinity;
   return batch.firstOffset > offset ? batch.firstOffset - 1 : batch.lastOffset;
@@ -55,7 +55,7 @@ function rankAt(batch: StateBatch | undefined, offset: number): number {
   return batch === undefined || batch.firstOffset > offset ? -Infinity : rankOf(batch);
 }
 
-/** True for most writes of a leader, which then need no sorting and no copies of their batches. */
+/** Whether the batches are already sorted and merged. Most writes are, which avoids sorting and copying. */
 function isCombined(batches: readonly StateBatch[], startOffset: number): boolean {
   let nextOffset = startOffset;
   let previousRank = Number.NaN;
@@ -69,7 +69,7 @@ function isCombined(batches: readonly StateBatch[], startOffset: number): boolea
   return true;
 }
 
-/** Appends a range in the state of `source`. */
+/** Appends a range with the state of `source`, merging it with the previous range if possible. */
 function extend(
   combined: StateBatch[],
   source: StateBatch,
@@ -87,7 +87,7 @@ function extend(
 const int8Values = 0x100;
 const int8Min = -0x80;
 
-/** The count above, the state below: both as numbers of the wire, which may be negative. */
+/** Orders batches by delivery count, then by state. Both are signed wire values. */
 function rankOf({ deliveryCount, deliveryState }: Pick<StateBatch, 'deliveryCount' | 'deliveryState'>): number {
   return deliveryCount * int8Values + (deliveryState - int8Min);
 }

@@ -1,19 +1,18 @@
 /**
- * The state of one group in one partition as a share coordinator holds it, and how records change it.
+ * The share coordinator's state for one share partition, and how records change it.
  *
- * The same few functions serve requests and the loading of the log, so that a coordinator knows after a move what the one before
- * knew.
+ * Request handling and log replay use the same functions, so a new coordinator rebuilds exactly its predecessor's state.
  */
 import { applyBatches, combineBatches } from './state-batches.ts';
 import type { ShareStateKey, ShareStateUpdate, ShareStateValue, WriteShareState } from './types.ts';
 
-/** Immutable, so that the one before can come back. */
+/** Immutable, so that a change can be rolled back by restoring the previous entry. */
 export interface StateEntry {
   readonly key: ShareStateKey;
   readonly value: ShareStateValue;
-  /** The highest epoch of a leader that was seen. A state that is begun anew forgets its own. */
+  /** The highest leader epoch seen. Unlike the epoch in `value`, it survives reinitialization. */
   readonly leaderFence: number;
-  /** Since the last snapshot. */
+  /** The number of updates since the last snapshot. */
   readonly updates: number;
 }
 
@@ -21,7 +20,7 @@ export function withSnapshot(key: ShareStateKey, value: ShareStateValue, before:
   return { key, value, leaderFence: Math.max(value.leaderEpoch, before?.leaderFence ?? 0), updates: 0 };
 }
 
-/** −1 stands for what stays as it is. */
+/** Applies an update. A start offset or leader epoch of −1 means unchanged. */
 export function withUpdate({ key, value, leaderFence, updates }: StateEntry, update: ShareStateUpdate): StateEntry {
   const startOffset = update.startOffset === -1 ? value.startOffset : update.startOffset;
   const leaderEpoch = update.leaderEpoch === -1 ? value.leaderEpoch : update.leaderEpoch;
@@ -35,7 +34,7 @@ export function withUpdate({ key, value, leaderFence, updates }: StateEntry, upd
   };
 }
 
-/** `snapshotEpoch`: one more than that of a state which stood there before. */
+/** Creates an initial state. `snapshotEpoch` must be one higher than that of any state that it replaces. */
 export function newState(
   { stateEpoch, startOffset }: Pick<ShareStateValue, 'stateEpoch' | 'startOffset'>,
   snapshotEpoch: number,
@@ -51,7 +50,7 @@ export function newState(
   };
 }
 
-/** What a leader has written, beside what is known: a write that was passed by a later one moves nothing back. */
+/** Converts a leader's write to an update. A write that arrives out of order never moves the start offset backward. */
 export function updateOf(value: ShareStateValue, written: WriteShareState): ShareStateUpdate {
   const { snapshotEpoch, leaderEpoch } = value;
   const { startOffset, deliveryCompleteCount } = written.startOffset < value.startOffset ? value : written;

@@ -1,8 +1,7 @@
 /**
- * What a share coordinator keeps: for each share group and partition, how far the group is in it (KIP-932).
+ * The types of the share coordinator, which stores each share group's progress in each partition (KIP-932).
  *
- * The leader of the partition gives out the records and decides what becomes of them. It writes the outcome here, so that the
- * next leader goes on from there.
+ * The partition leader delivers records and tracks their states. It persists them here, so that the next leader can resume.
  */
 import {
   errorName,
@@ -16,43 +15,43 @@ import {
 import type { Reply } from '../shard-api.ts';
 import type { Append, Now } from '../types.ts';
 
-/** Also what FindCoordinator has as the key of a share coordinator, in one text: see `shareStateKeyText`. */
+/** Identifies a share partition. `shareStateKeyText` formats it as a FindCoordinator key. */
 export type ShareStateKey = Readonly<ShareSnapshotKey>;
 
-/** How far a group is in a partition. */
+/** A share group's progress in a partition. */
 export interface ShareStatePosition extends ShareStateKey {
   readonly startOffset: number;
-  /** Records behind the start that are done. */
+  /** The number of records at or after the start offset whose delivery is complete. */
   readonly deliveryCompleteCount: number;
 }
 
-/** The state of one group in one partition, as its record has it. Immutable: a change puts another in its place. */
+/** The immutable state of one share partition, as stored in a snapshot record. */
 export type ShareStateValue = Readonly<ShareSnapshotValue>;
 
-/** What has changed since the snapshot of the same epoch. */
+/** A change to be applied on top of the snapshot with the same snapshot epoch. */
 export type ShareStateUpdate = Readonly<ShareUpdateValue>;
 
-/** Records first…last in one state. */
+/** An inclusive range of offsets that share one delivery state and count. */
 export type StateBatch = Readonly<ShareSnapshotValue['stateBatches'][number]>;
 
 export interface ShareStateConfig {
   /** `share.coordinator.snapshot.update.records.per.snapshot` */
   readonly updatesPerSnapshot: number;
-  /** `share.coordinator.write.timeout.ms`: how long an answer waits for its records to be committed. */
+  /** How long a response waits for its records to be committed (`share.coordinator.write.timeout.ms`). */
   readonly writeTimeoutMs: number;
-  /** Groups and partitions in one shard; by default `maxShareStates` of limits.ts. */
+  /** The maximum number of share partitions per shard. Defaults to `maxShareStates` in limits.ts. */
   readonly maxStates?: number;
 }
 
 /** Kafka 4.4's defaults. */
 export const defaultShareStateConfig: ShareStateConfig = { updatesPerSnapshot: 500, writeTimeoutMs: 5_000 };
 
-/** What the requests say of one partition. */
+/** The per-partition parts of the share state requests. */
 export type InitializeShareState = Readonly<InitializeShareGroupStateRequest['topics'][number]['partitions'][number]>;
 export type ReadShareState = Readonly<ReadShareGroupStateRequest['topics'][number]['partitions'][number]>;
 export type WriteShareState = Readonly<WriteShareGroupStateRequest['topics'][number]['partitions'][number]>;
 
-/** One of them, and where the answer goes. */
+/** A request for one share partition, with its reply callback. */
 export interface ShareStateCall<Asked, Result> {
   readonly key: ShareStateKey;
   readonly asked: Asked;
@@ -79,7 +78,7 @@ export interface ShareStateSummary extends ShareStateResult {
   readonly deliveryCompleteCount: number;
 }
 
-/** Answers any of the requests. */
+/** An error result that is valid for every share state request. */
 export type ShareStateFailure = ShareStateRead & ShareStateSummary;
 
 export function shareStateFailure(errorCode: number, errorMessage: string = errorName(errorCode)): ShareStateFailure {
@@ -95,7 +94,7 @@ export interface ShareStateShardOptions {
   readonly append: Append;
   /** How many more state batches all shards of the broker may store. Unlimited by default. */
   readonly freeBatches?: () => number;
-  /** How many partitions a topic has; 0 when there is no such topic. */
+  /** Returns the topic's partition count, or 0 if it does not exist. */
   readonly partitionCountOf: (topicId: string) => number;
   readonly onEvent: (event: ShareStateEvent) => void;
 }

@@ -1,5 +1,5 @@
 /**
- * ShareGroupDescribe: what is committed of share groups, as of now.
+ * ShareGroupDescribe: returns the committed state of share groups.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { type Refusal, refusal } from '../consumer/heartbeat-request.ts';
@@ -8,7 +8,7 @@ import { namedPartitions } from '../partition-lists.ts';
 import type { ShardState } from '../shard-state.ts';
 import { ShareGroup } from './group.ts';
 
-/** Kafka's value for "not asked for". */
+/** Kafka's sentinel for authorized operations that were not requested. */
 const noAuthorizedOperations = -0x8000_0000;
 const assignorName = 'simple';
 

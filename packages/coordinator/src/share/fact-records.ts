@@ -1,5 +1,5 @@
 /**
- * Facts of share groups as records of `__consumer_offsets`, in the form of Kafka 4.4 (its record types 10 to 15).
+ * Serializes share group records for `__consumer_offsets` in Kafka 4.4's format (record types 10 to 15).
  */
 import {
   decodeBody,
@@ -25,7 +25,7 @@ import type { KeptPartitions, KnownTopics, ShareFact } from './fact.ts';
 
 const recordTypes = { member: 10, group: 11, targetEpoch: 12, target: 13, progress: 14, kept: 15 } as const;
 const prefixBytes = 2;
-/** Of a member: there are no others, because a partition may have many owners. */
+/** Share group members are always stable, because partitions are shared and never need to be revoked first. */
 const stable = 0;
 
 export function recordOfShareFact(groupId: string, fact: ShareFact): CoordinatorRecord {
@@ -96,7 +96,7 @@ function topicsOf(list: ListedTopics): KnownTopics {
   return new Map(list.map(({ topicId, topicName, partitions }) => [topicId, { topicName, partitions: new Set(partitions) }]));
 }
 
-/** Null for a record of another kind. Throws ProtocolError for bytes that are no such record. */
+/** Decodes a share group record. Returns null for other record types, and throws ProtocolError if it is malformed. */
 export function shareFactOf(
   key: Uint8Array,
   value: Uint8Array | null,

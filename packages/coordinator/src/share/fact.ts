@@ -1,23 +1,23 @@
 /**
- * What the log says of a share group, a fact a record: the group is the last value of each, as in `consumer/fact.ts`.
+ * The decoded records of a share group. As with a consumer group, its state is the latest value for each record key.
  */
 import type { Partitions } from '../consumer/assignor.ts';
 import type { GroupEpoch, TargetEpoch } from '../consumer/fact.ts';
 
-/** What a member says of itself. */
+/** A member's metadata and subscription. */
 export interface ShareProfile {
   readonly rackId: string | null;
   readonly clientId: string;
   readonly clientHost: string;
-  /** In the order of their names. */
+  /** The subscribed topic names, sorted. */
   readonly topicNames: ReadonlySet<string>;
 }
 
-/** What a member has. Others may have the same partitions. */
+/** A member's epoch and current assignment, which may overlap with other members' assignments. */
 export interface ShareProgress {
-  /** What the member must come with; 0 before it has joined. */
+  /** The epoch that the member must send, or 0 before it has joined. */
   readonly memberEpoch: number;
-  /** What it may come with when it has not heard of the last change. */
+  /** The previous epoch, which is still accepted in case the member missed a response. */
   readonly previousMemberEpoch: number;
   readonly assigned: Partitions;
 }
@@ -27,15 +27,15 @@ export interface KnownTopic {
   readonly partitions: ReadonlySet<number>;
 }
 
-/** By topic id. */
+/** Keyed by topic id. */
 export type KnownTopics = ReadonlyMap<string, KnownTopic>;
 
-/** In which partitions share coordinators keep how far the group is. Members get no others. */
+/** The partitions for which the share coordinators store this group's state. Only initialized ones are assigned to members. */
 export interface KeptPartitions {
-  /** Asked for, and not answered yet. */
+  /** Partitions whose initialization has been requested but not confirmed. */
   readonly initializing: KnownTopics;
   readonly initialized: KnownTopics;
-  /** Topic names by id: the group gives them up. */
+  /** The topics whose state is being deleted, as a map from id to name. */
   readonly deleting: ReadonlyMap<string, string>;
 }
 

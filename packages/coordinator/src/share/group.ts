@@ -1,10 +1,8 @@
 /**
- * A share group (KIP-932): its epoch, its members, and which partitions each of them reads. Several members may read the same
- * one.
+ * A share group (KIP-932): its epoch, members and assignments. Several members may be assigned the same partition.
  *
- * Like a consumer group of KIP-848 it has a target for each member, computed when its epoch has risen, and changes by facts alone
- * (`set`), which are in the log in the same order. Nothing is given up before somebody else gets it: who has which record is for
- * the leaders of the partitions to say.
+ * As in a KIP-848 consumer group, the target assignment is recomputed after an epoch bump, and the state changes only through
+ * `set`, in log order. There is no revocation step, because partition leaders decide which member acquires each record.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Partitions } from '../consumer/assignor.ts';
@@ -23,19 +21,19 @@ export class ShareGroup implements FactualGroup<ShareFact> {
   readonly protocolType = 'share';
   readonly groupId: string;
   isCommitted = false;
-  /** It is being deleted, or its shard is over. */
+  /** Whether the group is being deleted or its coordinator has resigned. */
   isDead = false;
-  /** For each change that is on its way into the log, oldest first: what was true before each of its facts. */
+  /** The undo records of each uncommitted change, oldest first. */
   readonly pendingChanges: (readonly ShareFact[])[] = [];
-  /** Of the topics when the group last looked at them; −1 to have it look again. */
+  /** The topic metadata version that the group last checked, or −1 to force a check. */
   seenTopicsVersion = -1;
-  /** When the targets were computed, on the shard's clock; null when unknown. */
+  /** The time of the last target assignment on the shard's clock, or null if unknown. */
   assignedAtMs: number | null = null;
-  /** The partitions that the targets were found to cover; null to look again. */
+  /** The initialized partitions that the target assignment is known to cover, or null to force a check. */
   covered: KnownTopics | null = null;
   /** Topics whose partitions are being initialized by this coordinator. */
   readonly underWay = new Set<string>();
-  /** By member id. They outlast a member whose removal is taken back. */
+  /** Sessions by member id. They are stored apart from the members, so that they survive a rolled-back removal. */
   readonly sessions = new Map<string, ShareSession>();
   #group: GroupEpoch = firstEpoch;
   #target: TargetEpoch = firstTarget;
@@ -51,7 +49,7 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     return this.#group.epoch;
   }
 
-  /** Of the targets: below the group's own while they are out of date. */
+  /** The epoch of the target assignment. It is below the group epoch while the assignment is out of date. */
   get targetEpoch(): number {
     return this.#target.epoch;
   }
@@ -90,7 +88,7 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     return this.committed().state;
   }
 
-  /** The group without what is still on its way into the log. */
+  /** Returns a view of the group without its uncommitted changes. */
   committed(): ShareGroup {
     if (this.pendingChanges.length === 0 && !this.isDead) return this;
     const copy = new ShareGroup(this.groupId);
@@ -103,7 +101,7 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     return this.#members.size === 0 && !this.isDead;
   }
 
-  /** It has no offsets that could expire: it stays until somebody deletes it. */
+  /** A share group never expires. It exists until it is deleted explicitly. */
   isUnused(): boolean {
     return false;
   }
@@ -120,7 +118,7 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     return ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
-  /** It has no committed offsets, and Kafka says no more than that. */
+  /** As in Kafka, OffsetFetch on a share group returns no offsets instead of an error. */
   fetchError(): number {
     return ErrorCode.NONE;
   }
@@ -155,7 +153,7 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     }
   }
 
-  /** All that is true, in the order in which Kafka writes a whole group. */
+  /** Yields records for the group's full state, in the order that Kafka writes them. */
   *facts(): Generator<ShareFact> {
     const members = [...this.#members.values()];
     for (const { memberId, profile } of members) yield { kind: 'member', memberId, value: profile };
@@ -174,12 +172,12 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     return this.isDead ? [] : Array.from(this.facts(), (fact) => this.recordOf(fact));
   }
 
-  /** Only of a group without members. */
+  /** Returns the tombstones that delete the group, which must have no members. */
   tombstones(): readonly CoordinatorRecord[] {
     return (['target-epoch', 'kept', 'group'] as const).map((kind) => this.recordOf({ kind, value: null }));
   }
 
-  /** The log is read to its end: whoever has no record of his own is no member. */
+  /** Called when loading is complete. Drops members that have no member metadata record. */
   onLoaded(): void {
     for (const { memberId, profile } of this.#members.values()) if (profile === blankShareProfile) this.#members.delete(memberId);
     this.isCommitted = true;

@@ -1,8 +1,8 @@
 /**
- * ShareGroupHeartbeat: a member joins, says that it lives, and learns which partitions it shall read.
+ * ShareGroupHeartbeat: a member joins, renews its session and receives its assignment.
  *
- * As in a consumer group of KIP-848, each heartbeat takes the group one step further, all of it is one batch in the log, and the
- * answer waits for that. Partitions that no share coordinator keeps yet are initialized behind it; members get them afterwards.
+ * As in a KIP-848 consumer group, each heartbeat advances the group by one step, written as one batch, and the response waits
+ * for it to commit. Partitions with no share state are then initialized, and are assigned in a later heartbeat.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { GroupChange, submitChange } from '../consumer/change.ts';
@@ -22,9 +22,9 @@ import { type ShareChange, stateShareStep } from './step.ts';
 
 export type ShareHeartbeatCall = Call<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>;
 
-/** As Kafka's clients make them. */
+/** The length of a UUID string. Kafka's clients generate no longer member ids. */
 const maxShareMemberIdLength = 36;
-/** How soon a member should come again that has yet to get partitions. */
+/** The heartbeat interval for a member that is waiting for an assignment. */
 const waitingHeartbeatMs = 1_000;
 
 export function shareGroupHeartbeat(state: ShardState, call: ShareHeartbeatCall): void {
@@ -50,7 +50,7 @@ export function shareHeartbeatError({ errorCode, errorMessage }: Refusal): Share
   };
 }
 
-/** Null when the request makes sense, before any group is looked at. */
+/** Returns the request's validation error, or null. Does not check any group state. */
 function refusalOfRequest(request: ShareGroupHeartbeatRequest): Refusal | null {
   const wrong = whatIsWrong(request);
   return wrong === null ? null : refusal(ErrorCode.INVALID_REQUEST, wrong);
@@ -66,7 +66,7 @@ function whatIsWrong({ groupId, memberId, memberEpoch, rackId, ...rest }: ShareG
   return 'A member that joins must name its topics.';
 }
 
-/** The group, or a new one for somebody who joins. A group of another kind is never replaced. */
+/** Returns the share group, creating it for a joining member. A group of another type is never replaced. */
 function openGroup(state: ShardState, { groupId, memberEpoch }: ShareGroupHeartbeatRequest): ShareGroup | Refusal {
   const group = state.groups.get(groupId);
   if (group === undefined) {

@@ -1,10 +1,9 @@
 /**
- * In which partitions share coordinators keep how far a share group is: begun when somebody subscribes, ended with the group or
- * when an operator wants it so.
+ * Initializes a share group's partition state on the share coordinators when a member subscribes, and deletes it with the group
+ * or on an operator's request.
  *
- * The group's record names a partition before the share coordinator is asked and says that it is there after the answer, so that
- * a group coordinator that takes over asks again for what is unclear. Members get a partition only when it is there: then nobody
- * can have made progress that another question would undo.
+ * A partition is recorded as initializing before the request and as initialized after the response, so a new group coordinator
+ * retries any whose outcome is unknown. Only initialized partitions are assigned, so such a retry cannot undo any progress.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { GroupChange, submitChange } from '../consumer/change.ts';
@@ -14,7 +13,7 @@ import type { KeptPartitions, KnownTopic, KnownTopics } from './fact.ts';
 import { ShareGroup } from './group.ts';
 import type { ShareChange } from './step.ts';
 
-/** States the partitions of subscribed topics that are not kept yet, and returns them. */
+/** Marks the subscribed partitions that have no state yet as initializing, and returns them. */
 export function stateNewPartitions(state: ShardState, change: ShareChange): NewSharePartition[] {
   const { topics } = state;
   const { group } = change;
@@ -31,7 +30,7 @@ export function stateNewPartitions(state: ShardState, change: ShareChange): NewS
   }
   if (missing.size === 0) return [];
   stateBeginning(change, missing);
-  // Nothing that was written into a new partition of a known topic may be missed.
+  // A new partition of an already initialized topic starts at offset 0, so that no records are missed.
   return [...missing].flatMap(([topicId, { partitions }]) => {
     const startOffset = initialized.has(topicId) ? 0 : -1;
     return Array.from(partitions, (partition) => ({ topicId, partition, stateEpoch: group.epoch, startOffset }));
@@ -46,11 +45,11 @@ export function stateBeginning(change: ShareChange, topics: KnownTopics): void {
 
 interface Beginning {
   readonly partitions: readonly NewSharePartition[];
-  /** Gets an error code for each partition. */
+  /** Called with an error code for each partition. */
   readonly onDone?: (errorCodes: readonly number[]) => void;
 }
 
-/** Asks for them. Each that is there counts from then on, the others are asked for again by the next heartbeat. */
+/** Initializes partitions on the share coordinators and records the successes. The next heartbeat retries the failures. */
 export function initializePartitions(state: ShardState, group: ShareGroup, { partitions, onDone }: Beginning): void {
   if (partitions.length === 0) return;
   state.shareStates.initialize({
@@ -75,11 +74,11 @@ export function initializePartitions(state: ShardState, group: ShareGroup, { par
 
 interface Ending {
   readonly topics: KnownTopics;
-  /** Gets an error code for each topic, by its id. */
+  /** Called with an error code for each topic id. */
   readonly onDone: (errorCodes: ReadonlyMap<string, number>) => void;
 }
 
-/** The group gives up topics. They are named in its record until the share coordinators have forgotten them. */
+/** Deletes the group's state for these topics. They are recorded as deleting until the share coordinators confirm. */
 export function endPartitions(state: ShardState, group: ShareGroup, { topics, onDone }: Ending): void {
   const errors = new Map<string, number>(Array.from(topics.keys(), (topicId) => [topicId, ErrorCode.NONE]));
   if (topics.size === 0) return onDone(errors);
@@ -113,7 +112,7 @@ export function endPartitions(state: ShardState, group: ShareGroup, { topics, on
   });
 }
 
-/** It is deleted, or the partition of its coordinator is another's. */
+/** Whether the group has been deleted or its coordinator has resigned. */
 function isOver(state: ShardState, group: ShareGroup): boolean {
   return group.isDead || state.groups.get(group.groupId) !== group;
 }
@@ -129,7 +128,7 @@ function submitKept(state: ShardState, group: ShareGroup, { value, onDone }: Kep
   submitChange(state, change, { onDone });
 }
 
-/** Topics that are gone need no state. */
+/** Groups partitions by topic, omitting deleted topics. */
 export function topicsOf({ topics }: ShardState, partitions: readonly SharePartition[]): KnownTopics {
   const known = new Map<string, { readonly topicName: string; readonly partitions: Set<number> }>();
   for (const { topicId, partition } of partitions) {
@@ -160,7 +159,7 @@ function without(some: KnownTopics, others: KnownTopics): KnownTopics {
   return new Map(rest.filter(([, { partitions }]) => partitions.size > 0));
 }
 
-/** What was read of topics that are deleted is of no use any more. Their share coordinators forget it by themselves. */
+/** Removes deleted topics from all share groups. The share coordinators delete their own state for them. */
 export function forgetSharedTopics(state: ShardState, topicIds: ReadonlySet<string>): void {
   const isThere = ([topicId]: readonly [string, unknown]): boolean => !topicIds.has(topicId);
   for (const group of [...state.groups.values()]) {

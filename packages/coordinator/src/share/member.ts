@@ -1,5 +1,5 @@
 /**
- * One member of a share group: what it says of itself, what it shall read, and what it was told to read.
+ * A member of a share group: its metadata, target assignment and current assignment.
  */
 import { emptyBytes } from '../classic/member.ts';
 import type { Partitions } from '../consumer/assignor.ts';
@@ -8,11 +8,11 @@ import type { Deadline } from '../deadlines.ts';
 import type { GroupMemberView } from '../types.ts';
 import type { ShareProfile, ShareProgress } from './fact.ts';
 
-/** Of a member of which only other records were loaded so far. */
+/** A placeholder for a member whose metadata record has not been loaded yet. */
 export const blankShareProfile: ShareProfile = { rackId: null, clientId: '', clientHost: '', topicNames: new Set() };
 export const newShareProgress: ShareProgress = { memberEpoch: 0, previousMemberEpoch: -1, assigned: noPartitions };
 
-/** Ends when the member was not heard of for its timeout. */
+/** A member's session, which expires after `timeoutMs` without a heartbeat. */
 export interface ShareSession {
   readonly deadline: Deadline;
   readonly timeoutMs: number;
@@ -23,7 +23,7 @@ const neverEnding = { atMs: Number.POSITIVE_INFINITY };
 export class ShareMember implements GroupMemberView {
   readonly memberId: string;
   readonly groupInstanceId = null;
-  /** Only classic members have one in bytes. */
+  /** Always empty, because only members of classic groups have a serialized assignment. */
   readonly assignment = emptyBytes;
   readonly isNew = false;
   profile = blankShareProfile;
@@ -31,7 +31,7 @@ export class ShareMember implements GroupMemberView {
   progress = newShareProgress;
   readonly #sessions: ReadonlyMap<string, ShareSession>;
 
-  /** `sessions`: of the whole group. */
+  /** `sessions` is the group's session table. */
   constructor(memberId: string, sessions: ReadonlyMap<string, ShareSession>) {
     this.memberId = memberId;
     this.#sessions = sessions;

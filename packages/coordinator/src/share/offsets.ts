@@ -1,6 +1,6 @@
 /**
- * AlterShareGroupOffsets and DeleteShareGroupOffsets: where a share group begins anew, and what it forgets. Only for groups
- * without members, as in Kafka.
+ * AlterShareGroupOffsets and DeleteShareGroupOffsets: reset or delete a share group's offsets. As in Kafka, the group must be
+ * empty.
  */
 import { ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
 import type { Partitions } from '../consumer/assignor.ts';
@@ -22,7 +22,7 @@ import type { ShareChange } from './step.ts';
 export type AlterShareOffsetsCall = Call<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>;
 export type DeleteShareOffsetsCall = Call<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>;
 
-/** Both answers have these. */
+/** Builds an error response that is valid for both APIs. */
 export function shareOffsetsError({ errorCode, errorMessage }: Refusal): {
   throttleTimeMs: number;
   errorCode: number;
@@ -33,7 +33,7 @@ export function shareOffsetsError({ errorCode, errorMessage }: Refusal): {
   return { throttleTimeMs: 0, errorCode, errorMessage: errorCode === ErrorCode.NONE ? null : text, responses: [] };
 }
 
-/** A group that nobody has joined yet is made, so that it can be told where to begin. */
+/** Resets a share group's start offsets. Creates the group if needed, so that offsets can be set before the first join. */
 export function alterShareGroupOffsets(state: ShardState, { request, reply }: AlterShareOffsetsCall): void {
   const { groupId } = request;
   const isNew = !state.groups.has(groupId);
@@ -133,8 +133,8 @@ function wholeTopic({ topics }: ShardState, topicId: string, topicName: string):
 }
 
 /**
- * Before share groups are deleted, so is what share coordinators keep for them. `onDone` gets the groups that have to stay for
- * now, with an error code each.
+ * Deletes the share state of groups that are about to be deleted. `onDone` receives the groups for which this failed, with
+ * their error codes.
  */
 export function endShareGroups(
   state: ShardState,
@@ -165,7 +165,7 @@ export function endShareGroups(
   }
 }
 
-/** Where the group has a state, by topic id: nowhere, if there is no such group. */
+/** Returns the partitions for which the group has state, by topic id. Empty if the group does not exist. */
 export function sharePartitionsOf({ groups }: ShardState, groupId: string): Partitions {
   const group = groups.get(groupId);
   if (!(group instanceof ShareGroup)) return new Map();

@@ -1,6 +1,5 @@
 /**
- * How long a member of a share group may be silent, and how it goes. What it held in partitions their leaders release by
- * themselves.
+ * Session timeouts and member removal for share groups. Partition leaders release a removed member's records independently.
  */
 import { sometimes } from '@jackdaw/base';
 import { GroupChange, submitChange } from '../consumer/change.ts';
@@ -9,7 +8,7 @@ import type { ShardState } from '../shard-state.ts';
 import type { ShareGroup } from './group.ts';
 import type { ShareChange } from './step.ts';
 
-/** The member was heard of: it has a whole session from now. */
+/** Renews the member's session. */
 export function restartShareSession(state: ShardState, group: ShareGroup, memberId: string): void {
   const { sessionTimeoutMs: timeoutMs } = state.shareConfigOf(group.groupId);
   const deadline = group.sessions.get(memberId)?.deadline ?? state.deadlines.create(() => expel(state, group, memberId));
@@ -17,7 +16,7 @@ export function restartShareSession(state: ShardState, group: ShareGroup, member
   deadline.arm(timeoutMs);
 }
 
-/** After loading: everybody has all the time again. */
+/** Gives every member a full session timeout after loading. */
 export function watchShareMembers(state: ShardState, group: ShareGroup): void {
   for (const memberId of group.members.keys()) restartShareSession(state, group, memberId);
 }
@@ -29,7 +28,7 @@ function expel(state: ShardState, group: ShareGroup, memberId: string): void {
   removeShareMember(state, group, {
     memberId,
     onDone: () => {
-      // The log did not take it: the member is there still, and has all its time again.
+      // If the append failed, the member is still in the group, so restart its session.
       if (!group.isDead && group.members.has(memberId)) restartShareSession(state, group, memberId);
       else state.onEvent({ kind: 'member-expired', groupId, memberId, reason: 'session expired' });
     },
@@ -38,11 +37,11 @@ function expel(state: ShardState, group: ShareGroup, memberId: string): void {
 
 interface ShareDeparture {
   readonly memberId: string;
-  /** Gets 0 or the error for clients. */
+  /** Called with 0 or the error code to return to the client. */
   readonly onDone: (errorCode: number) => void;
 }
 
-/** Removes a member and gives the group a new epoch. */
+/** Removes a member and bumps the group epoch. */
 export function removeShareMember(state: ShardState, group: ShareGroup, { memberId, onDone }: ShareDeparture): void {
   const change: ShareChange = new GroupChange(group);
   change.state({ kind: 'progress', memberId, value: null });
@@ -50,7 +49,7 @@ export function removeShareMember(state: ShardState, group: ShareGroup, { member
   change.state({ kind: 'member', memberId, value: null });
   change.state({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash: metadataHashOf(group, state) } });
   if (group.members.size === 0) {
-    // There is nothing to compute, and whoever comes next need not wait for it.
+    // An empty group has nothing to assign, and its next member need not wait for the assignment interval.
     change.state({ kind: 'target-epoch', value: { epoch: group.epoch, timestampMs: 0 } });
     group.assignedAtMs = null;
   }

@@ -1,18 +1,18 @@
 /**
- * The assignor `simple` of share groups: every partition is read, by as few members more than necessary as make the members
- * equal.
+ * The `simple` assignor for share groups. It assigns every partition, and shares partitions only as much as is needed to
+ * balance the members.
  *
- * With more members than partitions several share one. Members keep what they have as far as that stays even. How many partitions
- * each member gets, and how many members each partition, is as in Kafka 4.4 (`SimpleAssignor`); which ones, depends there on hash
- * tables, and here on the order of members and partitions.
+ * Members keep their partitions as far as balance allows. The number of partitions per member and of members per partition
+ * matches Kafka 4.4's `SimpleAssignor`. The exact pairing may differ, because Kafka's depends on hash order and ours on member
+ * and partition order.
  */
 import type { AssignorMember, Partitions } from '../consumer/assignor.ts';
 import { isSameSet } from '../consumer/profile.ts';
 
 export interface SimpleAssignorInput {
-  /** By member id. Ids of topics that nothing is known of do not matter. */
+  /** Keyed by member id. Unknown topic ids are ignored. */
   readonly members: ReadonlyMap<string, Pick<AssignorMember, 'topicIds' | 'assignment'>>;
-  /** What may be read. */
+  /** The partitions that may be assigned. */
   readonly partitions: Partitions;
 }
 
@@ -21,7 +21,7 @@ interface Place {
   readonly partition: number;
 }
 
-/** The whole assignment, by member id. */
+/** Computes the assignment, by member id. */
 export function assignSimply({ members, partitions }: SimpleAssignorInput): ReadonlyMap<string, Partitions> {
   const assigned = new Map(Array.from(members.keys(), (memberId) => [memberId, new Map<string, Set<number>>()]));
   const give = (memberId: string, { topicId, partition }: Place): void => {
@@ -48,7 +48,7 @@ interface Part {
   readonly subscribers: readonly string[];
 }
 
-/** With one subscription for all, the topics are spread together, else each by itself. */
+/** If all members have the same subscription, their topics are balanced together. Otherwise each topic is balanced separately. */
 function parts(members: SimpleAssignorInput['members']): Part[] {
   const [first] = members.values();
   if (first === undefined) return [];
@@ -61,7 +61,7 @@ function parts(members: SimpleAssignorInput['members']): Part[] {
   return Array.from(byTopic, ([topicId, subscribers]) => ({ topicIds: [topicId], subscribers }));
 }
 
-/** `owned`: for each member what it has of the places so far; the result is in the same order. */
+/** Distributes partitions among members. `owned` has each member's current partitions, and the result is in the same order. */
 function spread(places: readonly Place[], owned: readonly ReadonlySet<Place>[]): ReadonlySet<Place>[] {
   if (places.length === 0) return owned.map(() => new Set());
   const sharing = Math.ceil(owned.length / places.length);
@@ -85,17 +85,17 @@ function spread(places: readonly Place[], owned: readonly ReadonlySet<Place>[]):
 interface Room {
   readonly sizes: readonly number[];
   readonly readers: ReadonlyMap<Place, Set<number>>;
-  /** Members for each partition. */
+  /** The number of members per partition. */
   readonly sharing: number;
 }
 
-/** Gives what has too few readers to members with room, one after the other. */
+/** Assigns partitions that have too few members round-robin to members with spare capacity. */
 function fill(shares: readonly Set<Place>[], { sizes, readers, sharing }: Room): void {
   const hasRoom = (i: number): boolean => (shares[i]?.size ?? 0) < (sizes[i] ?? 0);
   const waiting = [...shares.keys()].filter(hasRoom);
   let next = 0;
   for (const [place, ofPlace] of readers) {
-    // A member that reads the partition already is passed over; after a whole round there is nobody for it.
+    // Skip members that already have this partition, and give up after a full round.
     for (let passed = 0; ofPlace.size < sharing && passed < waiting.length;) {
       if (next >= waiting.length) next = 0;
       const i = waiting[next] ?? 0;

@@ -1,6 +1,6 @@
 /**
- * One step of a share group, which a member's heartbeat sets off: what the member says of itself, the group's epoch if that or a
- * topic has changed anything, the targets of all members if the epoch has risen, and what this member has from now on.
+ * Advances a share group in response to a heartbeat: updates the member's metadata, bumps the group epoch if subscriptions or
+ * topics changed, recomputes the target assignment if needed, and updates the member's assignment.
  */
 import type { AssignorMember, Partitions } from '../consumer/assignor.ts';
 import type { GroupChange } from '../consumer/change.ts';
@@ -34,7 +34,7 @@ export function stateShareStep(state: ShardState, change: ShareChange, heartbeat
   stateProgress(state, change, { memberId: heartbeat.request.memberId, hasNewEpoch: group.epoch > epoch });
 }
 
-/** Returns whether the member subscribes to something else than before. */
+/** Updates the member's metadata. Returns whether its subscription changed. */
 function stateProfile(change: ShareChange, { request, context }: Heartbeat): boolean {
   const { memberId, rackId, subscribedTopicNames: names } = request;
   const before = change.group.members.get(memberId)?.profile ?? blankShareProfile;
@@ -54,7 +54,7 @@ function stateProfile(change: ShareChange, { request, context }: Heartbeat): boo
   return hasNewSubscription;
 }
 
-/** Every partition that may be read has somebody who shall read it: not so when new ones were initialized. */
+/** Whether the target assignment covers every initialized, subscribed partition. False after new ones are initialized. */
 function isCovered(group: ShareGroup): boolean {
   const { initialized } = group.kept;
   if (group.covered === initialized || group.members.size === 0) return true;
@@ -86,7 +86,7 @@ function membersOf({ topics }: ShardState, group: ShareGroup): Map<string, Pick<
   );
 }
 
-/** Of topics that exist. */
+/** Returns the initialized partitions of topics that still exist. */
 function readableOf({ topics }: ShardState, initialized: KnownTopics): Partitions {
   return new Map(
     [...initialized]
@@ -100,7 +100,7 @@ interface Reconciling {
   readonly hasNewEpoch: boolean;
 }
 
-/** Nobody has to give anything up first: the member has at once what it shall have. */
+/** Moves the member directly to its target assignment, because share groups need no revocation step. */
 function stateProgress({ topics }: ShardState, change: ShareChange, { memberId, hasNewEpoch }: Reconciling): void {
   const { group } = change;
   const member = group.members.get(memberId);

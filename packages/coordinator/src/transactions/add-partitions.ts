@@ -1,8 +1,8 @@
 /**
- * AddPartitionsToTxn and AddOffsetsToTxn: partitions become part of a transaction, and the first of them begins it.
+ * AddPartitionsToTxn and AddOffsetsToTxn: add partitions to a transaction, starting it if necessary.
  *
- * Brokers ask as well, before a transaction's first batch in a partition: whether it is part of the transaction, or, for clients
- * that leave this to them, to make it one (KIP-890, C7).
+ * Brokers also send this request before a transaction's first batch in a partition, either to verify that the partition was
+ * added or to add it on behalf of newer clients (KIP-890, C7).
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { change, isFree, whenSettled, type TransactionCall, type TransactionsState } from './transaction-state.ts';
@@ -12,11 +12,11 @@ import type { ProducerIdentity, TopicPartition, TransactionValue } from './types
 export interface AddPartitions extends ProducerIdentity {
   readonly transactionalId: string;
   readonly partitions: readonly TopicPartition[];
-  /** Nothing is added: the answer says which of them are part of the transaction. */
+  /** If true, only check whether the partitions are in the transaction, without adding them. */
   readonly isVerifyOnly: boolean;
 }
 
-/** An error code for each partition, in the order of the request. */
+/** The response is an error code for each partition, in request order. */
 type Call = TransactionCall<AddPartitions, readonly number[]>;
 
 export function addPartitions(state: TransactionsState, call: Call): void {
@@ -25,14 +25,14 @@ export function addPartitions(state: TransactionsState, call: Call): void {
   const answer = (errorCode: number): void => reply(partitions.map(() => errorCode));
   const missing = partitions.map(({ topic, partition }) => !state.hasPartition(topic, partition));
   if (missing.includes(true)) {
-    // All or none of them.
+    // Partitions are added atomically, so fail them all.
     const { UNKNOWN_TOPIC_OR_PARTITION, OPERATION_NOT_ATTEMPTED } = ErrorCode;
     return reply(missing.map((isMissing) => (isMissing ? UNKNOWN_TOPIC_OR_PARTITION : OPERATION_NOT_ATTEMPTED)));
   }
   const entry = state.entries.get(transactionalId);
   const value = entry?.value ?? null;
   if (entry === undefined || value === null) return answer(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  // A producer has its next identity from the decision on, while the markers are still being written.
+  // The producer switches to its next id and epoch once the outcome is decided, before the markers are written.
   const owner = identityAfter(value);
   if (owner.producerId !== request.producerId) return answer(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   if (owner.producerEpoch !== request.producerEpoch) return answer(ErrorCode.PRODUCER_FENCED);

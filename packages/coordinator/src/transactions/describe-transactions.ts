@@ -1,5 +1,5 @@
 /**
- * DescribeTransactions and ListTransactions (KIP-664, KIP-994, KIP-1152): committed state, answered at once.
+ * DescribeTransactions and ListTransactions (KIP-664, KIP-994, KIP-1152). Both return committed state without waiting.
  */
 import { ErrorCode, type DescribeTransactionsResponse, type ListTransactionsResponse } from '@jackdaw/protocol';
 import type { TransactionsState } from './transaction-state.ts';
@@ -8,10 +8,10 @@ export type DescribedTransaction = DescribeTransactionsResponse['transactionStat
 export type ListedTransaction = ListTransactionsResponse['transactionStates'][number];
 
 export interface TransactionFilter {
-  /** Empty: every one of them. */
+  /** The states to match. An empty set matches all. */
   readonly statuses: ReadonlySet<string>;
   readonly producerIds: ReadonlySet<number>;
-  /** Only those that began longer ago; −1: whenever. */
+  /** Matches only transactions that started more than this long ago. −1 disables the filter. */
   readonly olderThanMs: number;
   readonly matchesId: (transactionalId: string) => boolean;
 }

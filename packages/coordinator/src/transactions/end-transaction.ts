@@ -1,9 +1,9 @@
 /**
- * EndTxn: a producer commits or aborts; and the abort of a transaction that is too old, or whose producer has been replaced.
+ * EndTxn: commits or aborts a transaction. Also aborts transactions that have timed out or whose producer was replaced.
  *
- * The answer goes out when the decision is committed; markers follow. A request that is repeated gets the same answer, the
- * opposite one is refused (C13). With version 2 a repeated request is known by its epoch, which is the one before the current;
- * with the older one it cannot be told from one that is late (KAFKA-17754).
+ * The response is sent once the decision is committed, and the markers are written afterward. A retry gets the same response,
+ * and a request for the opposite outcome is rejected (C13). In protocol version 2, a retry is recognized by its previous epoch.
+ * The older protocol cannot distinguish a retry from a delayed request (KAFKA-17754).
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -22,7 +22,7 @@ import type { ProducerIdentity, TransactionValue } from './types.ts';
 export interface EndTransaction extends ProducerIdentity {
   readonly transactionalId: string;
   readonly isCommit: boolean;
-  /** 2 for clients that take a new epoch with the answer, else 0. */
+  /** The transaction protocol version: 2 if the client adopts the new epoch in the response, otherwise 0. */
   readonly version: number;
 }
 
@@ -32,7 +32,7 @@ export interface EndedTransaction extends ProducerIdentity {
 
 type Call = TransactionCall<EndTransaction, EndedTransaction>;
 
-/** What to do: answer with this code, or decide the transaction. */
+/** Either an error code to return, or `decide` to end the transaction. */
 type Verdict = number | 'decide';
 
 export function endTransaction(state: TransactionsState, call: Call): void {
@@ -58,7 +58,7 @@ function answer({ reply }: Call, errorCode: number, identity: ProducerIdentity =
   reply({ errorCode, ...identity });
 }
 
-/** The outcome that was decided, or is being carried out; null while there is none. */
+/** Returns the decided outcome, or null if there is none yet. */
 function outcomeOf({ status }: TransactionValue): 'commit' | 'abort' | null {
   if (status === 'PrepareCommit' || status === 'CompleteCommit') return 'commit';
   return status === 'PrepareAbort' || status === 'CompleteAbort' ? 'abort' : null;
@@ -76,8 +76,8 @@ function judgeByEpoch(value: TransactionValue, { producerId, producerEpoch, isCo
     value.previousProducerId === producerId && isExhausted(producerEpoch) && value.producerEpoch === 0 && !isEnding(value);
   const next = identityAfter(value);
   if (isEnding(value) && next.producerId === producerId && next.producerEpoch === producerEpoch) {
-    // The end of the next transaction. Java's producer may send a commit before the batches that it is for, and sends it again
-    // after them; an abort is right at any time.
+    // This request ends the next transaction. The Java producer may send a commit ahead of its batches and retries it after
+    // them. An abort is always safe.
     return isCommit ? ErrorCode.CONCURRENT_TRANSACTIONS : 'decide';
   }
   const isOwn = value.producerId === producerId;
@@ -87,14 +87,15 @@ function judgeByEpoch(value: TransactionValue, { producerId, producerEpoch, isCo
   if (isRetry) sometimes('transactions: end asked for again');
   if (isRetry) return outcome === (isCommit ? 'commit' : 'abort') ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
   if (value.producerEpoch !== producerEpoch || isEnding(value)) return ErrorCode.PRODUCER_FENCED;
-  // Without a partition there is nothing to commit. An abort is always right: nobody may know whether a batch has begun one.
+  // There is nothing to commit without partitions. An abort is always allowed, because the producer may not know whether a
+  // batch started a transaction.
   return value.status === 'Ongoing' || !isCommit ? 'decide' : ErrorCode.INVALID_TXN_STATE;
 }
 
 interface Decision {
   readonly version: number;
   readonly next: (end: { readonly version: number; readonly nextProducerId: number; readonly nowMs: number }) => TransactionValue;
-  /** Gets the value when it is committed, else null. */
+  /** Called with the committed value, or with null on failure. */
   readonly onDone: (errorCode: number, decided: TransactionValue | null) => void;
 }
 
@@ -115,12 +116,12 @@ function decide(state: TransactionsState, entry: TransactionEntry, { version, ne
 }
 
 export interface Fencing {
-  /** The producer that is cut off has asked for it, and may go on with the next epoch. */
+  /** Whether the fenced producer requested the abort itself and may continue with the next epoch. */
   readonly mayRecover: boolean;
   readonly onDone: (errorCode: number) => void;
 }
 
-/** Aborts what the producer has left open, and fences it. The entry is free. */
+/** Aborts the producer's open transaction and fences it. The entry must have no change in progress. */
 export function abortAndFence(state: TransactionsState, entry: TransactionEntry, { mayRecover, onDone }: Fencing): void {
   const { value, transactionalId } = entry;
   if (value === null) return onDone(ErrorCode.NONE);

@@ -1,5 +1,5 @@
 /**
- * Forgets transactional ids that have been idle for `transactional.id.expiration.ms`, by a clock that follows no jump (B19).
+ * Removes transactional ids that have been idle for `transactional.id.expiration.ms`, using a clock that ignores jumps (B19).
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { maxRecordsPerAppend } from '../limits.ts';
@@ -21,7 +21,7 @@ function isExpired({ trustedWallMs, config }: TransactionsState, entry: Transact
 }
 
 function forget(state: TransactionsState, entries: readonly TransactionEntry[]): void {
-  // Nobody may begin a transaction under an id while its end is on the way.
+  // Block new transactions for these ids while their tombstones are in flight.
   for (const entry of entries) entry.isForgotten = true;
   state.appends.submit({
     records: entries.map(({ transactionalId }) => transactionRecord(transactionalId, null, 0)),

@@ -1,9 +1,9 @@
 /**
- * InitProducerId with a transactional id: a producer begins, and every other one with this id is fenced (C3, C15).
+ * InitProducerId with a transactional id: initializes a producer and fences all earlier ones with that id (C3, C15).
  *
- * An open transaction of the one before is aborted first. A producer that names the identity it has goes on after an error
- * (KIP-360), unless another has come since. Rules and errors are those of Kafka's TransactionCoordinator; only where that has
- * its clients ask again, the request waits for a moment here.
+ * Any open transaction is aborted first. A producer that sends its current id and epoch can recover from an error (KIP-360),
+ * unless it has been fenced. Rules and errors match Kafka's TransactionCoordinator, except that the request waits briefly where
+ * Kafka would make the client retry.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { maxTransactionalIds } from '../limits.ts';
@@ -24,7 +24,7 @@ import type { ProducerIdentity, TransactionValue } from './types.ts';
 export interface InitProducerIdOfTransaction {
   readonly transactionalId: string;
   readonly timeoutMs: number;
-  /** What the producer has; null for one that begins. */
+  /** The producer's current id and epoch, or null for a new producer. */
   readonly expected: ProducerIdentity | null;
 }
 
@@ -68,11 +68,11 @@ function waitFor({ state, entry, call }: Visit): void {
   whenSettled(state, entry, { untilMs: call.untilMs, retry, giveUp: (errorCode) => fail(call, errorCode) });
 }
 
-/** Whether the producer that asks may have been the last one; its epoch is looked at later. */
+/** Whether the requester's producer id belongs to this transactional id. Its epoch is checked later. */
 function isOfThisId(value: TransactionValue, expected: ProducerIdentity | null): boolean {
   if (expected === null || expected.producerId === value.producerId) return true;
   if (expected.producerId === identityAfter(value).producerId) return true;
-  // The answer with the new producer id was lost.
+  // The response with the new producer id was lost.
   return expected.producerId === value.previousProducerId && isExhausted(expected.producerEpoch);
 }
 
@@ -107,7 +107,7 @@ function write({ state, entry, call }: Visit, value: TransactionValue): void {
   });
 }
 
-/** A transaction is open. Whoever is not its producer any more cannot end it by asking (C6). */
+/** Aborts the open transaction before initializing. A fenced producer is not allowed to trigger this (C6). */
 function abortFirst(visit: Visit): void {
   const { state, entry, call } = visit;
   const { value } = entry;
@@ -129,7 +129,7 @@ function goOn(visit: Visit): void {
   const moment = { timeoutMs, nowMs: state.wallMs };
   const { producerId, producerEpoch, lastProducerEpoch } = value;
   const isCurrent = expected === null || expected.producerEpoch === producerEpoch;
-  // A retry is known by the epoch before: whoever had come since would have set that to none.
+  // A retry carries the previous epoch. A newer producer would have reset `lastProducerEpoch` to −1.
   if (!isCurrent && expected.producerEpoch !== lastProducerEpoch) return fail(call, ErrorCode.PRODUCER_FENCED);
   if (!isCurrent && producerEpoch < maxProducerEpoch) {
     return write(visit, initialized(value, { producerId, producerEpoch, lastProducerEpoch }, moment));

@@ -1,16 +1,16 @@
 /**
- * What the answer of a partition to a transaction marker means.
+ * Classifies a partition's response to a transaction marker.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 
-/** `written`: it has the marker, or will never need it. `stale`: another coordinator has taken over. */
+/** `written`: the partition has the marker or does not need it. `stale`: a newer coordinator has taken over. */
 export type MarkerOutcome = 'written' | 'retry' | 'stale';
 
 export function markerOutcome(errorCode: number): MarkerOutcome {
   switch (errorCode) {
     case ErrorCode.NONE:
     case ErrorCode.INVALID_PRODUCER_EPOCH:
-      // The producer has gone on under a later epoch: what it had open here was ended by somebody else.
+      // The producer has moved to a later epoch, so its transaction in this partition has already ended.
       return 'written';
     case ErrorCode.TRANSACTION_COORDINATOR_FENCED:
       return 'stale';

@@ -1,7 +1,7 @@
 /**
- * The records of `__transaction_state`, to and from bytes, as Kafka writes them (its TransactionLog).
+ * Serializes the records of `__transaction_state` in Kafka's format (TransactionLog).
  *
- * Version 1 of the value, which tells more, is written from level 1 of `transaction.version` on.
+ * Value version 1, which has additional fields, is written from `transaction.version` 1 on.
  */
 import {
   decodeBody,
@@ -15,7 +15,7 @@ import type { CoordinatorRecord } from '../types.ts';
 import { prefixOf, withPrefix } from '../record-prefix.ts';
 import type { PartitionSet, TransactionStatus, TransactionValue } from './types.ts';
 
-/** By their numbers in the log. */
+/** The states, indexed by their codes in the log. */
 export const transactionStatuses: readonly TransactionStatus[] = [
   'Empty',
   'Ongoing',
@@ -59,7 +59,7 @@ export type DecodedTransaction =
   | { readonly kind: 'transaction'; readonly transactionalId: string; readonly value: TransactionValue | null }
   | { readonly kind: 'unknown'; readonly recordType: number };
 
-/** Throws ProtocolError for bytes that are no such record. */
+/** Decodes a record. Throws ProtocolError if it is malformed. */
 export function decodeTransaction(key: Uint8Array, value: Uint8Array | null): DecodedTransaction {
   const recordType = prefixOf(key);
   if (recordType !== keyVersion) return { kind: 'unknown', recordType };

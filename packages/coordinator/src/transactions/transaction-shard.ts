@@ -1,8 +1,9 @@
 /**
- * The transaction coordinator for one partition of `__transaction_state`: the door to the operations, one file each.
+ * The transaction coordinator for one partition of `__transaction_state`. It dispatches each request to the module that
+ * implements it.
  *
- * Like a `GroupShard` it goes from loading to active to resigned, once. What it decides is in the log before anybody hears of
- * it; markers go out through `sendMarkers`, whose other end (`MarkerOrder`) knows partitions and brokers.
+ * Like `GroupShard`, it goes from loading to active to resigned, once. Every decision is committed before it is revealed. The
+ * broker delivers markers to the partition leaders through `sendMarkers`.
  */
 import { assert, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -73,7 +74,7 @@ export class TransactionShard {
     else reply({ errorCode, producerId: -1, producerEpoch: -1 });
   }
 
-  /** Estimated bytes of memory of a transactional id; 0 if it is unknown. */
+  /** Returns a transactional id's estimated memory in bytes, or 0 if the id is unknown. */
   sizeOf(transactionalId: string): number {
     const entry = this.#state.entries.get(transactionalId);
     if (entry === undefined) return 0;
@@ -86,7 +87,7 @@ export class TransactionShard {
     for (const id of this.#state.entries.keys()) yield [id, this.sizeOf(id)];
   }
 
-  /** Estimated bytes that a request adds if it creates the id, or adds so many partitions to its transaction. */
+  /** Estimates the bytes that a request adds by creating the id or by adding `partitions` partitions to its transaction. */
   growthOf(transactionalId: string, partitions: number): number {
     if (this.#phase !== 'active') return 0;
     const entry = this.#state.entries.get(transactionalId);
@@ -102,7 +103,7 @@ export class TransactionShard {
       : transactionError(transactionalId, errorCode);
   }
 
-  /** None of a partition that has moved away: another broker lists them. */
+  /** Lists transactions. Returns none if the partition has moved, because its new coordinator lists them. */
   list(filter: TransactionFilter, now: Now): { errorCode: number; transactions: ListedTransaction[] } {
     const errorCode = this.#enter(now);
     if (errorCode === ErrorCode.NOT_COORDINATOR) return { errorCode: ErrorCode.NONE, transactions: [] };
@@ -113,7 +114,7 @@ export class TransactionShard {
     if (this.#enter(now) === ErrorCode.NONE) this.#state.deadlines.runDue();
   }
 
-  /** To be called before a result is handed over: of an append, of a producer id, of markers. */
+  /** Advances the shard's clock. Call this before delivering the result of an append, an id allocation or a marker write. */
   passTime(now: Now): void {
     if (this.#phase === 'active') this.#enter(now);
   }
@@ -134,7 +135,7 @@ export class TransactionShard {
     else (this.#state.entries.get(transactionalId) ?? createEntry(this.#state, transactionalId)).value = record.value;
   }
 
-  /** What was decided and not finished goes on from here (C10). */
+  /** Activates the shard, and resumes transactions that were decided but not completed (C10). */
   onLoaded(now: Now): void {
     assert(this.#phase === 'loading', 'a shard is loaded once');
     this.#phase = 'active';
@@ -156,7 +157,7 @@ export class TransactionShard {
     this.#state.entries.clear();
   }
 
-  /** Each id as the log will say it once all that was submitted is committed. */
+  /** Returns a record for every transactional id, including uncommitted changes. */
   snapshotRecords(): CoordinatorRecord[] {
     assert(this.#phase === 'active', 'a snapshot needs the whole state');
     const version = this.#state.transactionVersion();
@@ -172,7 +173,7 @@ export class TransactionShard {
     return !this.#state.appends.hasRefusals;
   }
 
-  /** False while it loads and once it has resigned. */
+  /** False while the shard is loading and after it has resigned. */
   get isActive(): boolean {
     return this.#phase === 'active';
   }
@@ -192,7 +193,7 @@ export class TransactionShard {
     return this.#state.deadlines.nowMs + settleWaitMs;
   }
 
-  /** A transaction is too old, or what must be written was refused. */
+  /** Aborts a timed-out transaction, or retries a failed append. */
   #onTimer(entry: TransactionEntry): void {
     const { value } = entry;
     if (value === null) return;
@@ -211,7 +212,7 @@ export class TransactionShard {
     });
   }
 
-  /** Every call begins here: sets the time. Returns 0 when active, else the error to answer with. */
+  /** Updates the clocks at the start of every call. Returns 0 if the shard is active, otherwise the error to return. */
   #enter(now: Now): number {
     if (this.#phase === 'loading') return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     this.#state.wallMs = now.wallMs;

@@ -1,8 +1,8 @@
 /**
- * The table that the operations of a transaction coordinator share, and how one of its entries changes.
+ * The state shared by the transaction coordinator's operations, and how its entries change.
  *
- * An entry has one change at a time. It counts when its record is committed; what it sets going follows from the new value
- * alone, so that a successor that loads the log goes on in the same place (C10). Requests that come meanwhile wait for a moment.
+ * Each entry has at most one change in flight, which takes effect when its record is committed. Side effects depend only on the
+ * new value, so a coordinator that loads the log resumes at the same point (C10). Concurrent requests wait briefly.
  */
 import { assert, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -19,33 +19,33 @@ export interface TransactionsState extends Omit<TransactionShardOptions, 'append
   readonly entries: Map<string, TransactionEntry>;
   readonly deadlines: Deadlines;
   readonly appends: AppendQueue;
-  /** Wall clock of the call in progress. */
+  /** The wall-clock time of the current call. */
   wallMs: number;
   trustedWallMs: number;
-  /** False once the partition is led by another. */
+  /** False until the shard is loaded, and after it has resigned. */
   isActive: boolean;
-  /** The timer of an entry has run out. */
+  /** Called when an entry's timer fires. */
   readonly onTimer: (entry: TransactionEntry) => void;
 }
 
 export interface TransactionEntry {
   readonly transactionalId: string;
-  /** Committed; null until the first record of a new id is. */
+  /** The committed state. Null until a new id's first record is committed. */
   value: TransactionValue | null;
-  /** On its way into the log. */
+  /** The state that is being written, if any. */
   pending: TransactionValue | null;
-  /** A producer id is being asked for. */
+  /** Whether a producer id is being allocated. */
   isAllocating: boolean;
-  /** It has been idle for too long, and its tombstone is on the way. */
+  /** Whether the id has expired and its tombstone is in flight. */
   isForgotten: boolean;
-  /** Ends an open transaction, or tries again what could not be written. */
+  /** Fires to abort a timed-out transaction or to retry a failed append. */
   readonly timer: Deadline;
   waiting: Waiting[];
 }
 
 interface Waiting {
   readonly retry: () => void;
-  /** Gets the error to answer with. */
+  /** Fails the waiting request with an error code. */
   readonly giveUp: (errorCode: number) => void;
   readonly timeout: Deadline;
 }
@@ -58,14 +58,14 @@ export function createEntry(state: TransactionsState, transactionalId: string): 
   return entry;
 }
 
-/** No change of the entry is under way. */
+/** Whether the entry has no change in progress. */
 export function isFree(entry: TransactionEntry): boolean {
   return entry.pending === null && !entry.isAllocating && !entry.isForgotten;
 }
 
 export interface Change {
   readonly value: TransactionValue;
-  /** Gets 0 when the value is committed, or the error for clients. */
+  /** Called with 0 once the value is committed, or with the error code to return to the client. */
   readonly onDone: (errorCode: number) => void;
 }
 
@@ -99,7 +99,7 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
   });
 }
 
-/** What a value sets going, whether it was just written or loaded. */
+/** Starts the timeout or the marker writes that a newly committed or loaded state requires. */
 export function enter(state: TransactionsState, entry: TransactionEntry, before: TransactionValue | null): void {
   const { value, timer, transactionalId } = entry;
   if (value === null) return;
@@ -122,18 +122,21 @@ export function enter(state: TransactionsState, entry: TransactionEntry, before:
   });
 }
 
-/** Of a transaction that was begun under another coordinator. */
+/** Returns the remaining timeout of a transaction that started under a previous coordinator. */
 function leftMs({ trustedWallMs }: TransactionsState, { startMs, timeoutMs }: TransactionValue): number {
   return Math.min(timeoutMs, Math.max(0, startMs + timeoutMs - trustedWallMs));
 }
 
-/** A change was given up before it was written. */
+/** Cleans up after a change was abandoned before being written. */
 export function release(state: TransactionsState, entry: TransactionEntry): void {
   if (entry.value === null) state.entries.delete(entry.transactionalId);
   wake(entry);
 }
 
-/** All markers are written. The record that says so is tried until the log takes it: nothing else can happen to the id. */
+/**
+ * Writes the Complete state after all markers are written. It is retried until it succeeds, because the id is blocked until
+ * then.
+ */
 export function complete(state: TransactionsState, entry: TransactionEntry): void {
   const { value, transactionalId } = entry;
   if (value === null || !isEnding(value)) return;
@@ -147,17 +150,17 @@ export function complete(state: TransactionsState, entry: TransactionEntry): voi
   });
 }
 
-/** One request on its way through the shard. */
+/** A request with its reply callback and deadline. */
 export interface TransactionCall<Request, Response> {
   readonly request: Request;
   readonly reply: Reply<Response>;
-  /** How long it may wait for another change, on the clock of the deadlines. */
+  /** The deadline for waiting on a concurrent change, on the shard's clock. */
   readonly untilMs: number;
 }
 
 /**
- * Lets a request wait until the change that is under way, or the writing of the markers, is over. Clients that are told
- * CONCURRENT_TRANSACTIONS instead, as Kafka's are at once, wait for longer than this takes.
+ * Parks a request until the pending change or the marker writes finish. Kafka returns CONCURRENT_TRANSACTIONS immediately, but
+ * a client's retry backoff is longer than this wait usually is.
  */
 export function whenSettled(
   state: TransactionsState,
@@ -178,7 +181,7 @@ export function whenSettled(
   entry.waiting.push({ retry, giveUp, timeout });
 }
 
-/** In the order in which they came; each looks anew, and may wait again. */
+/** Retries the waiting requests in arrival order. Each may be parked again. */
 export function wake(entry: TransactionEntry): void {
   const { waiting } = entry;
   if (waiting.length === 0) return;

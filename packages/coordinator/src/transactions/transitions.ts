@@ -1,13 +1,13 @@
 /**
- * How the state of a transactional id goes on: one function for each step, from one value to the next (Kafka's
- * TransactionMetadata). Nothing here is remembered or written; a step that the log refuses has never been (C14).
+ * The state transitions of a transactional id, as pure functions (Kafka's TransactionMetadata). Nothing is mutated, so a
+ * transition that the log rejects has no effect (C14).
  *
- * With version 2 of the protocol each transaction has an epoch of its own: ending one raises the epoch, and whatever is late
- * of it is told from the next one (KIP-890, C6).
+ * In protocol version 2, ending a transaction bumps the epoch, so its delayed requests cannot be mistaken for part of the next
+ * one (KIP-890, C6).
  */
 import type { PartitionSet, ProducerIdentity, TopicPartition, TransactionValue } from './types.ts';
 
-/** The highest epoch is kept for fencing: no client ever has it. */
+/** The highest epoch is reserved for fencing and is never given to a client. */
 export const maxProducerEpoch = 0x7fff;
 const noEpoch = -1;
 const noProducerId = -1;
@@ -17,7 +17,7 @@ export function isExhausted(producerEpoch: number): boolean {
   return producerEpoch >= maxProducerEpoch - 1;
 }
 
-/** Version 2 gives each transaction its epoch. */
+/** Whether the protocol version bumps the epoch for every transaction. */
 export function hasOwnEpochs(version: number): boolean {
   return version >= 2;
 }
@@ -31,7 +31,7 @@ export interface Initialization {
   readonly nowMs: number;
 }
 
-/** An id that nobody has used. */
+/** Returns the initial state of a new transactional id. */
 export function firstValue(producerId: number, { timeoutMs, nowMs }: Initialization): TransactionValue {
   return {
     producerId,
@@ -48,7 +48,7 @@ export function firstValue(producerId: number, { timeoutMs, nowMs }: Initializat
   };
 }
 
-/** A producer that begins, or goes on after an error: it gets this identity, and all others are fenced. */
+/** Returns the state after InitProducerId. The producer gets this id and epoch, and all others are fenced. */
 export function initialized(
   value: TransactionValue,
   identity: ProducerIdentity & { readonly lastProducerEpoch: number },
@@ -84,12 +84,12 @@ export function withPartitions(value: TransactionValue, added: readonly TopicPar
 export interface Ending {
   readonly isCommit: boolean;
   readonly version: number;
-  /** For version 2, when the epochs of the producer id are used up; else −1. */
+  /** In version 2, the replacement producer id if the epochs are exhausted. Otherwise −1. */
   readonly nextProducerId: number;
   readonly nowMs: number;
 }
 
-/** The outcome is decided: from here on it never changes (C10, C13). */
+/** Returns the Prepare state. Once it is committed, the outcome can never change (C10, C13). */
 export function ending(value: TransactionValue, { isCommit, version, nextProducerId, nowMs }: Ending): TransactionValue {
   const raised = hasOwnEpochs(version)
     ? { producerEpoch: Math.min(value.producerEpoch + 1, maxProducerEpoch), lastProducerEpoch: value.producerEpoch }
@@ -106,8 +106,8 @@ export function ending(value: TransactionValue, { isCommit, version, nextProduce
 }
 
 /**
- * An abort that the producer has not asked for: the marker's epoch is higher than its own in either version, so that it can
- * write nothing more. With version 2 it may go on with the new epoch once it has aborted, too.
+ * Returns the state for an abort that the coordinator initiates. The epoch is bumped in both protocol versions, so that the
+ * producer can no longer write. In version 2, it can continue with the new epoch after it aborts too.
  */
 export function fenced(value: TransactionValue, end: Omit<Ending, 'isCommit'>): TransactionValue {
   const aborted = ending(value, { ...end, isCommit: false });
@@ -115,7 +115,7 @@ export function fenced(value: TransactionValue, end: Omit<Ending, 'isCommit'>): 
   return { ...aborted, producerEpoch: Math.min(value.producerEpoch + 1, maxProducerEpoch), lastProducerEpoch: noEpoch };
 }
 
-/** Who goes on when the markers are written. */
+/** Returns the producer id and epoch that apply after the markers are written. */
 export function identityAfter(value: TransactionValue): ProducerIdentity {
   const isReplaced = isEnding(value) && value.nextProducerId !== noProducerId;
   if (isReplaced) return { producerId: value.nextProducerId, producerEpoch: 0 };

@@ -1,20 +1,20 @@
 /**
- * What a transaction coordinator is given and what it gives back. One `TransactionShard` stands for one partition of
- * `__transaction_state` that this broker leads.
+ * The transaction coordinator's inputs and outputs. There is one `TransactionShard` for each partition of `__transaction_state`
+ * that this broker leads.
  */
 import type { Append } from '../types.ts';
 
-/** Settings under the names of Kafka's configuration in lower camel case; times in milliseconds. */
+/** Transaction settings, named after Kafka's configs. Times are in milliseconds. */
 export interface TransactionConfig {
   /** `transaction.max.timeout.ms`: the longest timeout that a producer may ask for. */
   readonly maxTimeoutMs: number;
-  /** `transactional.id.expiration.ms`: an id that has been idle for so long is forgotten. */
+  /** The idle time after which a transactional id is removed (`transactional.id.expiration.ms`). */
   readonly idExpirationMs: number;
   /** `transaction.remove.expired.transaction.cleanup.interval.ms` */
   readonly idExpirationCheckIntervalMs: number;
   /** How long a reply waits for its append to be committed. */
   readonly commitTimeoutMs: number;
-  /** Ids in one shard; by default `maxTransactionalIds` of limits.ts. */
+  /** The maximum number of transactional ids per shard. Defaults to `maxTransactionalIds` in limits.ts. */
   readonly maxTransactionalIds?: number;
 }
 
@@ -26,7 +26,7 @@ export const defaultTransactionConfig: TransactionConfig = {
   commitTimeoutMs: 5_000,
 };
 
-/** Kafka's names. `Dead` and `PrepareEpochFence` are states of its own bookkeeping, which no log has. */
+/** Kafka's transaction states, except `Dead` and `PrepareEpochFence`, which are never written to the log. */
 export type TransactionStatus = 'Empty' | 'Ongoing' | 'PrepareCommit' | 'PrepareAbort' | 'CompleteCommit' | 'CompleteAbort';
 
 export interface TopicPartition {
@@ -42,39 +42,41 @@ export interface ProducerIdentity {
   readonly producerEpoch: number;
 }
 
-/** What the log says of a transactional id. Never changed: a transition makes another one. */
+/** The immutable state of a transactional id. Each transition creates a new value. */
 export interface TransactionValue extends ProducerIdentity {
-  /** Whose transactions this id had before the producer id was replaced; −1 for nobody's. */
+  /** The producer id before the last id change or completed transaction, or −1 if there is none. */
   readonly previousProducerId: number;
-  /** Takes over when the markers are written, because the epochs of `producerId` are used up; −1: nobody does. */
+  /** The id that replaces an exhausted `producerId` once the markers are written, or −1. */
   readonly nextProducerId: number;
-  /** The epoch before, if its owner may go on with the new one; −1 when it is fenced. Not in the log, as in Kafka. */
+  /**
+   * The previous epoch if its producer may continue with the new one, or −1 if it is fenced. As in Kafka, it is not persisted.
+   */
   readonly lastProducerEpoch: number;
   readonly timeoutMs: number;
   readonly status: TransactionStatus;
   readonly partitions: PartitionSet;
-  /** Wall clock; −1 before the first transaction. */
+  /** The transaction's wall-clock start time, or −1 before the first one. */
   readonly startMs: number;
   readonly lastUpdateMs: number;
-  /** The protocol of the last transition: 2 when each transaction has an epoch of its own (KIP-890), else 0. */
+  /** The protocol version of the last transition: 2 with per-transaction epochs (KIP-890), otherwise 0. */
   readonly clientVersion: number;
 }
 
-/** Markers that are to be written, again and again until every partition has its own. */
+/** A request to write transaction markers, retried until every partition has one. */
 export interface MarkerOrder extends ProducerIdentity {
   readonly transactionalId: string;
   readonly coordinatorEpoch: number;
   readonly isCommit: boolean;
-  /** Of the protocol: partitions check the epoch of a marker by it (KIP-1228). */
+  /** The transaction protocol version, which determines how partitions validate the marker's epoch (KIP-1228). */
   readonly transactionVersion: number;
   readonly partitions: readonly TopicPartition[];
-  /** False once nobody waits for them any more. */
+  /** Returns false once the markers are no longer needed, so that retries can stop. */
   readonly isWanted: () => boolean;
-  /** Every partition has its marker or needs none. */
+  /** Called once every partition has its marker or is known not to need one. */
   readonly onWritten: () => void;
 }
 
-/** Gives a producer id that nobody has had, or the error to answer with; later, and exactly once. */
+/** Allocates an unused producer id. Calls back asynchronously, exactly once, with the id or an error code. */
 export type NewProducerId = (use: (result: { readonly producerId: number } | { readonly errorCode: number }) => void) => void;
 
 export type TransactionEvent =
@@ -109,9 +111,9 @@ export type TransactionEvent =
 
 export interface TransactionShardOptions {
   readonly config: TransactionConfig;
-  /** The leader epoch of the partition: of two coordinators, markers of the older one are refused (C5). */
+  /** The leader epoch of this shard's partition. Markers from an older coordinator are rejected (C5). */
   readonly coordinatorEpoch: number;
-  /** Level of the feature `transaction.version`. */
+  /** Returns the `transaction.version` feature level. */
   readonly transactionVersion: () => number;
   readonly append: Append;
   readonly newProducerId: NewProducerId;
@@ -120,11 +122,11 @@ export interface TransactionShardOptions {
   readonly onEvent: (event: TransactionEvent) => void;
 }
 
-/** For gauges. */
+/** Counts for gauge metrics. */
 export interface TransactionCounts {
   readonly ids: number;
   readonly idsByStatus: ReadonlyMap<TransactionStatus, number>;
   readonly pendingAppends: number;
-  /** Decided transactions whose next record the log has refused for now. */
+  /** The number of decided transactions that are waiting to retry a failed append. */
   readonly appendRetries: number;
 }
