@@ -1,5 +1,5 @@
 /**
- * Records that are delivered later, in whole clusters whose clocks differ and jump: each case in its smallest form.
+ * Tests delayed and scheduled delivery in simulated clusters whose clocks are skewed or jump.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

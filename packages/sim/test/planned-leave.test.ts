@@ -1,6 +1,6 @@
 /**
- * A broker takes the place of another, which leaves as an operator plans it: producers do not wait for a timeout, nor for a pause
- * between two tries. On virtual time, so that a busy machine does not count.
+ * Tests that a planned broker replacement never makes producers wait for a timeout or a retry backoff. It runs on virtual time,
+ * so machine load does not affect the result.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -15,7 +15,7 @@ import { simulate, type Simulation } from './faults/world.ts';
 
 const partitions = 6;
 const newcomer = 4;
-/** A message takes half a ms, and so does a sync; pauses between tries begin at 100 ms. */
+/** The highest acceptable produce latency. A message and an fsync each take 0.5 ms, and retry backoff starts at 100 ms. */
 const longestWaitMs = 60;
 
 const calm = calmPlan(7);
@@ -30,7 +30,7 @@ function clientOf(cluster: SimCluster, name: string): SimClient {
   return new SimClient({ name, world, seed: 5, bootstrap, settings: { codecs: nodeCodecs } });
 }
 
-/** Sends records to every partition in turn until it is stopped, and keeps how long each of them took. */
+/** Produces to the partitions round-robin until stopped, and records the latency of each send. */
 class Writer {
   readonly waitsMs: number[] = [];
   open = 0;
@@ -58,7 +58,7 @@ class Writer {
   }
 }
 
-/** What an operator asks for, one after the other. */
+/** Runs one admin operation to completion and asserts that it succeeds. */
 function operate({ cluster, until }: Simulation, what: string, work: (connection: Cluster) => Promise<unknown>): void {
   const client = clientOf(cluster, what);
   let outcome: unknown = null;
@@ -78,7 +78,7 @@ function replicasOn({ image }: SimCluster, id: number): number {
   return all.filter(({ replicas }) => replicas.includes(id)).length;
 }
 
-/** As `jackdaw dev remove` does it. */
+/** Removes a broker with the same steps as `jackdaw dev remove`. */
 function leave(simulation: Simulation, id: number): void {
   const { cluster, until } = simulation;
   const drain = { key: 'jackdaw.balance.drain', operation: 'append', value: String(id) } as const;
@@ -106,7 +106,7 @@ test('the controller leaves, a broker that has joined takes its place, and no re
     const leaving = cluster.controller?.id ?? 0;
     const writer = new Writer(cluster);
     until('records are written', () => writer.waitsMs.length > 100);
-    // The first ones have waited for an identity of the producer.
+    // Discard the first latencies, which include the wait for a producer id.
     writer.waitsMs.length = 0;
     cluster.node(newcomer).start();
     until('the new broker serves', () => cluster.image?.brokers.get(newcomer)?.fenced === false);

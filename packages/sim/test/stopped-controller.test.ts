@@ -1,5 +1,5 @@
 /**
- * A controller that is stopped names the next one: nobody waits for an election timeout, as after a crash.
+ * Tests that a controller transfers leadership on graceful shutdown, so that the quorum does not wait for an election timeout.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * All clients of the workload on a calm cluster: they come to rest, the history is right, and a seed gives the same run twice.
+ * Tests the full workload on a fault-free cluster: it finishes, its history is valid, and it is deterministic.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -85,7 +85,7 @@ interface CalmRun {
   readonly virtualMs: number;
 }
 
-/** As run.ts does, without faults and checks of the cluster's inside. */
+/** Runs the workload like run.ts, but without faults or invariant checks. */
 function runCalmly(seed: number, workload: WorkloadPlan, story: ((line: string) => void) | null = null): CalmRun {
   const trace = new Trace(story);
   const cluster = new SimCluster(planOf(seed, workload), trace);
@@ -138,7 +138,7 @@ function runCalmly(seed: number, workload: WorkloadPlan, story: ((line: string) 
   }
 }
 
-/** The loop must be run from a callback of Node's own, never from a promise. */
+/** Runs `work` from `setImmediate`, because the simulated loop must not run inside a promise callback. */
 function inCallback<T>(work: () => T): Promise<T> {
   return new Promise((resolve, reject) => {
     setImmediate(() => {

@@ -1,5 +1,5 @@
 /**
- * A few whole runs: a seed does the same twice, and checks hold. Thousands are run by `npm run sim`.
+ * Runs a few complete simulations to test that they are deterministic and pass all checks. `npm run sim` runs thousands.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * The list of rare places is that of the sources, neither more nor less.
+ * Tests that the catalogue of coverage points matches the `sometimes` calls in the sources.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { sometimesCatalogue } from '../../src/batch/sometimes-catalogue.ts';
 
 const packages = fileURLToPath(new URL('../../../../', import.meta.url));
 
-/** Names in all calls of `mark`, with the files that have them. */
+/** Maps each name passed to the function `mark` to the source files that use it. */
 function marksIn(mark: string): Map<string, string[]> {
   const call = new RegExp(`\\b${mark}\\(([^;{]*?)\\)`, 'g');
   const found = new Map<string, string[]>();

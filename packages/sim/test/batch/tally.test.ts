@@ -1,5 +1,5 @@
 /**
- * What a batch says at its end.
+ * Tests the summary of a batch of seeds, and the seed queue.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * Children that run seeds, and that die or hang on one of them.
+ * Tests how the batch runner handles worker processes that crash or hang on a seed.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

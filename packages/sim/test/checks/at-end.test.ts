@@ -1,5 +1,5 @@
 /**
- * Clusters that are not as they should be when all is over.
+ * Tests that the end-of-run checks detect a cluster that has not converged.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * A controller that thinks what nobody has committed is noticed, once none of its proposals is open.
+ * Tests the check that the controller's image equals the committed image whenever no proposal is pending.
  */
 import { test } from 'node:test';
 import { MetadataImage } from '@jackdaw/metadata';

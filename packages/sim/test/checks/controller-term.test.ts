@@ -1,5 +1,5 @@
 /**
- * Controllers that outlive the leadership for which they were made.
+ * Tests the checks that a controller is active only during the term in which its node leads the quorum.
  */
 import { test } from 'node:test';
 import { controllerTerm } from '../../src/checks/controller-term.ts';

@@ -1,5 +1,5 @@
 /**
- * Disks that do not know the leader epochs of what is on them, and of what has just gone.
+ * Tests the checks that the leader epoch checkpoint covers both existing and just-deleted records.
  */
 import { test } from 'node:test';
 import { EpochStorage } from '../../src/checks/epoch-storage.ts';
@@ -12,7 +12,7 @@ const lengthBefore = 12;
 const epochAt = 12;
 const directory = '/data/t1-0';
 
-/** Of one batch. */
+/** Builds a segment that contains one batch with the given leader epoch. */
 function segmentOfEpoch(epoch: number): Uint8Array {
   const bytes = new Uint8Array(batchBytes);
   const view = new DataView(bytes.buffer);
@@ -21,7 +21,7 @@ function segmentOfEpoch(epoch: number): Uint8Array {
   return bytes;
 }
 
-/** Broker 1 with one log, whose file of epochs has these lines, and whose recovery point is 20. */
+/** Fakes broker 1 with one log that has the given leader epoch checkpoint lines and a recovery point of 20. */
 function brokerWith(epochLines: readonly string[]) {
   const files = new Map<string, Uint8Array>([
     ['/data/recovery-point-offset-checkpoint', Buffer.from('0\n1\nt1 0 20\n')],

@@ -1,5 +1,5 @@
 /**
- * Brokers that are only as much as one family of checks looks at, so that a test can make them say what no broker should.
+ * Minimal fake brokers that let a test present the checks with states that a real broker should never reach.
  */
 import assert from 'node:assert/strict';
 import { MetadataImage } from '@jackdaw/metadata';
@@ -50,7 +50,7 @@ export function normalEntry(index: number, term: number, text = `${index}`): Ent
   return { kind: 'normal', index, term, data: new TextEncoder().encode(text) };
 }
 
-/** The call fails under the name of this check. */
+/** Asserts that `work` throws a failure of the named check. */
 export function bites(check: string, work: () => void): void {
   assert.throws(work, (error) => {
     if (!(error instanceof CheckFailure)) throw error;

@@ -1,5 +1,5 @@
 /**
- * Coordinators that assign a partition twice, or a generation otherwise than before.
+ * Tests the consumer group checks: partition ownership, assignments and generation order.
  */
 import { test } from 'node:test';
 import { consumerProtocolAssignment, encodeBody } from '@jackdaw/protocol';
@@ -31,7 +31,7 @@ function ledBy(leader: number): GhostPartition['registration'] {
   return { replicas: [1], isr: [1], elr: [], leader } as unknown as GhostPartition['registration'];
 }
 
-/** The coordinator of group g, on one node after another. */
+/** Fakes the coordinator of group g as it moves between nodes. */
 class Coordinators {
   readonly #ghosts = new GhostPartitions();
   readonly #checks = new GroupSafety(this.#ghosts);

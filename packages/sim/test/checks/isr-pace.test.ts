@@ -1,5 +1,5 @@
 /**
- * An ISR that changes all the time.
+ * Tests the check that detects a flapping ISR.
  */
 import { test } from 'node:test';
 import type { MetadataImage } from '@jackdaw/metadata';
@@ -7,7 +7,7 @@ import { IsrPace } from '../../src/checks/isr-pace.ts';
 import type { SimCluster } from '../../src/cluster/sim-cluster.ts';
 import { bites } from './fakes.ts';
 
-/** Looks each second, at a partition that has changed so many times since. */
+/** Runs the check once per second. `changes` gives the number of partition changes before each run. */
 function looksAt(changes: readonly number[]): void {
   const registration = { partitionEpoch: 0, isr: [1, 2] };
   const topics = new Map([['id', { id: 'id', name: 'orders', partitions: new Map([[0, registration]]) }]]);

@@ -1,5 +1,5 @@
 /**
- * Members of an ISR that their leader cannot know to be fit.
+ * Tests the check that a replica joins the ISR only on progress reported under its current broker epoch.
  */
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
@@ -9,7 +9,7 @@ import { GhostPartition } from '../../src/checks/ghost-partition.ts';
 import { expectJoins } from '../../src/checks/joins.ts';
 import { bites } from './fakes.ts';
 
-/** Node 2 came in under the broker epoch 7 and had reported to its leader under this one. */
+/** Builds a partition whose ISR node 2 joined with broker epoch 7, after fetching with the broker epoch `reported`. */
 function joinedAfter(reported: number): GhostPartition {
   const ghost = new GhostPartition({ topicName: 't', partition: 0 }, {} as PartitionRegistration, 1);
   const leader = { follower: () => ({ brokerEpoch: reported }) } as unknown as PartitionLeader;

@@ -1,5 +1,5 @@
 /**
- * Steps of the metadata that no controller may take, and nodes whose image is not that of the others.
+ * Tests that the metadata checks detect illegal state transitions and diverging images.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -86,7 +86,7 @@ test('the last leader may be elected in the very step in which the last eligible
   steps.take([partitionChange(topicId, 0, noLeader)]);
   steps.take([partitionChange(topicId, 0, again), broker(2, 22)]);
   assert.equal(steps.ghost.excuse, null);
-  // While it counts as eligible, it is the one that is waited for; be it that somebody else registers.
+  // While broker 2 is still eligible, the controller must wait for it, even if another broker registers.
   for (const registered of [[], [broker(3, 33)], [broker(2)]]) {
     const hasty = new Steps();
     hasty.take([partitionChange(topicId, 0, noLeader)]);

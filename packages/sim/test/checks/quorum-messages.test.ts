@@ -1,5 +1,5 @@
 /**
- * Pre-votes of another term, votes against a lease and entries that stay in the database are noticed.
+ * Tests that the quorum checks detect stale pre-votes, votes that violate a leader lease, and stray entries in the database.
  */
 import { test } from 'node:test';
 import { QuorumMessages } from '../../src/checks/quorum-messages.ts';
@@ -12,7 +12,7 @@ import { MemoryStorage } from '@jackdaw/raft';
 
 const electionMs = 1_000;
 
-/** Node 1 of three voters, as a check sees it. */
+/** Fakes node 1 of a three-voter quorum, with the check attached. */
 function voter(): {
   readonly hears: (frame: Partial<QuorumFrame>) => void;
   readonly says: (frame: Partial<QuorumFrame>) => void;

@@ -1,5 +1,5 @@
 /**
- * Leaders that change the voters' identities before they may.
+ * Tests the check that a leader changes voter identities only after committing an entry in its own term.
  */
 import { test } from 'node:test';
 import type { Entry } from '@jackdaw/raft';
@@ -7,7 +7,7 @@ import { expectReadmission } from '../../src/checks/raft-identities.ts';
 import type { LiveNode } from '../../src/checks/watch.ts';
 import { bites } from './fakes.ts';
 
-/** The leader of term 3 proposes who node 2 is, having committed an entry of this term. */
+/** Makes the leader of term 3 propose an identity for node 2. Its last committed entry is from `committedTerm`. */
 function propose(committedTerm: number): void {
   const storage = { term: () => committedTerm };
   const quorum = { storage, status: { role: 'leader', term: 3, commitIndex: 8 } };

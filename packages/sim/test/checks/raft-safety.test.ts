@@ -1,5 +1,5 @@
 /**
- * Each property of Raft is missed when it is broken, one lie of a disk or a node at a time.
+ * Tests that the Raft checks detect a violation of each safety property.
  */
 import { test } from 'node:test';
 import { RaftSafety } from '../../src/checks/raft-safety.ts';
@@ -12,7 +12,7 @@ interface Quorum {
   readonly look: () => void;
 }
 
-/** Three voters that have elected node 1 in term 1 and hold one committed entry. */
+/** Builds three voters that have elected node 1 in term 1 and hold one committed entry. */
 function quorum(): Quorum {
   const cluster = fakeCluster();
   const nodes = [new FakeNode(1, cluster), new FakeNode(2, cluster), new FakeNode(3, cluster)] as const;

@@ -1,5 +1,5 @@
 /**
- * Who counts as well connected, and since when.
+ * Tests how the checks track since when links, disks and processes have been healthy.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -8,7 +8,7 @@ import { calmPlan } from '../../src/cluster/draw-plan.ts';
 import { SimCluster } from '../../src/cluster/sim-cluster.ts';
 import { Trace } from '../../src/kernel/trace.ts';
 
-/** Looks after each step, 100 ms later. */
+/** Runs each step, advances time by 100 ms, and then samples the cluster. */
 function looksAfter(...steps: readonly ((cluster: SimCluster) => void)[]): Reach {
   const cluster = new SimCluster(calmPlan(1), new Trace());
   const { loop } = cluster.world;
@@ -21,7 +21,7 @@ function looksAfter(...steps: readonly ((cluster: SimCluster) => void)[]): Reach
   return reach;
 }
 
-/** `wellSinceMs` without whether the processes run. */
+/** Returns since when the link from node 3 to node 1 has been healthy, ignoring whether the processes are running. */
 function waySinceMs(reach: Reach): number {
   reach.upSinceMs = () => 0;
   return reach.wellSinceMs(3, 1);

@@ -1,5 +1,5 @@
 /**
- * Damage that is seen where there is none.
+ * Tests the check that a broker reports corruption only if corruption was injected.
  */
 import { test } from 'node:test';
 import { realDamage } from '../../src/checks/real-damage.ts';

@@ -1,5 +1,5 @@
 /**
- * Replicas that lie or are broken on purpose, on a cluster of real brokers.
+ * Tests the replication checks by injecting invalid replica states into a cluster of real brokers.
  */
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
@@ -11,7 +11,7 @@ import { segmentPath } from '../../src/checks/segment-path.ts';
 import { bites } from './fakes.ts';
 import { lie, withSmallCluster, type SmallCluster } from './small-cluster.ts';
 
-/** A test of its own cluster for each line: what was broken cannot be repaired. */
+/** Each case gets its own cluster, because the injected state cannot be undone. */
 const bitten: readonly (readonly [title: string, check: string, harm: (small: SmallCluster) => void])[] = [
   [
     'a high watermark beyond the log end (A5)',
@@ -210,7 +210,7 @@ test('a restart that does not find a durable record is noticed (DurableSurvives,
     bites('DurableSurvives', () => cluster.run(10_000));
   }));
 
-/** Two batches in each. */
+/** Settings that limit each segment to two batches. */
 const smallSegments = { 'log.index.interval.bytes': '0', 'log.index.size.max.bytes': '16' };
 
 test('a log whose disk failed while it was cut owes nothing behind the cut (seed 2888)', () =>

@@ -1,5 +1,5 @@
 /**
- * Answers that guests got are held against what the metadata of the broker said while they waited.
+ * Tests the checks that compare authorization results with the ACLs that the broker had while the request was in flight.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -17,7 +17,7 @@ class Story {
   readonly #rights = new Rights();
   #appliedIndex = 0;
 
-  /** Node 1 applies metadata with these entries: a right with a + is allowed, with a - denied. */
+  /** Makes node 1 apply metadata with these ACLs. A "+" prefix allows the operation, and a "-" prefix denies it. */
   applies(...entries: string[]): this {
     const acls = entries.map((text) => ({
       resourceType: AclResource.TOPIC,

@@ -1,6 +1,6 @@
 /**
- * A leader that keeps a follower in the ISR that gets nothing: how long it may, and when it cannot know better. And a
- * controller that ends the session of a broker that is there: when it may, because it could not hear it.
+ * Tests the time bounds on ISR shrinking and broker fencing: a leader must remove a stuck follower in time, and the controller
+ * must not fence a broker that it can reach.
  */
 import { test } from 'node:test';
 import type { MetadataSafety } from '../../src/checks/metadata-safety.ts';
@@ -11,14 +11,14 @@ import type { SimCluster } from '../../src/cluster/sim-cluster.ts';
 import { bites } from './fakes.ts';
 
 interface Circumstances {
-  /** Since when the leader's disk is well, virtual ms. */
+  /** The virtual time in ms since which the leader's disk has been healthy. */
   readonly diskSinceMs?: number;
-  /** Since when it is in touch with the controller. */
+  /** The virtual time in ms since which the leader has been connected to the controller. */
   readonly wellSinceMs?: number;
   readonly stragglerMs?: number;
 }
 
-/** Node 1 is the controller; node 3 leads, and node 2 is in the ISR and gets nothing from the beginning until so late. */
+/** Simulates follower 2 staying in the ISR without progress until `untilMs`. Node 3 is the leader and node 1 the controller. */
 function keepsStuckFollower(untilMs: number, { diskSinceMs = 0, wellSinceMs = 0, stragglerMs = 0 }: Circumstances = {}): void {
   const loop = { nowMs: 0 };
   const network = { meanDelayMs: 0.5, stragglers: stragglerMs > 0 ? 0.1 : 0, stragglerMs };
@@ -64,7 +64,7 @@ test('what was sent before a way opened may arrive as late as the latest message
   bites('StuckFollowerLeavesIsr', () => keepsStuckFollower(10_100, { wellSinceMs: 4_000, stragglerMs: 5_000 }));
 });
 
-/** Node 1 is the controller and a broker, and ends a session at 10,000 ms; so do the times begin that are given. */
+/** Simulates the controller, node 1, fencing a broker at 10,000 ms. `times` says since when the brokers were up and connected. */
 function endsSession(times: { readonly upSinceMs: number; readonly wellSinceMs?: number; readonly isStopping?: boolean }): void {
   const { upSinceMs, wellSinceMs, isStopping = false } = times;
   const ids = wellSinceMs === undefined ? [1] : [1, 2];

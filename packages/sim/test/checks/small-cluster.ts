@@ -1,5 +1,5 @@
 /**
- * Three real brokers with records in their logs, looked at by the checks after each event; then one of them is made to lie.
+ * A three-broker cluster with records in its logs, for tests that inject an invalid state. The checks run after every event.
  */
 import { calmPlan } from '../../src/cluster/draw-plan.ts';
 import { allChecks } from '../../src/checks/all-checks.ts';
@@ -36,7 +36,7 @@ export class SmallCluster {
     this.#workload = new SimWorkload(this.cluster, new Recorder());
   }
 
-  /** Until there are topics, and records in them; then everything comes to rest. */
+  /** Starts the brokers, creates the topics, produces records, and waits for the workload to finish. */
   start(): void {
     for (const node of this.cluster.nodes) node.start();
     const topics = createPlannedTopics(this.cluster);
@@ -54,7 +54,7 @@ export class SmallCluster {
     loop.run(loop.nowMs + ms, isOver);
   }
 
-  /** Each node has at least one event in this time. */
+  /** Runs long enough for every node to handle at least one event, so that all nodes are checked. */
   lookAtAll(): void {
     this.run(500);
   }
@@ -63,7 +63,7 @@ export class SmallCluster {
     for (const check of this.checks) check.atEnd?.(this.cluster);
   }
 
-  /** Of t1-0: the leader first. */
+  /** The replicas of partition t1-0, leader first. */
   get replicas(): readonly [Replica, Replica, Replica] {
     const all = [...this.cluster.replicas()].flatMap(({ node, partition }): Replica[] => {
       return partition.name === 't1-0' && partition.log !== null ? [{ node, hosted: partition, log: partition.log }] : [];
@@ -88,7 +88,7 @@ export class SmallCluster {
   }
 }
 
-/** Runs the loop where it may be run: in a callback of Node's own, never in a promise. */
+/** Runs `work` on a started cluster. It uses `setImmediate` because the simulated loop must not run inside a promise callback. */
 export function withSmallCluster(work: (small: SmallCluster) => void, plan: RunPlan = calmPlan(1)): Promise<void> {
   return new Promise((resolve, reject) => {
     setImmediate(() => {
@@ -106,7 +106,7 @@ export function withSmallCluster(work: (small: SmallCluster) => void, plan: RunP
   });
 }
 
-/** From now on the object says this, whatever is true. */
+/** Overrides a property so that it always returns `value`. */
 export function lie<T extends object, K extends keyof T & string>(about: T, name: K, value: T[K]): void {
   Object.defineProperty(about, name, { configurable: true, get: () => value });
 }

@@ -1,5 +1,5 @@
 /**
- * A log in which recovery has left what it should have cut is noticed.
+ * Tests the check that log recovery truncates invalid batches.
  */
 import { test } from 'node:test';
 import { StorageSafety } from '../../src/checks/storage-safety.ts';
@@ -11,7 +11,7 @@ const batchBytes = 70;
 const lengthAt = 8;
 const lengthBefore = 12;
 
-/** Broker 1 in its second start, with one log of one batch that has no CRC. */
+/** Fakes broker 1 after a restart, with a log whose only batch has an invalid CRC. Returns a function that runs the check. */
 function afterRestart(logEndOffset: number): () => void {
   const bytes = new Uint8Array(batchBytes);
   new DataView(bytes.buffer).setInt32(lengthAt, batchBytes - lengthBefore);

@@ -1,5 +1,5 @@
 /**
- * Each fault does what it says to a running cluster, and is undone when its time is over or when the world is healed.
+ * Tests the effect of each fault on a running cluster, and that it is undone when it expires or the cluster is healed.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ import { isIdentityKnown, victimOf } from '../../src/faults/atlas.ts';
 import { heal } from '../../src/faults/heal.ts';
 import { fault, simulate } from './world.ts';
 
-/** In this plan the machine whose disk may be destroyed is not that of the first controller. */
+/** With this seed, the machine whose disk may be destroyed is not the first controller. */
 const victimFollows = { seed: 9 };
 
 function starts(cluster: SimCluster): number {
@@ -37,7 +37,7 @@ test('a process dies between two effects on the disk', () =>
     assert.ok(victim !== null);
     const before = victim.starts;
     applyFault(cluster, fault('kill-at-effect', 'controller', 60_000));
-    // A cluster that nobody uses writes nothing: brokers that come and go give the controller something to write.
+    // An idle cluster writes nothing, so restart brokers to make the controller write.
     for (let round = 0; round < 20 && victim.isRunning; round++) {
       applyFault(cluster, fault('kill', 'follower', 200));
       run(1_500);
@@ -124,7 +124,7 @@ test('a way that two faults have shut opens with the later one', () =>
 for (const kind of ['failing-sync', 'failing-write', 'failing-database'] satisfies FaultKind[]) {
   test(`B9: a broker ends itself for its disk (${kind}), and comes back with a sound one`, () =>
     simulate(({ cluster, until }) => {
-      // Whichever the number picks: it must be tried until an operation of the disk falls into the window.
+      // Apply the fault with several target numbers, so that some disk operation falls into the failure window.
       const before = starts(cluster);
       for (let number = 0; number < 4; number++) applyFault(cluster, { ...fault(kind, 'controller', 4_000), number });
       cluster.controller?.kill('killed', 'processOnly');

@@ -1,5 +1,5 @@
 /**
- * Whole clusters whose brokers have two log directories, each a disk of its own: one dies, is replaced, or comes back as it was.
+ * Tests clusters whose brokers have two log directories on separate disks, one of which fails or is replaced.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -26,7 +26,7 @@ function isOn(directory: string, { log }: Partition): boolean {
   return log?.directory.startsWith(`${directory}/`) === true;
 }
 
-/** Appends as a producer's request would, where the partition is led; the leader's answer once it is committed. */
+/** Appends a record on the partition's leader. The returned object's `error` is set when the append commits or fails. */
 function produce(cluster: SimCluster, partition: number): { error: number | null } {
   const outcome: { error: number | null } = { error: null };
   for (const node of cluster.running) {
@@ -42,7 +42,7 @@ function produce(cluster: SimCluster, partition: number): { error: number | null
   return { error: ErrorCode.NOT_LEADER_OR_FOLLOWER };
 }
 
-/** As a new disk that is mounted there. */
+/** Empties the directory, as if a new disk had been mounted there. */
 function empty(disk: MemoryFs, directory: string): void {
   for (const name of disk.list(directory)) {
     const path = `${directory}/${name}`;
@@ -54,7 +54,7 @@ function empty(disk: MemoryFs, directory: string): void {
   }
 }
 
-/** The second disk of a broker that leads something on it dies, and is noticed. */
+/** Fails the second disk of a broker that leads a partition on it, and waits for the broker to detect the failure. */
 function killDisk({ cluster, until }: Parameters<Parameters<typeof simulate>[0]>[0]): SimNode {
   until('all is at rest', () => whatIsNotAtRest(cluster) === null);
   const leads = (one: SimNode): boolean => hosted(one).some((replica) => isOn('/more', replica) && replica.leader !== null);
@@ -83,7 +83,7 @@ test('KIP-112: a disk that dies takes its own replicas out of the cluster, and t
       cluster.running.some((node) => hosted(node).some((one) => one.partition === partition && one.leader !== null));
     until('they know it', () => all.every(isLed), 1_000);
     const outcomes = all.map((partition) => produce(cluster, partition));
-    // Long before the leaders would call a silent follower too slow.
+    // This timeout is much shorter than the replica lag time, after which leaders would shrink the ISR anyway.
     until('all partitions take records', () => outcomes.every(({ error }) => error === ErrorCode.NONE), 3_000);
     assert.ok(victim.isRunning);
     const kept = hosted(victim).filter((replica) => isOn('/data', replica));

@@ -1,5 +1,5 @@
 /**
- * Plans are drawn whole from their seed, stay within what a cluster can stand, and leave knobs off as well as on.
+ * Tests that generated plans are deterministic, valid for a cluster, and varied.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -33,7 +33,7 @@ test('topics fit on the brokers that are there when they are created', () => {
     const brokers = nodes.filter(({ roles, startsAtOnce }) => roles !== 'controller' && startsAtOnce).length;
     assert.ok(brokers >= 1);
     for (const { replicationFactor, minInsyncReplicas, partitions } of topics) {
-      // A topic of one replica may get more by a move: its minimum counts then.
+      // A reassignment may add replicas to a single-replica topic, so its min.insync.replicas may be 2.
       const highest = Math.max(replicationFactor, 2);
       assert.ok(replicationFactor <= brokers && minInsyncReplicas <= highest && partitions >= 1 && partitions <= 6);
     }

@@ -1,5 +1,5 @@
 /**
- * What the simulator found in whole clusters, each once more in the smallest form in which it shows.
+ * Minimal regression tests for bugs that the simulator found.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -55,7 +55,7 @@ test('F12: a broker whose disk fails and hangs has left the cluster long before 
     assert.ok(victim !== undefined && log !== undefined);
     appendOne(log);
     until('it is durable', () => log.durableOffset === log.logEndOffset);
-    // What is written at intervals hangs now, and the stop waits for it.
+    // The periodic checkpoint now hangs, and shutdown waits for it.
     victim.disk.holdSyncs = true;
     run(2 * settingOf(victim, 'replica.high.watermark.checkpoint.interval.ms'));
     victim.disk.failing.add('write');
@@ -102,7 +102,7 @@ function settingOf({ services }: SimNode, name: string): number {
   return services?.config.view.number(name) ?? 0;
 }
 
-/** Of a partition that the node leads. */
+/** Returns the log of a partition of t1 that the node leads. */
 function leaderLog({ services }: SimNode): PartitionLog | undefined {
   const hosted = [...(services?.replicas.partitions() ?? [])].find(
     ({ role, topicName }) => role.kind === 'leader' && topicName === 't1',

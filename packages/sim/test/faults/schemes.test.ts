@@ -1,5 +1,5 @@
 /**
- * Plans that are made for one thing come to their end, and what they are made for happens in some of them.
+ * Tests that each fault scenario passes all checks and reaches the coverage point that it was designed for.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -13,7 +13,7 @@ import { withQuorumScheme } from '../../src/cluster/quorum-schemes.ts';
 import { replicationSchemes } from '../../src/cluster/replication-schemes.ts';
 import { withScheme } from '../../src/cluster/schemes.ts';
 
-/** Draws until the plan has faults of the kind, and runs it. */
+/** Runs up to 16 plans that contain a fault of this kind. Returns whether any of them reaches the coverage point. */
 async function reached(kind: string, place: string, draw = withScheme): Promise<boolean> {
   for (let seed = 1, left = 16; left > 0; seed++) {
     const plan = draw(new Prng(seed), calmPlan(seed));

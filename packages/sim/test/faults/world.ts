@@ -1,5 +1,5 @@
 /**
- * A running cluster for a test of faults: nodes, no clients, a loop that goes on until something holds.
+ * Provides a running cluster without clients for fault tests.
  */
 import assert from 'node:assert/strict';
 import { calmPlan } from '../../src/cluster/draw-plan.ts';
@@ -12,12 +12,15 @@ import { Trace } from '../../src/kernel/trace.ts';
 export interface Simulation {
   readonly cluster: SimCluster;
   readonly trace: Trace;
-  /** Fails when it does not hold within so many virtual ms. */
+  /** Runs until the condition holds. Fails if that takes more than `limitMs` of virtual time. */
   readonly until: (what: string, condition: () => boolean, limitMs?: number) => void;
   readonly run: (durationMs: number) => void;
 }
 
-/** Runs `work` on a cluster whose topics are there, from a callback of Node's loop as the event loop asks. */
+/**
+ * Runs `work` on a cluster whose topics exist. It uses `setImmediate` because the simulated loop must not run inside a promise
+ * callback.
+ */
 export function simulate(work: (simulation: Simulation) => void, change: Partial<RunPlan> = {}): Promise<void> {
   return new Promise((resolve, reject) => {
     setImmediate(() => {

@@ -1,5 +1,5 @@
 /**
- * Doctored histories of a consumer group: owners, commits, questions.
+ * Tests the history checker on hand-crafted consumer group histories: ownership, offset commits and offset fetches.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -41,7 +41,7 @@ test('D5: two members that own one partition in one generation are found, and in
 test('D1: an acknowledged commit of a generation that was over when it was sent is stale', () => {
   assert.deepEqual(kindsOf([own('m', 1), own('n', 2), ...committed(5, 1)]), ['stale-commit']);
   assert.deepEqual(kindsOf([own('m', 1), own('n', 2), commit('invoke', 5, 1), commit('fail', 5, 1)]), []);
-  // It may have come first, although its answer comes late.
+  // The commit may have arrived before the rebalance, even though its response came afterwards.
   assert.deepEqual(kindsOf([own('m', 1), commit('invoke', 5, 1), own('n', 2), commit('ok', 5, 1)]), []);
 });
 
@@ -58,17 +58,17 @@ test('D2: an attempt of unknown fate may come true as long as its generation las
 });
 
 test('D2: a generation that was formed and never written may be forgotten, and the one before goes on', () => {
-  // Member n commits in generation 2 while the next rebalance begins; nobody has got an assignment in it.
+  // Member n commits in generation 2 as the next rebalance begins. No member received an assignment in that generation.
   const forgotten = [own('m', 1), ...committed(4, 2, 'n')];
   assert.deepEqual(kindsOf([...forgotten, ...committed(6, 1), ...read(6)]), []);
   assert.deepEqual(kindsOf([...forgotten, ...committed(6, 1), ...read(4)]), ['lost-commit']);
   assert.deepEqual(kindsOf([...forgotten, ...committed(6, 1), ...committed(3, 1)]), ['commit-went-back']);
-  // Of two that race either may be the last, until a later one follows.
+  // Either of two concurrent commits may win, until a later commit follows.
   const racing = [own('m', 1), commit('invoke', 6, 1), ...committed(4, 2, 'n'), commit('ok', 6, 1)];
   assert.deepEqual(kindsOf([...racing, ...read(4)]), []);
   assert.deepEqual(kindsOf([...racing, ...read(6)]), []);
   assert.deepEqual(kindsOf([...racing, ...committed(8, 1), ...read(4)]), ['lost-commit']);
-  // Once it is written, it was the later one.
+  // Once generation 2 is persisted, its commit counts as the later one.
   const written = [own('m', 1), commit('invoke', 3, 1), own('n', 2), ...committed(4, 2, 'n'), commit('ok', 3, 1)];
   assert.deepEqual(kindsOf([...written, ...read(3)]), ['lost-commit']);
   assert.deepEqual(kindsOf([...written, ...read(4)]), []);

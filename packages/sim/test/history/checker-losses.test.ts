@@ -1,5 +1,6 @@
 /**
- * Doctored histories in which records go: deleted on request, with their topic, or acknowledged by nobody who counts.
+ * Tests the history checker on hand-crafted histories in which records disappear through DeleteRecords, topic deletion or weak
+ * acks.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -54,7 +55,7 @@ test('acks 1 and 0: a record may be lost, and another may stand where it was sai
     isFinal: true,
   };
   assert.deepEqual(kindsOf([...sent(0), ...sent(1, true), ...other, both]), []);
-  // What somebody has read is committed, whatever its sender asked for.
+  // A record that a consumer has read is committed, regardless of the producer's acks.
   assert.deepEqual(kindsOf([...sent(0), ...sent(1, true), poll('q', [0, 1]), poll('r', [0], true)]), ['unseen']);
 });
 

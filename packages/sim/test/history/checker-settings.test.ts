@@ -1,5 +1,5 @@
 /**
- * Doctored histories of what administrators and probes are told.
+ * Tests the history checker on hand-crafted histories of admin and probe requests.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

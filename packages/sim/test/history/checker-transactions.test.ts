@@ -1,5 +1,5 @@
 /**
- * Doctored histories of transactions: each breaks one promise, and the checker must name it.
+ * Tests the history checker on hand-crafted transaction histories, each of which violates one guarantee.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -8,7 +8,7 @@ import { kindsOf } from './kinds.ts';
 
 const key = 't/0';
 
-/** A record of a transaction, acknowledged. */
+/** Builds the events of one acknowledged send, optionally within a transaction. */
 function sent(
   value: string,
   offset: number,
@@ -24,7 +24,7 @@ function ended(name: string, ...types: TransactionEnded['type'][]): HistoryEvent
   return types.map((type) => ({ op: 'transaction', type, process: 'i', name }));
 }
 
-/** What a reader of everything and one of what is committed see in the end. */
+/** Builds the final reads of a read_uncommitted consumer and a read_committed consumer. */
 function finals(all: readonly [number, string][], committed: readonly [number, string][]): HistoryEvent[] {
   return [
     { op: 'assign', process: 'all', key },

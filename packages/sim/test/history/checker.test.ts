@@ -1,5 +1,5 @@
 /**
- * Doctored histories: each breaks one promise, and the checker must name it; a clean one must pass.
+ * Tests the history checker on hand-crafted histories. It must pass a valid history and name the violation in each invalid one.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -9,7 +9,7 @@ import { kindsOf } from './kinds.ts';
 
 const key = 't/0';
 
-/** Sends of `sender`, each ended before the next begins, acknowledged at the given offsets. */
+/** Builds sequential sends by `sender` that are acknowledged at the given offsets. */
 function acknowledged(sender: string, offsets: readonly number[], first = 0): HistoryEvent[] {
   return offsets.flatMap((offset, i): HistoryEvent[] => {
     const value = `${sender}-${first + i}`;

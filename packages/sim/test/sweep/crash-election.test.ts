@@ -76,7 +76,7 @@ function crashAll({ cluster }: SweepCluster): void {
   for (const node of cluster.nodes) if (node.isRunning) node.kill('killed', 'processOnly');
 }
 
-/** Node 4 is the controller. */
+/** Starts the nodes 700 ms apart, in the given order. Node 4 is the controller. */
 function startInOrder(sweep: SweepCluster, ids: number[]): void {
   for (const id of ids) {
     sweep.cluster.node(id).start();

@@ -1,4 +1,4 @@
-/** The quick form of the bit-flip sweep. `src/sweep/main.ts` runs the long one. */
+/** A quick version of the bit-flip sweep. `src/sweep/main.ts` runs the full one. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * Of which deletions the simulator says that the records may be read again, and of which not.
+ * Tests when the simulator allows records removed by DeleteRecords to reappear.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
