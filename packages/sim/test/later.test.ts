@@ -46,7 +46,7 @@ function moveClocks({ cluster }: Simulation, byMs: number): void {
   for (const { clockFault } of cluster.nodes) clockFault.wallOffsetMs += byMs;
 }
 
-test('A28: a leader whose clock is an hour behind shows what the last one showed, and new records after their delay', () =>
+test('A28: a new leader whose clock is an hour behind keeps visible records visible, and delays new ones correctly', () =>
   simulate((simulation) => {
     const { until } = simulation;
     produce(simulation, { topic: 'slow', value: 'one' });
@@ -61,7 +61,7 @@ test('A28: a leader whose clock is an hour behind shows what the last one showed
     until('the second is visible', () => visibleEnd(simulation) === 2, 2_100);
   }, delayedBy(2_000)));
 
-test('A28: what was visible is so after all machines have lost their power and their time', () =>
+test('A28: visible records stay visible after all machines lose power and their clocks go back', () =>
   simulate((simulation) => {
     const { cluster, until } = simulation;
     produce(simulation, { topic: 'slow', value: 'one' });
@@ -73,7 +73,7 @@ test('A28: what was visible is so after all machines have lost their power and t
     assert.equal(visibleEnd(simulation), 1);
   }, delayedBy(500)));
 
-test('A29: a delayed record comes within a second when the clock is put forward to its time', () =>
+test('A29: a delayed record becomes visible within a second after the clock jumps to its due time', () =>
   simulate((simulation) => {
     produce(simulation, { topic: 'slow', value: 'one' });
     simulation.run(3_000);
@@ -94,7 +94,7 @@ function scheduleInAnHour(simulation: Simulation): void {
   produce(simulation, { topic: 'later', value: 'one', headers });
 }
 
-test('D16: so does a scheduled one', () =>
+test('D16: a scheduled record is delivered within a second after the clock jumps to its due time', () =>
   simulate((simulation) => {
     scheduleInAnHour(simulation);
     simulation.run(3_000);
@@ -103,7 +103,7 @@ test('D16: so does a scheduled one', () =>
     simulation.until('it is delivered', () => delivered(simulation) === 1, 1_100);
   }, withSchedules));
 
-test('A13: the leader of a schedule begins no round while its ISR is too small', () =>
+test('A13: the leader of a schedule topic starts no delivery round while it is below min.insync.replicas', () =>
   simulate(
     (simulation) => {
       const { cluster, until, run } = simulation;

@@ -100,7 +100,7 @@ function leave(simulation: Simulation, id: number): void {
   operate(simulation, 'unregister', (connection) => unregisterBroker(connection, id));
 }
 
-test('the controller leaves, a broker that has joined takes its place, and no record waits for a timeout', () =>
+test("replacing the controller's broker with a new one delays no record by a timeout", () =>
   simulate((simulation) => {
     const { cluster, until, run } = simulation;
     const leaving = cluster.controller?.id ?? 0;

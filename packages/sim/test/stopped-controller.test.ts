@@ -11,7 +11,7 @@ function quorumLeader(cluster: SimCluster): number | undefined {
   return cluster.running.find(({ services }) => services?.quorum.softState.role === 'leader')?.id;
 }
 
-test('thesis §3.10: when the process of a stopped controller ends, another node already leads the quorum, in the next term', () =>
+test('thesis §3.10: by the time a stopped controller exits, another node leads the quorum in the next term', () =>
   simulate(({ cluster, until }) => {
     until('all is at rest', () => whatIsNotAtRest(cluster) === null);
     for (let stops = 0; stops < 3; stops++) {
@@ -28,7 +28,7 @@ test('thesis §3.10: when the process of a stopped controller ends, another node
     }
   }));
 
-test('a controller that is alone stops without a successor, soon', () =>
+test('a controller with no live peers stops promptly without a successor', () =>
   simulate(({ cluster, until }) => {
     until('all is at rest', () => whatIsNotAtRest(cluster) === null);
     const last = cluster.controller;
@@ -38,7 +38,7 @@ test('a controller that is alone stops without a successor, soon', () =>
     until('it has stopped', () => !last.isRunning, 3_000);
   }));
 
-test('F12: a controller whose database fails during its stop waits for nothing that cannot come any more (seed 1428)', () =>
+test('F12: a controller whose database fails during shutdown exits promptly (seed 1428)', () =>
   simulate(({ cluster, until }) => {
     until('all is at rest', () => whatIsNotAtRest(cluster) === null);
     const victim = cluster.controller;
@@ -48,7 +48,7 @@ test('F12: a controller whose database fails during its stop waits for nothing t
     until('it has stopped', () => !victim.isRunning, 1_000);
   }));
 
-test('F12: a whole cluster that is stopped does not wait for a controller that cannot come any more', () =>
+test('F12: stopping all nodes at once does not wait for a new controller', () =>
   simulate(({ cluster, until }) => {
     for (let stops = 0; stops < 3; stops++) {
       until('all is at rest', () => whatIsNotAtRest(cluster) === null);

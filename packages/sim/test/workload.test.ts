@@ -155,7 +155,7 @@ function countOf(events: readonly HistoryEvent[], op: HistoryEvent['op'], type?:
   return events.filter((event) => event.op === op && (type === undefined || ('type' in event && event.type === type))).length;
 }
 
-test('D2, D5, A19, A25: all clients on a calm cluster come to rest, and their history is right', async () => {
+test('D2, D5, A19, A25: all clients finish on a fault-free cluster and produce a valid history', async () => {
   const { verdict, events } = await inCallback(() => runCalmly(1, everybody));
   assert.deepEqual(describeVerdict(verdict), []);
   assert.equal(verdict.counts.sent >= everybody.maxRecords, true);
@@ -177,7 +177,7 @@ test('D2, D5, A19, A25: all clients on a calm cluster come to rest, and their hi
   assert.ok(countOf(events, 'trim', 'ok') > 0);
 });
 
-test('a seed gives the same run twice, and another seed another run', async () => {
+test('the same seed produces the same run, and a different seed a different one', async () => {
   const workload: WorkloadPlan = { ...everybody, hasStaticMembers: true, maxRecords: 100 };
   const hashes = await inCallback(() => [2, 2, 3].map((seed) => runCalmly(seed, workload).hash));
   assert.equal(hashes[0], hashes[1]);

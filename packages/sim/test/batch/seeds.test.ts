@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { runInTurn } from '../../src/batch/in-turn.ts';
 import { drawPlan } from '../../src/cluster/draw-plan.ts';
 
-test('one seed is one run: the second time everything happens again, whatever ran between', async () => {
+test('a seed produces an identical run the second time, even with another run in between', async () => {
   const lines: string[] = [];
   const first = await runInTurn(drawPlan(42), { story: (line) => lines.push(line) });
   await runInTurn(drawPlan(7));
@@ -17,12 +17,12 @@ test('one seed is one run: the second time everything happens again, whatever ra
   assert.ok(lines.length > 100, 'a story is told');
 });
 
-test('another seed is another run', async () => {
+test('different seeds produce different runs', async () => {
   const [one, other] = [await runInTurn(drawPlan(1)), await runInTurn(drawPlan(2))];
   assert.notEqual(one.hash, other.hash);
 });
 
-test('every check holds in the first seeds', async () => {
+test('the first six seeds pass all checks', async () => {
   for (let seed = 1; seed <= 6; seed++) {
     const { failure } = await runInTurn(drawPlan(seed));
     assert.equal(failure, null, `seed ${seed}: ${failure?.check ?? ''}: ${failure?.detail ?? ''}`);

@@ -32,12 +32,12 @@ function sourcesOf(directory: string): string[] {
   return names.filter((name) => name.endsWith('.ts')).map((name) => directory + name);
 }
 
-test('the catalogue has every rare place that the sources mark, and no other', () => {
+test('the catalogue lists exactly the coverage points in the sources', () => {
   const marked = [...marksIn('sometimes').keys()].sort();
   assert.deepEqual(sometimesCatalogue, marked);
 });
 
-test('the rarest places are in it, and are few', () => {
+test('the rarest coverage points are a small subset of the catalogue', () => {
   assert.deepEqual(
     [...rarestPlaces].filter((name) => !sometimesCatalogue.includes(name)),
     [],
@@ -45,13 +45,13 @@ test('the rarest places are in it, and are few', () => {
   assert.ok(rarestPlaces.size < sometimesCatalogue.length / 8);
 });
 
-test('a rare place has one name, and its name one place', () => {
+test('each coverage point and buggify name is used only once in the sources', () => {
   for (const mark of ['sometimes', 'buggify']) {
     for (const [name, files] of marksIn(mark)) assert.equal(files.length, 1, `${name}: ${files.join(', ')}`);
   }
 });
 
-test('there are enough rare places, and enough of them in each part of the product', () => {
+test('each component has a minimum number of coverage points', () => {
   assert.ok(sometimesCatalogue.length >= 130, `${sometimesCatalogue.length} rare places`);
   for (const part of ['raft', 'replication', 'log', 'controller', 'groups', 'broker', 'fault']) {
     const count = sometimesCatalogue.filter((name) => name.startsWith(`${part}: `)).length;

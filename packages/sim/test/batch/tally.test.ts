@@ -22,7 +22,7 @@ function outcome(seed: number, change: Partial<SeedOutcome> = {}): SeedOutcome {
   };
 }
 
-test('rare places are counted over all seeds, second runs left out', () => {
+test('coverage points are summed over all seeds, excluding repeated runs', () => {
   const tally = new Tally();
   for (const seed of [1, 2, 1]) tally.add(outcome(seed));
   assert.equal(tally.sometimes.get('a: b'), 4);
@@ -31,7 +31,7 @@ test('rare places are counted over all seeds, second runs left out', () => {
   assert.deepEqual(tally.failures, []);
 });
 
-test('a seed that runs differently the second time has failed', () => {
+test('a seed whose second run differs fails the determinism check', () => {
   const tally = new Tally();
   tally.add(outcome(1));
   tally.add(outcome(1, { hash: 'another' }));
@@ -39,7 +39,7 @@ test('a seed that runs differently the second time has failed', () => {
   assert.equal(isGood(tally, []), false);
 });
 
-test('a small batch may miss a rare place, a large one may not, and only a very large one must come to the rarest', () => {
+test('a batch must reach all coverage points from 1,000 seeds on, and the rarest ones from 5,000', () => {
   const tally = new Tally();
   for (let seed = 0; seed < 999; seed++) tally.add(outcome(seed));
   assert.equal(isGood(tally, ['a: b', 'c: d']), true);
@@ -56,11 +56,11 @@ test('a small batch may miss a rare place, a large one may not, and only a very 
   assert.equal(isGood(tally, ['a: b', rarest]), false);
 });
 
-test('a failure is one line for programs', () => {
+test('a failure is printed as one machine-readable line', () => {
   assert.equal(failureLine({ seed: 7, check: 'LogMatching', detail: 'first\nsecond' }), 'FAILED seed 7 check LogMatching: first');
 });
 
-test('each seed is handed out once, and one in n a second time after its first run', () => {
+test('the queue yields each seed once, and repeats every nth seed after its first run', () => {
   const queue = new SeedQueue({ firstSeed: 1, seeds: 30, checkDeterminism: 10 });
   const given: number[] = [];
   for (let chunk = queue.next(); chunk.length > 0; chunk = queue.next()) {

@@ -20,7 +20,7 @@ async function run(seeds: number[], timeoutMs: number): Promise<SeedOutcome[]> {
   return outcomes;
 }
 
-test('a seed on which the process dies has failed, and the others are run', async () => {
+test('a seed that crashes the worker is reported as failed, and the remaining seeds still run', async () => {
   const outcomes = await run([1, 666, 3], 60_000);
   assert.deepEqual(
     outcomes.map(({ seed, failure }) => [seed, failure?.check ?? null]),
@@ -33,7 +33,7 @@ test('a seed on which the process dies has failed, and the others are run', asyn
   assert.match(outcomes[1]?.failure?.detail ?? '', /exit code 3\n.*last words/);
 });
 
-test('a seed that does not end has failed, and the others are run', async () => {
+test('a seed that hangs is reported as failed, and the remaining seeds still run', async () => {
   const outcomes = await run([1, 777, 3], 300);
   assert.deepEqual(
     outcomes.map(({ seed, failure }) => [seed, failure?.check ?? null]),

@@ -72,7 +72,7 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
 ];
 
 for (const [title, check, harm] of bitten) {
-  test(`${title}: noticed by ${check}`, () =>
+  test(`${title}: detected by ${check}`, () =>
     withSmallCluster((cluster) => {
       harm(cluster);
       bites(check, () => cluster.atEnd());

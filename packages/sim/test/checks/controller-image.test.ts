@@ -18,14 +18,14 @@ function controller(lastIndex: number): { readonly live: LiveNode; readonly deci
   return { live: { services, label: 'node 1' } as unknown as LiveNode, decided };
 }
 
-test('E11: what a controller has decided and nobody has committed is noticed (DecidedIsCommitted)', () => {
+test("E11: uncommitted state in the controller's image is detected (DecidedIsCommitted)", () => {
   const { live, decided } = controller(4);
   new ControllerImage().onEvent(live);
   decided.nextProducerId = 7;
   bites('DecidedIsCommitted', () => new ControllerImage().onEvent(live));
 });
 
-test('E11: a controller may be ahead while its proposals are open', () => {
+test("E11: the controller's image may be ahead of the committed image while proposals are pending", () => {
   const { live, decided } = controller(5);
   decided.nextProducerId = 7;
   new ControllerImage().onEvent(live);

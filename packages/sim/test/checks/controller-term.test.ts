@@ -11,12 +11,12 @@ function nodeWith(active: number | null, role: 'leader' | 'follower', term: numb
   return { node: { broker: { controllerTerm: active } }, services, label: 'node 1, start 1' } as unknown as LiveNode;
 }
 
-test('a controller of an earlier term, or of a node that does not lead, is noticed (ControllerIsOfItsTerm, E11)', () => {
+test('a controller from an earlier term, or on a follower, is detected (ControllerIsOfItsTerm, E11)', () => {
   bites('ControllerIsOfItsTerm', () => controllerTerm.onEvent(nodeWith(3, 'leader', 5)));
   bites('ControllerIsOfItsTerm', () => controllerTerm.onEvent(nodeWith(3, 'follower', 3)));
 });
 
-test('a controller of the term in which its node leads passes, and so does none at all', () => {
+test('a quorum leader passes with a controller of its current term, or with no controller', () => {
   controllerTerm.onEvent(nodeWith(3, 'leader', 3));
   controllerTerm.onEvent(nodeWith(null, 'leader', 3));
 });
@@ -27,7 +27,7 @@ function refusedOn(status: { role: 'leader' | 'follower'; transferringTo: number
   controllerTerm.onMark?.(live, 'broker: controller begins again from what is committed');
 }
 
-test('decisions after a step-down or during a hand-over are noticed by their refusal (DecisionsAreTaken, E11)', () => {
+test('a proposal rejected after a step-down or during a leadership transfer is detected (DecisionsAreTaken, E11)', () => {
   bites('DecisionsAreTaken', () => refusedOn({ role: 'follower', transferringTo: null }));
   bites('DecisionsAreTaken', () => refusedOn({ role: 'leader', transferringTo: 2 }));
   refusedOn({ role: 'leader', transferringTo: null });

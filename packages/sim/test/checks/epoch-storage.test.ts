@@ -44,15 +44,15 @@ function brokerWith(epochLines: readonly string[]) {
   return { files, log, check, look: () => check.onEvent(live), mark: (name: string) => check.onMark(live, name) };
 }
 
-test('B6: an epoch that is in no file, of records that recovery does not walk, is noticed (EpochsAreFound)', () => {
+test('B6: an epoch below the recovery point that is missing from the checkpoint is detected (EpochsAreFound)', () => {
   bites('EpochsAreFound', brokerWith(['3 0']).look);
 });
 
-test('a file of epochs that says what the log says is as it should be', () => {
+test('a leader epoch checkpoint that matches the log passes', () => {
   brokerWith(['3 0', '4 5']).look();
 });
 
-test('B6: the oldest records go before the file says under which epoch they were written (EpochsOutliveRecords)', () => {
+test('B6: deleting a segment before its epoch is checkpointed is detected (EpochsOutliveRecords)', () => {
   const broker = brokerWith([]);
   broker.look();
   broker.files.set(`${directory}/00000000000000000000.log.deleted`, segmentOfEpoch(4));
@@ -61,7 +61,7 @@ test('B6: the oldest records go before the file says under which epoch they were
   bites('EpochsOutliveRecords', broker.look);
 });
 
-test('a log that its leader has emptied, and that has forgotten its epochs by its word, has none to outlive (seed 1323)', () => {
+test('a log that was fully truncated to match its leader needs no epochs in the checkpoint (seed 1323)', () => {
   const broker = brokerWith([]);
   broker.look();
   broker.files.set(`${directory}/00000000000000000000.log.deleted`, segmentOfEpoch(4));

@@ -57,7 +57,7 @@ class Coordinators {
   }
 }
 
-test('a generation that every coordinator tells alike passes, and so does a later one', () => {
+test('coordinators that agree on a generation pass, and so does a later generation', () => {
   const coordinators = new Coordinators();
   coordinators.on(1)(stable(3, { a: [0], b: [1] }));
   const second = coordinators.on(2);
@@ -65,24 +65,24 @@ test('a generation that every coordinator tells alike passes, and so does a late
   second(stable(4, { a: [0, 1] }));
 });
 
-test('who was deposed and has not heard of it may load an older generation (seed 331)', () => {
+test('a deposed coordinator that is unaware of its replacement may load an older generation (seed 331)', () => {
   const coordinators = new Coordinators();
   coordinators.on(1)(stable(2, { b: [0, 1] }));
   coordinators.on(2, { elected: 1 })(stable(1, { a: [0, 1] }));
 });
 
-test('D5: a partition with two owners in one generation is noticed (OneOwner)', () => {
+test('D5: a partition with two owners in one generation is detected (OneOwner)', () => {
   const coordinator = new Coordinators().on(1);
   bites('OneOwner', () => coordinator(stable(1, { a: [0, 1], b: [1] })));
 });
 
-test('a generation with two assignments is noticed (OneAssignment)', () => {
+test('a generation with two different assignments is detected (OneAssignment)', () => {
   const coordinators = new Coordinators();
   coordinators.on(1)(stable(3, { a: [0], b: [1] }));
   bites('OneAssignment', () => coordinators.on(2)(stable(3, { a: [1], b: [0] })));
 });
 
-test('a generation that goes back is noticed, on one node and from one to the next (GenerationsGrow)', () => {
+test('a decreasing generation is detected, on one node and across nodes (GenerationsGrow)', () => {
   const one = new Coordinators().on(1);
   one(stable(3, { a: [0] }));
   bites('GenerationsGrow', () => one(stable(2, { a: [0] })));
@@ -91,7 +91,7 @@ test('a generation that goes back is noticed, on one node and from one to the ne
   bites('GenerationsGrow', () => coordinators.on(2)(stable(2, { a: [0] })));
 });
 
-test('a coordinator that was replaced may learn late that its last generation was written, and of no later one', () => {
+test("a replaced coordinator may complete an old generation late, but not one of its successor's", () => {
   const coordinators = new Coordinators();
   const former = coordinators.on(1);
   const next = coordinators.on(2);

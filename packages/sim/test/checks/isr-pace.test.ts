@@ -18,10 +18,10 @@ function looksAt(changes: readonly number[]): void {
   }
 }
 
-test('an ISR that is left and joined sixty times in a second is noticed (IsrIsSteady, A16)', () => {
+test('an ISR that changes 60 times in one second is detected (IsrIsSteady, A16)', () => {
   bites('IsrIsSteady', () => looksAt([0, 2, 60]));
 });
 
-test('some changes in every second pass, and a partition that was not seen before may have any epoch', () => {
+test('a few changes per second pass, and a new partition may start at any epoch', () => {
   looksAt([500, 10, 10, 10, 0, 10]);
 });

@@ -18,11 +18,11 @@ function joinedAfter(reported: number): GhostPartition {
   return ghost;
 }
 
-test('a replica that joins the ISR by what it reported before its restart is noticed (JoinsByOwnReport, A14)', () => {
+test('a replica that joins the ISR on progress from before its restart is detected (JoinsByOwnReport, A14)', () => {
   bites('JoinsByOwnReport', () => expectJoins(joinedAfter(5)));
 });
 
-test('one that has reported under its registration, or has restarted since, passes and is looked at once', () => {
+test('a join passes if the reported broker epoch is current, newer or unknown, and is checked only once', () => {
   for (const reported of [7, 9, -1]) {
     const ghost = joinedAfter(reported);
     expectJoins(ghost);

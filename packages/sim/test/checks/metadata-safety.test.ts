@@ -52,7 +52,7 @@ class Steps {
   }
 }
 
-test('a member of the ISR that is elected passes and is remembered for its epoch', () => {
+test('electing an ISR member passes, and the leader is recorded for its epoch', () => {
   const steps = new Steps();
   steps.take([partitionChange(topicId, 0, { isr: [2], leader: 2 })]);
   assert.deepEqual(
@@ -65,21 +65,21 @@ test('a member of the ISR that is elected passes and is remembered for its epoch
   assert.equal(steps.ghost.excuse, null);
 });
 
-test('a replica outside ISR and ELR that is elected is noticed, marked as unclean or not (CleanElection, A17)', () => {
+test('electing a replica outside the ISR and ELR is detected, even if marked unclean (CleanElection, A17)', () => {
   for (const leaderRecoveryState of [0, 1]) {
     const steps = new Steps();
     bites('CleanElection', () => steps.take([partitionChange(topicId, 0, { isr: [3], leader: 3, leaderRecoveryState })]));
   }
 });
 
-test('an unclean election that is allowed passes and excuses the partition from then on (A23)', () => {
+test('a permitted unclean election passes and exempts the partition from later checks (A23)', () => {
   const steps = new Steps();
   steps.cluster.plan.settings['unclean.leader.election.enable'] = 'true';
   steps.take([partitionChange(topicId, 0, { isr: [3], leader: 3, leaderRecoveryState: 1 })]);
   assert.match(steps.ghost.excuse ?? '', /node 3 was elected uncleanly/);
 });
 
-test('the last leader may be elected in the very step in which the last eligible replica registers after a crash (A17)', () => {
+test('the last known leader may be elected in the entry that re-registers the last ELR member after a crash (A17)', () => {
   const noLeader = { isr: [], eligibleLeaderReplicas: [2], leader: -1, lastKnownElr: [1] };
   const again = { isr: [1], leader: 1, leaderRecoveryState: 1, eligibleLeaderReplicas: [], lastKnownElr: [] };
   const steps = new Steps();
@@ -94,7 +94,7 @@ test('the last leader may be elected in the very step in which the last eligible
   }
 });
 
-test('an ELR that another minimum empties while nobody is in sync is noticed (EligibleAreRemembered, A17)', () => {
+test('a min.insync.replicas change that clears the ELR while the ISR is empty is detected (EligibleAreRemembered, A17)', () => {
   const another: MetadataRecord = { type: 'config', resourceType: 2, resourceName: 't', name: 'min.insync.replicas', value: '1' };
   const cleared = partitionChange(topicId, 0, { eligibleLeaderReplicas: [], lastKnownElr: [] });
   const elr: MetadataRecord = { type: 'featureLevel', name: 'eligible.leader.replicas.version', featureLevel: 1 };
@@ -106,25 +106,25 @@ test('an ELR that another minimum empties while nobody is in sync is noticed (El
   served.take([another, cleared]);
 });
 
-test('epochs that go back are noticed (EpochsGrow)', () => {
+test('decreasing epochs are detected (EpochsGrow)', () => {
   const steps = new Steps();
   steps.take([partitionChange(topicId, 0, { isr: [2], leader: 2 })]);
   bites('EpochsGrow', () => steps.take([partition()]));
 });
 
-test('another leader in the same leader epoch is noticed (EpochsGrow)', () => {
+test('a leader change without a new leader epoch is detected (EpochsGrow)', () => {
   const steps = new Steps();
   bites('EpochsGrow', () => steps.take([partition({ leader: 2, partitionEpoch: 1 })]));
 });
 
-test('a fenced broker that leads, or stays in the ISR, is noticed (FencedLeadsNothing)', () => {
+test('a fenced broker that remains leader or in the ISR is detected (FencedLeadsNothing)', () => {
   for (const id of [1, 2]) {
     const steps = new Steps();
     bites('FencedLeadsNothing', () => steps.take([{ type: 'fenceBroker', id, epoch: id }]));
   }
 });
 
-test('a node with another image at the same index is noticed (StateMachineSafety)', () => {
+test('a node with a different image at the same index is detected (StateMachineSafety)', () => {
   const steps = new Steps();
   const other = new FakeNode(2, steps.cluster);
   other.image.applyEntry({ index: 1, term: 1, records: [broker(1), broker(2)] });

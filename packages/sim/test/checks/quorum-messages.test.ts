@@ -48,7 +48,7 @@ function voter(): {
   };
 }
 
-test('a candidate whose pre-votes were for another term is noticed (PreVotesOfThisTerm, E5, E10)', () => {
+test('a candidate that counts pre-votes from another term is detected (PreVotesOfThisTerm, E5, E10)', () => {
   const { hears, campaign, look } = voter();
   hears({ term: 2, preVoteReply: { isGranted: true } });
   campaign(2);
@@ -58,14 +58,14 @@ test('a candidate whose pre-votes were for another term is noticed (PreVotesOfTh
   bites('PreVotesOfThisTerm', look);
 });
 
-test('who is told to take over needs no pre-votes', () => {
+test('a candidate that received TimeoutNow needs no pre-votes', () => {
   const { hears, campaign, look } = voter();
   hears({ term: 1, timeoutNow: {} });
   campaign(2);
   look();
 });
 
-test('a pre-vote or a vote that is granted while the leader is fresh is noticed (LeaseIsKept, E5)', () => {
+test("a pre-vote or vote granted during the leader's lease is detected (LeaseIsKept, E5)", () => {
   for (const [request, answer] of [
     [{ preVote: {} }, { preVoteReply: { isGranted: true } }],
     [{ vote: { isTransfer: false } }, { voteReply: { isGranted: true } }],
@@ -79,7 +79,7 @@ test('a pre-vote or a vote that is granted while the leader is fresh is noticed 
   }
 });
 
-test('a pre-vote may be granted when the lease is over, and a vote that a leader has asked for at once', () => {
+test('a pre-vote may be granted after the lease expires, and a leadership transfer vote immediately', () => {
   const { hears, says, look, wait } = voter();
   hears({ from: 3, term: 1, heartbeat: {} });
   hears({ term: 2, vote: { isTransfer: true } });
@@ -91,7 +91,7 @@ test('a pre-vote may be granted when the lease is over, and a vote that a leader
   look();
 });
 
-test('an entry that stays in the database behind the end of the log is noticed, and one that is missing (StoreIsLog, E7)', () => {
+test('a database with entries past the log end, or with missing entries, is detected (StoreIsLog, E7)', () => {
   for (const stored of [3, 1]) {
     const storage = new MemoryStorage();
     storage.append([normalEntry(1, 1), normalEntry(2, 1)]);

@@ -16,7 +16,7 @@ function propose(committedTerm: number): void {
   expectReadmission(live, { entry, committed: new Map(), disks: new Map() });
 }
 
-test('identities that are changed before an entry of the own term is committed are noticed (ReadmittedInOwnTerm, E8)', () => {
+test('an identity change before the leader has committed an entry of its term is detected (ReadmittedInOwnTerm, E8)', () => {
   bites('ReadmittedInOwnTerm', () => propose(2));
   propose(3);
 });

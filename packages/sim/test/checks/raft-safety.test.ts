@@ -32,13 +32,13 @@ function quorum(): Quorum {
   return { checks, cluster, nodes, look };
 }
 
-test('a quorum that behaves passes, and a second leader in its term does not (ElectionSafety)', () => {
+test('a correct quorum passes, and a second leader in the same term is detected (ElectionSafety)', () => {
   const { nodes, look } = quorum();
   nodes[1].lead(1);
   bites('ElectionSafety', look);
 });
 
-test('a leader that a majority has not durably voted for is noticed (ElectionSafety, E2)', () => {
+test('a leader without durable votes from a majority is detected (ElectionSafety, E2)', () => {
   const { nodes, look } = quorum();
   nodes[1].vote(2, 2);
   look();
@@ -46,7 +46,7 @@ test('a leader that a majority has not durably voted for is noticed (ElectionSaf
   bites('ElectionSafety', look);
 });
 
-test('a leader without a committed entry is noticed (LeaderCompleteness)', () => {
+test('a leader that lacks a committed entry is detected (LeaderCompleteness)', () => {
   const { nodes, look } = quorum();
   nodes[2].storage.append([normalEntry(1, 2)]);
   nodes[1].vote(3, 3);
@@ -56,14 +56,14 @@ test('a leader without a committed entry is noticed (LeaderCompleteness)', () =>
   bites('LeaderCompleteness', look);
 });
 
-test('two contents of one entry are noticed (LogMatching)', () => {
+test('entries with the same index and term but different data are detected (LogMatching)', () => {
   const { nodes, look } = quorum();
   nodes[0].storage.append([normalEntry(2, 1, 'this')]);
   nodes[1].storage.append([normalEntry(2, 1, 'that')]);
   bites('LogMatching', look);
 });
 
-test('an entry with another one before it is noticed (LogMatching)', () => {
+test('matching entries with different predecessors are detected (LogMatching)', () => {
   const { nodes, look } = quorum();
   nodes[0].storage.append([normalEntry(2, 2)]);
   look();
@@ -71,7 +71,7 @@ test('an entry with another one before it is noticed (LogMatching)', () => {
   bites('LogMatching', look);
 });
 
-test('a node that applies another entry is noticed (StateMachineSafety)', () => {
+test('a node that applies a different entry is detected (StateMachineSafety)', () => {
   const { nodes, look } = quorum();
   nodes[2].storage.append([normalEntry(1, 2)]);
   look();
@@ -79,20 +79,20 @@ test('a node that applies another entry is noticed (StateMachineSafety)', () => 
   bites('StateMachineSafety', look);
 });
 
-test('a node that applies what is in no log is noticed (StateMachineSafety)', () => {
+test('a node that applies an entry that is in no log is detected (StateMachineSafety)', () => {
   const { nodes, look } = quorum();
   nodes[0].applied = 2;
   bites('StateMachineSafety', look);
 });
 
-test('an entry that is applied and not on a majority of disks is noticed (MajorityIsDurable, E2)', () => {
+test('an applied entry that is not durable on a majority is detected (MajorityIsDurable, E2)', () => {
   const { nodes, look } = quorum();
   nodes[0].storage.append([normalEntry(2, 1)]);
   nodes[0].applied = 2;
   bites('MajorityIsDurable', look);
 });
 
-test('a second vote in one term is noticed, over a restart too (VoteOncePerTerm)', () => {
+test('a second vote in one term is detected, even across a restart (VoteOncePerTerm)', () => {
   const { nodes, look, cluster, checks } = quorum();
   nodes[1].vote(2, 2);
   look();
@@ -104,7 +104,7 @@ test('a second vote in one term is noticed, over a restart too (VoteOncePerTerm)
   bites('VoteOncePerTerm', () => checks.onEvent(again.live));
 });
 
-test('a disk that forgets its term or an entry is noticed at the next start (PersistedSurvives)', () => {
+test('a term or entry lost from disk is detected on restart (PersistedSurvives)', () => {
   for (const [term, hasEntry] of [
     [0, true],
     [1, false],
@@ -118,7 +118,7 @@ test('a disk that forgets its term or an entry is noticed at the next start (Per
   }
 });
 
-test('what is applied and what is committed do not go back (MonotonicCommit)', () => {
+test('a decreasing applied index or commit index is detected (MonotonicCommit)', () => {
   const applied = quorum();
   applied.nodes[0].applied = 0;
   bites('MonotonicCommit', applied.look);

@@ -27,7 +27,7 @@ function waySinceMs(reach: Reach): number {
   return reach.wellSinceMs(3, 1);
 }
 
-test('a way that was slow is well when what was sent over it meanwhile has arrived (seed 400145)', () => {
+test('a slow link counts as healthy only once its delayed messages have arrived (seed 400145)', () => {
   const reach = looksAfter(
     ({ world }) => world.network.slow('node3', 'node1', 3_000),
     ({ world }) => world.heal(),
@@ -35,7 +35,7 @@ test('a way that was slow is well when what was sent over it meanwhile has arriv
   assert.equal(waySinceMs(reach), 100 + 3_000);
 });
 
-test('that such a way is shut meanwhile and again does not make it well sooner', () => {
+test('blocking a slow link does not make it count as healthy sooner', () => {
   const reach = looksAfter(
     ({ world }) => world.network.slow('node3', 'node1', 3_000),
     ({ world }) => world.network.shut('node3', 'node1'),
@@ -45,7 +45,7 @@ test('that such a way is shut meanwhile and again does not make it well sooner',
   assert.equal(waySinceMs(reach), 200 + 3_000);
 });
 
-test('a disk that was slow is well when what it was given meanwhile is done (seed 412472)', () => {
+test('a slow disk counts as healthy only once its delayed operations have completed (seed 412472)', () => {
   const reach = looksAfter(
     ({ world }) => void world.slowDisks.set(2, 1_274),
     ({ world }) => world.heal(),
@@ -54,7 +54,7 @@ test('a disk that was slow is well when what it was given meanwhile is done (see
   assert.equal(reach.diskSinceMs(1), 0);
 });
 
-test('a process that was killed just after it had stood still has been heard until then (seed 707316)', () => {
+test('a process killed just after resuming from a pause counts as silent only from the kill (seed 707316)', () => {
   const began = (cluster: SimCluster): void => cluster.node(3).start();
   const paused = (cluster: SimCluster): void => cluster.node(3).pause(450);
   const still = (): void => undefined;

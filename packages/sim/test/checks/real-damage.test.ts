@@ -12,7 +12,7 @@ function markOn(live: LiveNode, name: string): void {
   realDamage.onMark?.(live, name);
 }
 
-test('a batch that is called damaged on a machine without damage is noticed (DamageIsReal, B4)', () => {
+test('corruption reported on a machine with an intact disk is detected (DamageIsReal, B4)', () => {
   const cluster = fakeCluster();
   cluster.damaged.add(2);
   bites('DamageIsReal', () => markOn(new FakeNode(1, cluster).live, found));

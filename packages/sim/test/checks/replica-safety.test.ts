@@ -191,14 +191,14 @@ function batchAt(log: PartitionLog, leaderEpoch: number, text: string): Uint8Arr
 }
 
 for (const [title, check, harm] of bitten) {
-  test(`${title}: noticed by ${check}`, () =>
+  test(`${title}: detected by ${check}`, () =>
     withSmallCluster((cluster) => {
       harm(cluster);
       bites(check, () => cluster.run(10_000));
     }));
 }
 
-test('a restart that does not find a durable record is noticed (DurableSurvives, B1)', () =>
+test('a durable record that is missing after a restart is detected (DurableSurvives, B1)', () =>
   withSmallCluster((cluster) => {
     const [, { node, log }] = cluster.replicas;
     const path = segmentPath(log.directory, log.activeSegmentBaseOffset);
@@ -213,7 +213,7 @@ test('a restart that does not find a durable record is noticed (DurableSurvives,
 /** Settings that limit each segment to two batches. */
 const smallSegments = { 'log.index.interval.bytes': '0', 'log.index.size.max.bytes': '16' };
 
-test('a log whose disk failed while it was cut owes nothing behind the cut (seed 2888)', () =>
+test('records past the truncation offset may be lost if the disk fails during truncation (seed 2888)', () =>
   withSmallCluster(
     (small) => {
       const [, { node, log }] = small.replicas;
@@ -232,13 +232,13 @@ test('a log whose disk failed while it was cut owes nothing behind the cut (seed
     { ...calmPlan(1), settings: { ...calmPlan(1).settings, ...smallSegments } },
   ));
 
-test('a broker that ends by itself for no reason is noticed (UnexpectedEnd)', () =>
+test('an unexpected fatal error in a broker is detected (UnexpectedEnd)', () =>
   withSmallCluster((cluster) => {
     cluster.cluster.fatals.push({ nodeId: 1, error: new Error('a bug'), isExpected: false });
     bites('UnexpectedEnd', () => cluster.run(500));
   }));
 
-test('a cluster at rest passes all checks', () =>
+test('a settled cluster passes all checks', () =>
   withSmallCluster((cluster) => {
     assert.ok(cluster.replicas[0].log.logEndOffset > 0, 'there are records');
     cluster.lookAtAll();

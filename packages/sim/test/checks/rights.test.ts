@@ -43,7 +43,7 @@ function failsWith(check: string, tell: () => void): void {
   assert.throws(tell, (error) => error instanceof CheckFailure && error.check === check);
 }
 
-test('F16: who is served must have been allowed to at some moment of the request', () => {
+test('F16: an authorized request must have been allowed at some point while it was in flight', () => {
   new Story().applies('+READ').tells('invoke').tells('served');
   new Story().applies('+READ').tells('invoke').applies().tells('served');
   new Story().applies().tells('invoke').applies('+READ').tells('served');
@@ -51,17 +51,17 @@ test('F16: who is served must have been allowed to at some moment of the request
   failsWith('ServedByRight', () => new Story().applies('+READ', '-READ').tells('invoke').tells('served'));
 });
 
-test('F16: who is refused must have been forbidden it at some moment of the request', () => {
+test('F16: a denied request must have been forbidden at some point while it was in flight', () => {
   new Story().applies('+READ').tells('invoke').applies().applies('+READ').tells('refused');
   new Story().applies('+READ').tells('invoke', 'WRITE').tells('refused', 'WRITE');
   failsWith('RefusedByRight', () => new Story().applies('+READ').tells('invoke').tells('refused'));
 });
 
-test('F16: who may read a topic may describe it, also when somebody has denied reading', () => {
+test('F16: permission to read or write a topic implies permission to describe it, even if reading is denied', () => {
   new Story().applies('+WRITE', '-READ').tells('invoke', 'DESCRIBE').tells('served', 'DESCRIBE');
   failsWith('RefusedByRight', () => new Story().applies('+READ').tells('invoke', 'DESCRIBE').tells('refused', 'DESCRIBE'));
 });
 
-test('F17: an answer without a login fails at once', () => {
+test('F17: a response to an unauthenticated request fails the check immediately', () => {
   failsWith('LoginComesFirst', () => new Rights().onHistory(nobody, { op: 'intruded', process, request: 'Metadata' }));
 });

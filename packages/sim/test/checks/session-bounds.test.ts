@@ -47,19 +47,19 @@ function keepsStuckFollower(untilMs: number, { diskSinceMs = 0, wellSinceMs = 0,
   for (; loop.nowMs <= untilMs; loop.nowMs += 50) bounds.onTime(cluster);
 }
 
-test('a follower that lacks the same records for too long is noticed (StuckFollowerLeavesIsr, A16)', () => {
+test('a stuck follower that stays in the ISR too long is detected (StuckFollowerLeavesIsr, A16)', () => {
   keepsStuckFollower(2_000);
   bites('StuckFollowerLeavesIsr', () => keepsStuckFollower(2_600));
 });
 
-test('a leader that may have been deposed is given time to hear of it, and to write that down (seeds 400145, 412472)', () => {
+test('a possibly deposed leader gets time to receive and persist the new metadata (seeds 400145, 412472)', () => {
   keepsStuckFollower(4_900, { wellSinceMs: 4_000 });
   bites('StuckFollowerLeavesIsr', () => keepsStuckFollower(5_100, { wellSinceMs: 4_000 }));
   keepsStuckFollower(4_900, { diskSinceMs: 4_000 });
   bites('StuckFollowerLeavesIsr', () => keepsStuckFollower(5_100, { diskSinceMs: 4_000 }));
 });
 
-test('what was sent before a way opened may arrive as late as the latest messages of the run', () => {
+test("the deadline after a link recovers allows for the run's longest message delay", () => {
   keepsStuckFollower(9_900, { wellSinceMs: 4_000, stragglerMs: 5_000 });
   bites('StuckFollowerLeavesIsr', () => keepsStuckFollower(10_100, { wellSinceMs: 4_000, stragglerMs: 5_000 }));
 });
@@ -81,17 +81,17 @@ function endsSession(times: { readonly upSinceMs: number; readonly wellSinceMs?:
   bounds.onMark(live, 'controller: broker fenced because its session ended');
 }
 
-test('a session that ends although every broker was in touch is noticed (LivelyBrokerIsNotFenced, B19)', () => {
+test('a session that expires although all brokers were connected is detected (LivelyBrokerIsNotFenced, B19)', () => {
   bites('LivelyBrokerIsNotFenced', () => endsSession({ upSinceMs: 0, wellSinceMs: 7_000 }));
   endsSession({ upSinceMs: 0, wellSinceMs: 7_001 });
 });
 
-test('so is that of the only broker, the controller’s own, unless the process stood still (seed 702736)', () => {
+test("fencing the controller's own broker is detected, unless the process was paused (seed 702736)", () => {
   bites('LivelyBrokerIsNotFenced', () => endsSession({ upSinceMs: 7_000 }));
   endsSession({ upSinceMs: 7_001 });
   endsSession({ upSinceMs: Infinity });
 });
 
-test('a broker that was told to stop may still be there when its session ends (seed 5786)', () => {
+test('the session of a broker that is shutting down may expire while it is still running (seed 5786)', () => {
   endsSession({ upSinceMs: 0, wellSinceMs: 7_000, isStopping: true });
 });

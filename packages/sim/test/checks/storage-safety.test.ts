@@ -25,10 +25,10 @@ function afterRestart(logEndOffset: number): () => void {
   return () => check.onTime(cluster);
 }
 
-test('B2: a batch without its CRC that recovery has kept is noticed (RecoveredIsSound)', () => {
+test('B2: a batch with an invalid CRC that survived recovery is detected (RecoveredIsSound)', () => {
   bites('RecoveredIsSound', afterRestart(1));
 });
 
-test('what is being written behind the end of the log is not looked at', () => {
+test('bytes past the log end offset are not checked', () => {
   afterRestart(0)();
 });

@@ -18,7 +18,7 @@ function starts(cluster: SimCluster): number {
   return cluster.nodes.reduce((sum, node) => sum + node.starts, 0);
 }
 
-test('a killed controller is replaced, and comes back when its time is over', () =>
+test('a killed controller is replaced, and restarts when the fault expires', () =>
   simulate(({ cluster, until }) => {
     const victim = cluster.controller;
     assert.ok(victim !== null);
@@ -31,7 +31,7 @@ test('a killed controller is replaced, and comes back when its time is over', ()
     until('all is at rest', () => whatIsNotAtRest(cluster) === null);
   }));
 
-test('a process dies between two effects on the disk', () =>
+test('kill-at-effect kills a process between two disk operations', () =>
   simulate(({ cluster, until, run }) => {
     const victim = cluster.controller;
     assert.ok(victim !== null);
@@ -46,7 +46,7 @@ test('a process dies between two effects on the disk', () =>
     until('all is at rest', () => whatIsNotAtRest(cluster) === null);
   }));
 
-test('a machine without power is silent, and one without a process refuses', () =>
+test('a machine counts as powered off after a power cut, but not after a process kill', () =>
   simulate(({ cluster, run }) => {
     const node = cluster.node(1);
     node.kill('killed', 'processOnly');
@@ -58,14 +58,14 @@ test('a machine without power is silent, and one without a process refuses', () 
     assert.equal(cluster.world.wires.isDark(node.host), false);
   }));
 
-test('B1: after a power cut of all machines everything comes back', () =>
+test('B1: the cluster recovers after all machines lose power', () =>
   simulate(({ cluster, until }) => {
     applyFault(cluster, fault('power-cut-all', 'any', 500));
     assert.equal(cluster.running.length, 0);
     until('all is at rest', () => whatIsNotAtRest(cluster) === null);
   }));
 
-test('a stopped node hands over, ends, and is started again', () =>
+test('a stopped controller shuts down gracefully and is restarted', () =>
   simulate(({ cluster, until }) => {
     const victim = cluster.controller;
     assert.ok(victim !== null);
@@ -75,7 +75,7 @@ test('a stopped node hands over, ends, and is started again', () =>
     until('all is at rest', () => whatIsNotAtRest(cluster) === null);
   }));
 
-test('F10: a controller that stands still longer than keepalive is replaced, and follows when it wakes', () =>
+test('F10: a controller paused for longer than the keepalive is replaced, and becomes a follower when it resumes', () =>
   simulate(({ cluster, until }) => {
     const victim = cluster.controller;
     assert.ok(victim !== null);
@@ -87,7 +87,7 @@ test('F10: a controller that stands still longer than keepalive is replaced, and
 
 const networkFaults: FaultKind[] = ['isolate', 'one-way-in', 'one-way-out', 'halves', 'majority-ring', 'bridge', 'flap', 'clog'];
 for (const kind of networkFaults) {
-  test(`F1: after ${kind} the same processes come to rest again`, () =>
+  test(`F1: the cluster settles after ${kind} without any restart`, () =>
     simulate(({ cluster, until, run }) => {
       const before = starts(cluster);
       applyFault(cluster, fault(kind, 'controller', 6_000));
@@ -97,7 +97,7 @@ for (const kind of networkFaults) {
     }));
 }
 
-test('an isolated machine hears nobody while it lasts, and everybody after it', () =>
+test('an isolated machine is cut off in both directions until the fault expires', () =>
   simulate(({ cluster, run }) => {
     const victim = cluster.controller;
     assert.ok(victim !== null);
@@ -110,7 +110,7 @@ test('an isolated machine hears nobody while it lasts, and everybody after it', 
     assert.ok(others.every(({ host }) => !network.isSilent(host, victim.host)));
   }));
 
-test('a way that two faults have shut opens with the later one', () =>
+test('a link blocked by two faults reopens only when both have ended', () =>
   simulate(({ cluster }) => {
     const { network } = cluster.world;
     network.shut('node1', 'node2');
@@ -122,7 +122,7 @@ test('a way that two faults have shut opens with the later one', () =>
   }));
 
 for (const kind of ['failing-sync', 'failing-write', 'failing-database'] satisfies FaultKind[]) {
-  test(`B9: a broker ends itself for its disk (${kind}), and comes back with a sound one`, () =>
+  test(`B9: a broker exits on a disk failure (${kind}), and recovers once the disk works again`, () =>
     simulate(({ cluster, until }) => {
       // Apply the fault with several target numbers, so that some disk operation falls into the failure window.
       const before = starts(cluster);
@@ -134,7 +134,7 @@ for (const kind of ['failing-sync', 'failing-write', 'failing-database'] satisfi
     }));
 }
 
-test('B10: brokers live through a full disk', () =>
+test('B10: brokers survive a full disk', () =>
   simulate(({ cluster, until, run }) => {
     const before = starts(cluster);
     applyFault(cluster, fault('full-disk', 'leader', 2_000));
@@ -144,7 +144,7 @@ test('B10: brokers live through a full disk', () =>
     assert.ok(cluster.nodes.every(({ disk }) => disk.capacityBytes === Infinity));
   }));
 
-test('E9: a wiped voter is taken in again under its new identity', () =>
+test('E9: a wiped voter is readmitted under its new identity', () =>
   simulate(({ cluster, until }) => {
     const victim = cluster.node(victimOf(cluster.plan) as number);
     until('who the voters are is known', () => isIdentityKnown(cluster, victim.id));
@@ -158,7 +158,7 @@ test('E9: a wiped voter is taken in again under its new identity', () =>
     until('it is on record', () => recorded() === victim.services?.quorum.status.directoryId);
   }, victimFollows));
 
-test('a damaged database keeps a node from starting until its disk is replaced', () =>
+test('a corrupt database prevents a node from starting until its disk is replaced', () =>
   simulate(({ cluster, until }) => {
     const victim = cluster.node(victimOf(cluster.plan) as number);
     until('who the voters are is known', () => isIdentityKnown(cluster, victim.id));
@@ -169,7 +169,7 @@ test('a damaged database keeps a node from starting until its disk is replaced',
   }, victimFollows));
 
 for (const kind of ['old-image', 'bit-rot'] satisfies FaultKind[]) {
-  test(`a machine comes to rest after ${kind}`, () =>
+  test(`the cluster settles after ${kind}`, () =>
     simulate(({ cluster, until }) => {
       applyFault(cluster, fault(kind, 'any', 300));
       until('it is done', () => cluster.damaged.size === 1, 10_000);
@@ -177,7 +177,7 @@ for (const kind of ['old-image', 'bit-rot'] satisfies FaultKind[]) {
     }));
 }
 
-test('a decommissioned broker is forgotten, and registers again when it is started', () =>
+test('a decommissioned broker is unregistered, and registers again when it restarts', () =>
   simulate(({ cluster, until }) => {
     const before = new Map([...(cluster.image?.brokers ?? [])].map(([id, { brokerEpoch }]) => [id, brokerEpoch]));
     applyFault(cluster, fault('decommission', 'follower', 2_000));
@@ -188,7 +188,7 @@ test('a decommissioned broker is forgotten, and registers again when it is start
     assert.ok((cluster.image?.brokers.get(gone.id)?.brokerEpoch ?? 0) > (before.get(gone.id) ?? Infinity));
   }));
 
-test('B19: a wall clock jumps, the monotonic one does not', () =>
+test('B19: clock-jump moves the wall clock but not the monotonic clock', () =>
   simulate(({ cluster }) => {
     const clocks = cluster.nodes.map(({ process }) => process?.clock);
     const before = clocks.map((clock) => [clock?.wallMs() ?? 0, clock?.monotonicMs() ?? 0] as const);
@@ -198,7 +198,7 @@ test('B19: a wall clock jumps, the monotonic one does not', () =>
     assert.ok(clocks.every((clock, at) => clock?.monotonicMs() === before[at]?.[1]));
   }));
 
-test('healing undoes everything at once', () =>
+test('healing ends all faults immediately', () =>
   simulate(({ cluster, until, run }) => {
     const kinds: FaultKind[] = ['kill', 'isolate', 'halves', 'slow-disk', 'full-disk', 'wipe', 'kill-at-effect', 'failing-write'];
     for (const [number, kind] of kinds.entries()) applyFault(cluster, { ...fault(kind, 'any', 600_000), number });
@@ -209,7 +209,7 @@ test('healing undoes everything at once', () =>
     assert.equal(cluster.running.length, 3, 'no fault comes after the healing');
   }));
 
-test('the same faults make the same run', async () => {
+test('the same faults produce the same run', async () => {
   const hashes: string[] = [];
   for (let time = 0; time < 2; time++) {
     await simulate(({ cluster, trace, run }) => {

@@ -69,7 +69,7 @@ function killDisk({ cluster, until }: Parameters<Parameters<typeof simulate>[0]>
 
 const all = [0, 1, 2, 3, 4, 5];
 
-test('KIP-112: a disk that dies takes its own replicas out of the cluster, and the broker serves on with the other', () =>
+test('KIP-112: a failed disk takes only its own replicas offline, and the broker keeps serving from the other disk', () =>
   simulate((simulation) => {
     const { cluster, until } = simulation;
     const victim = killDisk(simulation);
@@ -94,7 +94,7 @@ test('KIP-112: a disk that dies takes its own replicas out of the cluster, and t
     assert.deepEqual(cluster.fatals, []);
   }, twoDisks));
 
-test('KIP-858: the replicas of a dead disk are not made anew on the others; when it is replaced, their leaders fill it', () =>
+test('KIP-858: replicas on a failed disk are not recreated on other disks, and catch up once the disk is replaced', () =>
   simulate((simulation) => {
     const { cluster, until, run } = simulation;
     const victim = killDisk(simulation);
@@ -122,7 +122,7 @@ test('KIP-858: the replicas of a dead disk are not made anew on the others; when
     );
   }, twoDisks));
 
-test('a broker ends itself when the disk with the metadata log dies, or its last one', () =>
+test('a broker exits when its metadata log disk or its last disk fails', () =>
   simulate((simulation) => {
     const { cluster, until } = simulation;
     const victim = killDisk(simulation);

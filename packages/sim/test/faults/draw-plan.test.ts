@@ -11,11 +11,11 @@ import { clientProtocol, hasLogins } from '../../src/node/logins.ts';
 
 const plans = Array.from({ length: 2_000 }, (_, seed) => drawPlan(seed));
 
-test('a seed gives one plan', () => {
+test('a seed always generates the same plan', () => {
   for (const seed of [0, 1, 2_000_000_000]) assert.deepEqual(drawPlan(seed), drawPlan(seed));
 });
 
-test('every drawn configuration is one that a broker starts with', () => {
+test('every generated broker configuration is valid', () => {
   for (const plan of plans) {
     for (const { id, roles } of plan.nodes) {
       const forClients = roles === 'controller' ? '' : `${clientProtocol(plan.settings)}://node${id}:9092,`;
@@ -28,7 +28,7 @@ test('every drawn configuration is one that a broker starts with', () => {
   }
 });
 
-test('topics fit on the brokers that are there when they are created', () => {
+test('replication factors do not exceed the number of initially running brokers', () => {
   for (const { nodes, topics } of plans) {
     const brokers = nodes.filter(({ roles, startsAtOnce }) => roles !== 'controller' && startsAtOnce).length;
     assert.ok(brokers >= 1);
@@ -40,21 +40,21 @@ test('topics fit on the brokers that are there when they are created', () => {
   }
 });
 
-test('the only voter of a quorum is never the one whose disk is damaged', () => {
+test('the sole voter of a quorum is never chosen for disk corruption', () => {
   for (const plan of plans) {
     const victim = victimOf(plan);
     assert.ok(victim === null || plan.voters.length > 1 || !plan.voters.includes(victim));
   }
 });
 
-test('every kind of fault is drawn, and no fault at all', () => {
+test('plans cover every fault kind, and some have no faults', () => {
   const kinds = new Set(plans.flatMap(({ faults }) => faults.map(({ kind }) => kind)));
   assert.equal(kinds.size, 68);
   assert.ok(plans.some(({ faults }) => faults.length === 0));
   assert.ok(plans.every(({ faults, chaosMs }) => faults.length <= 20 && faults.every(({ atMs }) => atMs < chaosMs)));
 });
 
-test('knobs are off in some runs and on in others', () => {
+test('each option is enabled in some plans and disabled in others', () => {
   const isOn = [
     plans.map(({ knobs }) => knobs.rpc.loss > 0),
     plans.map(({ knobs }) => knobs.network.stragglers > 0),

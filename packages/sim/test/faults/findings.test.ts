@@ -11,7 +11,7 @@ import { whatIsNotAtRest } from '../../src/cluster/at-rest.ts';
 import type { SimNode } from '../../src/node/sim-node.ts';
 import { simulate } from './world.ts';
 
-test('brokers without a vote join a cluster whose list of voters names one', () => {
+test('non-voting brokers join a cluster with a single voter', () => {
   const { nodes } = calmPlan(1);
   const roles = ['broker,controller', 'broker', 'broker'] as const;
   return simulate(
@@ -23,7 +23,7 @@ test('brokers without a vote join a cluster whose list of voters names one', () 
   );
 });
 
-test('A18: a broker that is stopped before it could register still names the registration that it had', () =>
+test('A18: a broker stopped before it could register still remembers its previous registration', () =>
   simulate(({ cluster, until }) => {
     const node = cluster.nodes.find((one) => one !== cluster.controller);
     assert.ok(node !== undefined);
@@ -47,7 +47,7 @@ test('A18: a broker that is stopped before it could register still names the reg
     );
   }));
 
-test('F12: a broker whose disk fails and hangs has left the cluster long before it ends (seed 222774)', () =>
+test('F12: a broker with a failed, hanging disk is fenced long before it exits (seed 222774)', () =>
   simulate(({ cluster, until, run }) => {
     until('all is at rest', () => whatIsNotAtRest(cluster) === null);
     const victim = cluster.nodes.find((one) => one !== cluster.controller && leaderLog(one) !== undefined);
@@ -69,7 +69,7 @@ test('F12: a broker whose disk fails and hangs has left the cluster long before 
     until('it has ended', () => !victim.isRunning);
   }));
 
-test('A2, A8: a broker that starts again follows nobody by the metadata on its disk, which may be old (seed 10480)', () =>
+test('A2, A8: a restarted broker does not start following based on possibly stale metadata on its disk (seed 10480)', () =>
   simulate(({ cluster, until, run }) => {
     until('all is at rest', () => whatIsNotAtRest(cluster) === null);
     const { network } = cluster.world;

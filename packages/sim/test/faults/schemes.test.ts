@@ -39,7 +39,7 @@ const schemes = [
 ] as const;
 
 for (const [kind, place] of schemes) {
-  test(`a scheme with ${kind} comes to its place, and every check holds`, async () => {
+  test(`the ${kind} scenario reaches its coverage point and passes all checks`, async () => {
     assert.ok(await reached(kind, place), place);
   });
 }
@@ -52,12 +52,12 @@ const ofReplicas = [
 ] as const;
 
 for (const [kind, place] of ofReplicas) {
-  test(`a scheme with ${kind} comes to its place, and every check holds`, async () => {
+  test(`the ${kind} replication scenario reaches its coverage point and passes all checks`, async () => {
     assert.ok(await reached(kind, place, (prng, plan) => withScheme(prng, plan, replicationSchemes)), place);
   });
 }
 
-test('a log is compacted by brokers that die in the midst of it, and every check holds (B15)', async () => {
+test('brokers that crash during compaction finish it after restarting and pass all checks (B15)', async () => {
   const draw: typeof withScheme = (prng, plan) => withScheme(prng, plan, compactionSchemes);
   assert.ok(await reached('cut-compaction', 'log: interrupted compaction finished', draw));
 });
@@ -71,7 +71,7 @@ const ofDisks = [
 ] as const;
 
 for (const [kind, place] of ofDisks) {
-  test(`a scheme of disks with ${kind} comes to its place, and every check holds`, async () => {
+  test(`the ${kind} disk scenario reaches its coverage point and passes all checks`, async () => {
     assert.ok(await reached(kind, place, (prng, plan) => withScheme(prng, plan, diskSchemes)), place);
   });
 }
@@ -84,7 +84,7 @@ const last = [
 ] as const;
 
 for (const [kind, place] of last) {
-  test(`a last scheme with ${kind} comes to its place, and every check holds`, async () => {
+  test(`the ${kind} scenario of lastScenarios reaches its coverage point and passes all checks`, async () => {
     assert.ok(await reached(kind, place, (prng, plan) => withScheme(prng, plan, lastSchemes)), place);
   });
 }
@@ -97,7 +97,7 @@ const quorumSchemes = [
 ] as const;
 
 for (const [kind, place] of quorumSchemes) {
-  test(`a scheme of the quorum with ${kind} comes to "${place}", and every check holds`, async () => {
+  test(`the ${kind} quorum scenario reaches "${place}" and passes all checks`, async () => {
     assert.ok(await reached(kind, place, withQuorumScheme), place);
   });
 }
@@ -110,7 +110,7 @@ const later = [
 ] as const;
 
 for (const [kind, place] of later) {
-  test(`a later scheme with ${kind} comes to its place, and every check holds`, async () => {
+  test(`the ${kind} scenario of extraScenarios reaches its coverage point and passes all checks`, async () => {
     assert.ok(await reached(kind, place, (prng, plan) => withScheme(prng, plan, extraSchemes)), place);
   });
 }

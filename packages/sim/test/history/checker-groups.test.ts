@@ -32,32 +32,32 @@ function read(offset: number): HistoryEvent[] {
   ];
 }
 
-test('D5: two members that own one partition in one generation are found, and in two generations they are not', () => {
+test('D5: two owners of a partition are a violation within one generation, but not across generations', () => {
   assert.deepEqual(kindsOf([own('m', 1), own('n', 1)]), ['double-owner']);
   assert.deepEqual(kindsOf([own('m', 1), own('n', 1, ['t/1'])]), []);
   assert.deepEqual(kindsOf([own('m', 1), own('n', 2), own('m', 1)]), []);
 });
 
-test('D1: an acknowledged commit of a generation that was over when it was sent is stale', () => {
+test('D1: an acknowledged commit sent after its generation ended is stale', () => {
   assert.deepEqual(kindsOf([own('m', 1), own('n', 2), ...committed(5, 1)]), ['stale-commit']);
   assert.deepEqual(kindsOf([own('m', 1), own('n', 2), commit('invoke', 5, 1), commit('fail', 5, 1)]), []);
   // The commit may have arrived before the rebalance, even though its response came afterwards.
   assert.deepEqual(kindsOf([own('m', 1), commit('invoke', 5, 1), own('n', 2), commit('ok', 5, 1)]), []);
 });
 
-test('D2: an acknowledged commit below an earlier one shows that the group went back', () => {
+test('D2: an acknowledged commit below an earlier one is a violation', () => {
   assert.deepEqual(kindsOf([own('m', 1), ...committed(5, 1), own('n', 2), ...committed(3, 2, 'n')]), ['commit-went-back']);
   assert.deepEqual(kindsOf([own('m', 1), ...committed(5, 1), own('n', 2), ...committed(7, 2, 'n')]), []);
 });
 
-test('D2: an attempt of unknown fate may come true as long as its generation lasts, and no longer', () => {
+test('D2: a commit with an unknown outcome may take effect only during its generation', () => {
   const unknown = [own('m', 1), commit('invoke', 3, 1), commit('info', 3, 1), ...committed(5, 1)];
   assert.deepEqual(kindsOf([...unknown, ...read(3)]), []);
   assert.deepEqual(kindsOf([...unknown, own('n', 2), ...committed(4, 2, 'n')]), []);
   assert.deepEqual(kindsOf([...unknown, own('n', 2), ...committed(6, 2, 'n'), ...read(3)]), ['lost-commit']);
 });
 
-test('D2: a generation that was formed and never written may be forgotten, and the one before goes on', () => {
+test('D2: a generation that was never persisted may be lost, and the previous one then continues', () => {
   // Member n commits in generation 2 as the next rebalance begins. No member received an assignment in that generation.
   const forgotten = [own('m', 1), ...committed(4, 2, 'n')];
   assert.deepEqual(kindsOf([...forgotten, ...committed(6, 1), ...read(6)]), []);
@@ -74,7 +74,7 @@ test('D2: a generation that was formed and never written may be forgotten, and t
   assert.deepEqual(kindsOf([...written, ...read(4)]), []);
 });
 
-test('D2: a question is answered by an acknowledged offset, or by one under way', () => {
+test('D2: an offset fetch must return the last acknowledged commit or one in flight', () => {
   assert.deepEqual(kindsOf([own('m', 1), ...committed(5, 1), ...read(5)]), []);
   assert.deepEqual(kindsOf([own('m', 1), ...committed(5, 1), ...read(-1)]), ['lost-commit']);
   assert.deepEqual(kindsOf([own('m', 1), ...committed(2, 1), ...committed(5, 1), ...read(2)]), ['lost-commit']);
@@ -83,7 +83,7 @@ test('D2: a question is answered by an acknowledged offset, or by one under way'
   assert.deepEqual(kindsOf([own('m', 1), asked, ...committed(9, 1), answered]), []);
 });
 
-test('D2: a new owner that begins behind records which nobody committed has skipped them', () => {
+test('D2: a new owner that starts past the committed offset has skipped records', () => {
   const sends = [0, 1, 2].flatMap((offset): HistoryEvent[] => [
     { op: 'send', type: 'invoke', process: 'p', key, value: `p-${offset}` },
     { op: 'send', type: 'ok', value: `p-${offset}`, offset },

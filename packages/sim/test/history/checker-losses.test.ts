@@ -28,7 +28,7 @@ function trim(type: Trimmed['type'], offset: number): HistoryEvent {
 const assigned: HistoryEvent = { op: 'assign', process: 'r', key };
 const threeSent = [...sent(0), ...sent(1), ...sent(2)];
 
-test('A20: a record that was read once and is missing in the final read is found, acknowledged or not', () => {
+test('A20: a record that was read once but is missing from the final read is a violation, even if unacknowledged', () => {
   const unknown: HistoryEvent[] = [
     { op: 'send', type: 'invoke', process: 'p', key, value: 'p-3' },
     { op: 'send', type: 'info', value: 'p-3', error: 'timeout' },
@@ -38,7 +38,7 @@ test('A20: a record that was read once and is missing in the final read is found
   assert.deepEqual(kindsOf([...threeSent, poll('q', [0, 1, 2]), poll('r', [], true)]), ['unseen']);
 });
 
-test('acks 1 and 0: a record may be lost, and another may stand where it was said to be', () => {
+test('with acks=0 or acks=1, a record may be lost and another may take its offset', () => {
   assert.deepEqual(kindsOf([...sent(0), ...sent(1, true), poll('r', [0], true)]), []);
   const other: HistoryEvent[] = [
     { op: 'send', type: 'invoke', process: 'q', key, value: 'q-0' },
@@ -59,7 +59,7 @@ test('acks 1 and 0: a record may be lost, and another may stand where it was sai
   assert.deepEqual(kindsOf([...sent(0), ...sent(1, true), poll('q', [0, 1]), poll('r', [0], true)]), ['unseen']);
 });
 
-test('B14: records before an offset that somebody wished gone need not be there, those behind it must', () => {
+test('B14: records below a requested deletion offset may be missing, but later ones must remain', () => {
   const before = [...threeSent, poll('q', [0, 1, 2])];
   assert.deepEqual(kindsOf([...before, trim('invoke', 1), trim('ok', 1), poll('r', [1, 2], true)]), []);
   assert.deepEqual(kindsOf([...before, trim('invoke', 1), trim('info', 1), poll('r', [0, 1, 2], true)]), []);
@@ -67,12 +67,12 @@ test('B14: records before an offset that somebody wished gone need not be there,
   assert.deepEqual(kindsOf([...threeSent, trim('invoke', 1), trim('ok', 1), poll('r', [2], true)]), ['lost-write']);
 });
 
-test('B14: deleted records that are read again have come back', () => {
+test('B14: reading deleted records again is a violation', () => {
   const events = [...threeSent, poll('q', [0, 1, 2]), trim('invoke', 2), trim('ok', 2), poll('r', [1, 2], true)];
   assert.deepEqual(kindsOf(events), ['resurrected']);
 });
 
-test('B14: deleted records may come back if a replica that can lead was not waited for, and no others', () => {
+test('B14: deleted records may reappear only if the deletion did not wait for a replica that can become leader', () => {
   const read = [...threeSent, poll('q', [0, 1, 2])];
   const loose: HistoryEvent[] = [trim('invoke', 2), { op: 'trim', type: 'ok', process: 't', key, offset: 2, mayComeBack: true }];
   assert.deepEqual(kindsOf([...read, ...loose, poll('r', [0, 1, 2], true)]), []);
@@ -84,7 +84,7 @@ test('B14: deleted records may come back if a replica that can lead was not wait
   assert.deepEqual(kindsOf([...read, ...loose, ...sameAgain, poll('r', [1, 2], true)]), ['resurrected']);
 });
 
-test('B14: a reader may be thrown out of a part of the log that is deleted, and begins where it begins now', () => {
+test('B14: a consumer may get an out-of-range error for deleted records and reset to the new log start offset', () => {
   const error: HistoryEvent = { op: 'read-error', process: 'r', error: 'out of range', key, offset: 1 };
   const before = [...threeSent, poll('q', [0, 1, 2]), assigned, poll('r', [0])];
   assert.deepEqual(kindsOf([...before, trim('invoke', 2), error, assigned, poll('r', [2])]), []);
@@ -92,14 +92,14 @@ test('B14: a reader may be thrown out of a part of the log that is deleted, and 
   assert.deepEqual(kindsOf([...before, trim('invoke', 1), assigned, poll('r', [2])]), ['poll-skip']);
 });
 
-test('A25: records of a topic that is being deleted may go, and may not turn up in its successor', () => {
+test('A25: records of a deleted topic may disappear, but must not appear in the recreated topic', () => {
   const doomed: HistoryEvent = { op: 'doomed', topic: 't' };
   assert.deepEqual(kindsOf([...threeSent, poll('q', [0, 1, 2]), doomed, poll('r', [2], true)]), []);
   const inSuccessor: HistoryEvent = { op: 'poll', process: 'r', key: 't#2/0', records: [[0, 'p-0']], isFinal: false };
   assert.deepEqual(kindsOf([...threeSent, poll('q', [0, 1, 2]), doomed, inSuccessor]), ['moved']);
 });
 
-test('a cluster that may lose records may not invent any', () => {
+test('a run that may lose records must still not return records that were never sent', () => {
   const lost = [...threeSent, poll('r', [0, 1], true)];
   assert.deepEqual(kindsOf(lost), ['unseen']);
   assert.deepEqual(kindsOf(lost, true), []);

@@ -18,7 +18,7 @@ function set(value: string, type: 'ok' | 'fail' | 'info' = 'ok'): HistoryEvent[]
   return [setting('invoke', value), setting(type, value)];
 }
 
-test('E11: a setting that was acknowledged and is another in the end is lost', () => {
+test('E11: an acknowledged setting that has a different value at the end is lost', () => {
   assert.deepEqual(kindsOf([...set('1'), setting('read', '1')]), []);
   assert.deepEqual(kindsOf([...set('1'), setting('read', noValue)]), ['lost-setting']);
   assert.deepEqual(kindsOf([...set('1'), ...set('2'), setting('read', '1')]), ['lost-setting']);
@@ -27,7 +27,7 @@ test('E11: a setting that was acknowledged and is another in the end is lost', (
   assert.deepEqual(kindsOf([...set('1'), ...set('2', 'fail'), setting('read', '2')]), ['lost-setting']);
 });
 
-test('E11: an attempt whose value its caller does not know stands for any value, and not for none', () => {
+test('E11: a write of an unknown value matches any value, but not an absent one', () => {
   const made = [setting('invoke', unknownValue), setting('ok', 'id-1')];
   assert.deepEqual(kindsOf([...made, setting('read', 'id-1')]), []);
   assert.deepEqual(kindsOf([...made, setting('read', 'id-2')]), ['lost-setting']);
@@ -37,13 +37,13 @@ test('E11: an attempt whose value its caller does not know stands for any value,
   assert.deepEqual(kindsOf([...set(unknownValue, 'info'), setting('read', noValue)]), []);
 });
 
-test('C4: a producer id that is given twice is found', () => {
+test('C4: a producer id that is allocated twice is a violation', () => {
   const given = (process: string, id: number): HistoryEvent => ({ op: 'producer-id', process, id });
   assert.deepEqual(kindsOf([given('a', 1), given('b', 2)]), []);
   assert.deepEqual(kindsOf([given('a', 1), given('b', 1)]), ['producer-id-repeated']);
 });
 
-test('A4: an epoch is not said to end before a record of it that was read earlier', () => {
+test("A4: an epoch's end offset must be past every record already read from that epoch", () => {
   const sent: HistoryEvent[] = [0, 1].flatMap((offset): HistoryEvent[] => [
     { op: 'send', type: 'invoke', process: 'p', key, value: `p-${offset}` },
     { op: 'send', type: 'ok', value: `p-${offset}`, offset },
@@ -70,11 +70,11 @@ test('A4: an epoch is not said to end before a record of it that was read earlie
   assert.deepEqual(kindsOf([...sent, ask, poll, answer(3, 1)]), []);
 });
 
-test('an answer that no fault explains is found', () => {
+test('a response that no fault explains is a violation', () => {
   assert.deepEqual(kindsOf([{ op: 'unexpected', process: 'a', error: 'what?' }]), ['unexpected-answer']);
 });
 
-test('A19: an end that a replaced leader answered is not bound by what others acknowledge', () => {
+test('A19: an end offset from a deposed leader may be below records acknowledged by the new leader', () => {
   const events: HistoryEvent[] = [
     { op: 'send', type: 'invoke', process: 'p', key, value: 'p-3' },
     { op: 'send', type: 'ok', value: 'p-3', offset: 3 },

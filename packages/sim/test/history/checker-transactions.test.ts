@@ -40,7 +40,7 @@ const both: [number, string][] = [
   [1, 'i-1'],
 ];
 
-test('C8: committed transactions are read as a whole, aborted ones by nobody who asks for committed records', () => {
+test('C8: read_committed consumers see all records of committed transactions and none of aborted ones', () => {
   assert.deepEqual(kindsOf([...first, ...ended('a', 'commit', 'committed'), ...finals(both, both)]), []);
   assert.deepEqual(kindsOf([...first, ...finals(both, [])]), []);
   assert.deepEqual(kindsOf([...first, ...ended('a', 'commit'), ...finals(both, [])]), [], 'nobody was told the outcome');
@@ -49,7 +49,7 @@ test('C8: committed transactions are read as a whole, aborted ones by nobody who
   assert.deepEqual(kindsOf([...first, ...later, ...finals(all, [[3, 'i-2']])]), [], 'what was aborted is no gap');
 });
 
-test('C8: a record of an open or aborted transaction must not be seen', () => {
+test('C8: reading a record of an open or aborted transaction is a violation', () => {
   const early = finals([], both);
   assert.deepEqual(kindsOf([...first, ...early, ...ended('a', 'commit', 'committed'), ...finals(both, both)]), [
     'uncommitted-read',
@@ -58,7 +58,7 @@ test('C8: a record of an open or aborted transaction must not be seen', () => {
   assert.deepEqual(kindsOf([...first, ...finals(both, both)]), ['uncommitted-read']);
 });
 
-test('C9, C10: a transaction is there as a whole or not at all', () => {
+test('C9, C10: a partially visible transaction is a violation', () => {
   const half = finals(both, [[0, 'i-0']]);
   assert.deepEqual(kindsOf([...first, ...ended('a', 'commit'), ...half]), ['torn-transaction', 'unseen']);
   assert.deepEqual(kindsOf([...first, ...ended('a', 'commit', 'committed'), ...finals(both, [])]), [
@@ -67,7 +67,7 @@ test('C9, C10: a transaction is there as a whole or not at all', () => {
   ]);
 });
 
-test('C12, C15: what a program has copied, and its position, agree', () => {
+test('C12, C15: the output of a consume-transform-produce loop must match its committed offset', () => {
   const inputs = [...sent('i-0', 0, {}), ...sent('i-1', 1, {})];
   const copy = (value: string, [offset, of]: readonly [number, number], transaction: string): HistoryEvent[] => [
     ...sent(value, offset, { transaction, copyOf: { key, offset: of } }),

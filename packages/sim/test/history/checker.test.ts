@@ -40,7 +40,7 @@ const threeRead = poll(
   true,
 );
 
-test('A20, A21: a history without faults passes, and its counts are right', () => {
+test('A20, A21: a valid history passes and yields the correct counts', () => {
   const events: HistoryEvent[] = [
     assigned('r'),
     ...acknowledged('i', [0, 1]),
@@ -70,12 +70,12 @@ test('A20, A21: a history without faults passes, and its counts are right', () =
   assert.deepEqual(verdict.counts, { sent: 4, acknowledged: 3, unknown: 1, read: 4, repeated: 1 });
 });
 
-test('A21: two values at one offset are inconsistent, whoever learned of them', () => {
+test('A21: two values at one offset are inconsistent, whether seen by a consumer or a producer', () => {
   assert.deepEqual(kindsOf([...threeSent, threeRead, poll('q', [[1, 'i-2']])]), ['duplicate', 'inconsistent-offset']);
   assert.deepEqual(kindsOf([...threeSent, ...acknowledged('p', [2]), threeRead]), ['inconsistent-offset', 'nonmonotonic-send']);
 });
 
-test('C1: a record of an idempotent sender at two offsets is a duplicate, of a plain sender it is counted', () => {
+test('C1: a record at two offsets is a violation for an idempotent producer, but not for a plain one', () => {
   assert.deepEqual(
     kindsOf([
       ...threeSent,
@@ -108,7 +108,7 @@ test('C1: a record of an idempotent sender at two offsets is a duplicate, of a p
   );
 });
 
-test('B1: an acknowledged record below the highest read one that nobody read is lost', () => {
+test('B1: an unread acknowledged record below the highest read offset is a lost write', () => {
   assert.deepEqual(
     kindsOf([
       ...threeSent,
@@ -121,13 +121,13 @@ test('B1: an acknowledged record below the highest read one that nobody read is 
   );
 });
 
-test('B1: an acknowledged record of unknown offset that nobody read by the end is lost', () => {
+test('B1: an acknowledged record with an unknown offset that is never read is a lost write', () => {
   const repeated = [invoke('i', 'i-3'), { op: 'send', type: 'ok', value: 'i-3', offset: -1 } as const];
   assert.deepEqual(kindsOf([...threeSent, ...repeated, threeRead]), ['lost-write']);
   assert.deepEqual(kindsOf([...threeSent, ...repeated, threeRead, poll('r', [[3, 'i-3']], true)]), []);
 });
 
-test('B1: an acknowledged record behind the end of the final reads is unseen', () => {
+test('B1: an acknowledged record past the end of the final reads is unseen', () => {
   assert.deepEqual(
     kindsOf([
       ...threeSent,
@@ -144,7 +144,7 @@ test('B1: an acknowledged record behind the end of the final reads is unseen', (
   );
 });
 
-test('A20: a record that was read once and is missing in the final reads is unseen', () => {
+test('A20: a record that was read once but is missing from the final reads is unseen', () => {
   const before = poll('q', [
     [0, 'i-0'],
     [1, 'i-1'],
@@ -167,15 +167,15 @@ test('A20: a record that was read once and is missing in the final reads is unse
   );
 });
 
-test('a record that is acknowledged at one offset and read only at another has moved', () => {
+test('a record acknowledged at one offset and read only at another is reported as moved', () => {
   assert.deepEqual(kindsOf([...acknowledged('p', [0]), poll('r', [[5, 'p-0']], true)]), ['moved']);
 });
 
-test('a record that is read in another partition has moved', () => {
+test('a record read from a different partition is reported as moved', () => {
   assert.ok(kindsOf([invoke('p', 'p-0', 't/1'), poll('r', [[0, 'p-0']])]).includes('moved'));
 });
 
-test('A21: records of one idempotent sender in another order than they were sent in are reordered', () => {
+test("A21: an idempotent producer's records stored out of send order are reported as reordered", () => {
   const events = [invoke('i', 'i-0'), invoke('i', 'i-1')];
   const ends: HistoryEvent[] = [
     { op: 'send', type: 'ok', value: 'i-0', offset: 1 },
@@ -198,7 +198,7 @@ test('A21: records of one idempotent sender in another order than they were sent
   );
 });
 
-test('A21: a send that begins after another was acknowledged and gets a smaller offset is out of order', () => {
+test('A21: a send that starts after another was acknowledged must not get a lower offset', () => {
   const events = [...acknowledged('p', [7]), ...acknowledged('q', [3])];
   assert.deepEqual(
     kindsOf([
@@ -216,13 +216,13 @@ test('A21: a send that begins after another was acknowledged and gets a smaller 
   );
 });
 
-test('a value that was never sent is a phantom, one that was refused an aborted read', () => {
+test('reading a value that was never sent is a phantom read, and reading a rejected one is an aborted read', () => {
   assert.deepEqual(kindsOf([poll('r', [[0, 'x-0']])]), ['phantom-read']);
   const refused = [invoke('p', 'p-0'), { op: 'send', type: 'fail', value: 'p-0', error: 'too large' } as const];
   assert.deepEqual(kindsOf([...refused, poll('r', [[0, 'p-0']])]), ['aborted-read']);
 });
 
-test('A20: a consumer that skips a record, goes back or sees one twice is found, within a poll and between polls', () => {
+test('A20: a consumer that skips, rewinds or repeats a record is detected, within a poll and across polls', () => {
   const all = [...threeSent, threeRead, assigned('q')];
   assert.deepEqual(
     kindsOf([
@@ -250,11 +250,11 @@ test('A20: a consumer that skips a record, goes back or sees one twice is found,
   assert.deepEqual(kindsOf([...all, poll('q', [[0, 'i-0']]), assigned('q'), poll('q', [[0, 'i-0']])]), []);
 });
 
-test('A20: a position that falls out of the log is found', () => {
+test('A20: an out-of-range consumer position is a violation', () => {
   assert.deepEqual(kindsOf([{ op: 'read-error', process: 'r', error: 't-0: 17' }]), ['read-error']);
 });
 
-test('A19: an end that goes back, and one that hides an acknowledged record, are found', () => {
+test('A19: an end offset that decreases or hides an acknowledged record is a violation', () => {
   const ask: HistoryEvent = { op: 'end', type: 'invoke', process: 'w' };
   const answer = (offset: number): HistoryEvent => ({ op: 'end', type: 'ok', process: 'w', key, offset });
   assert.deepEqual(kindsOf([ask, answer(5), ask, answer(4)]), ['nonmonotonic-end']);
@@ -262,7 +262,7 @@ test('A19: an end that goes back, and one that hides an acknowledged record, are
   assert.deepEqual(kindsOf([ask, ...acknowledged('p', [3]), answer(3)]), []);
 });
 
-test('A19: a leader that was replaced may answer an end of its own epoch, and may not go back', () => {
+test('A19: a deposed leader may return the end offset of its own epoch, but that offset must not decrease', () => {
   const ask: HistoryEvent = { op: 'end', type: 'invoke', process: 'w' };
   const answer = (offset: number, leaderEpoch: number): HistoryEvent => {
     return { op: 'end', type: 'ok', process: 'w', key, offset, leaderEpoch };
@@ -280,7 +280,7 @@ test('A19: a leader that was replaced may answer an end of its own epoch, and ma
   assert.deepEqual(kindsOf([...sent, readIn(1), ask, answer(4, 1), ask, answer(9, 2), ask, answer(3, 1)]), ['nonmonotonic-end']);
 });
 
-test('D2: a group that reads back an older offset than the acknowledged one is found', () => {
+test('D2: fetching an offset older than the last acknowledged commit is a lost commit', () => {
   const commit = (type: 'invoke' | 'ok' | 'info' | 'read', offset: number): HistoryEvent => ({
     op: 'commit',
     type,

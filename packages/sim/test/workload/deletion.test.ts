@@ -32,7 +32,7 @@ function until(small: SmallCluster, what: string, isSo: () => boolean): void {
   assert.ok(isSo(), what);
 }
 
-test('B14: deleted records may come back on a fenced member of the ELR that has them, and on no live replica', () =>
+test('B14: deleted records may reappear from a fenced ELR member that still has them, but not from a live replica', () =>
   withSmallCluster((small) => {
     const { cluster } = small;
     const [leader, ...followers] = small.replicas;
@@ -52,7 +52,7 @@ test('B14: deleted records may come back on a fenced member of the ELR that has 
     assert.equal(deletion.mayComeBack(1), false, 'it has heard of the start');
   }, plan));
 
-test('B14: a leader that was replaced and does not know it has to wait for those that it takes for live', () =>
+test('B14: a deposed leader that is unaware of its replacement must wait for the replicas that it considers live', () =>
   withSmallCluster((small) => {
     const { cluster } = small;
     const [leader] = small.replicas;
