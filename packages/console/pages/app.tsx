@@ -1,4 +1,4 @@
-// The frame of every page: where one can go, which cluster this is, and whether the broker answers.
+// The layout shared by all pages: navigation, cluster identity and connection status.
 import type { ComponentChild } from 'preact';
 import { duration, visibleLine } from './format.ts';
 import { LostConnection } from './parts/lost-connection.tsx';
@@ -32,7 +32,7 @@ const places = [
   { path: 'access', title: 'Access' },
 ] as const;
 
-/** Not every cluster has a schema registry. */
+/** Hides the Schemas page if the cluster has no schema registry. */
 function isServed({ path }: { readonly path: string }): boolean {
   return path !== 'schemas' || session.value?.hasSchemas === true;
 }
@@ -87,7 +87,7 @@ function viewOf(place: string, name: string | undefined, part: string | undefine
   }
 }
 
-/** The address stays that of the page. */
+/** Moves the focus to the main content without changing the URL, whose fragment holds the route. */
 function focusContent(event: Event): void {
   event.preventDefault();
   document.querySelector<HTMLElement>('#content')?.focus();
@@ -133,7 +133,7 @@ function Side({ current }: { current: string }) {
 
 const patienceMs = 1000;
 
-/** Before the broker has answered for the first time. */
+/** Shown until the broker's first response arrives. */
 function Waiting() {
   return (
     <div class="waiting" role="status">

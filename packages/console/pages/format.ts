@@ -1,6 +1,6 @@
 /**
- * Numbers, sizes, times and other people's text as the pages show them. Pure functions: the figures of a column have the same
- * shape whatever their size, so that nothing jumps while they change.
+ * Pure functions that format numbers, sizes, times and client-supplied text for display. Values keep a similar width at any
+ * magnitude, so that columns do not shift during live updates.
  */
 
 const sizeUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
@@ -24,7 +24,7 @@ export function count(value: number): string {
   return whole.format(value);
 }
 
-/** For places that are too narrow for all digits: 1234567 → `1.2 M`. */
+/** Abbreviates a number for narrow spaces: 1234567 → `1.2 M`. */
 export function short(value: number): string {
   const units = ['', ' k', ' M', ' G', ' T'];
   let scaled = Math.abs(value);
@@ -57,7 +57,7 @@ export function duration(ms: number): string {
     .join(' ');
 }
 
-/** `12 s ago`; the exact time belongs into the title. */
+/** Formats a relative time, such as `12 s ago`. Callers show the exact time in a tooltip. */
 export function ago(at: number, now: number): string {
   const seconds = Math.round((now - at) / 1000);
   if (seconds < 2) return 'just now';
@@ -76,7 +76,7 @@ const clockFormat = new Intl.DateTimeFormat('sv', {
   ...{ hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3 },
 });
 
-/** `2026-12-22 01:02:03.456`, in the time zone of the reader. */
+/** Formats a timestamp as `2026-12-22 01:02:03.456`, in the browser's time zone. */
 export function exactTime(at: number): string {
   return Number.isFinite(at) && Math.abs(at) < 8.64e15 ? clockFormat.format(at).replace(',', '.') : String(at);
 }
@@ -85,12 +85,12 @@ export function clock(at: number): string {
   return exactTime(at).slice(11);
 }
 
-/** Controls and marks of direction; what joins letters and emojis stays. */
+/** Matches control and bidirectional formatting characters, except whitespace and the joiners that scripts and emojis need. */
 const hidden = /(?![\t\n\r\u200c\u200d])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
 /**
- * Text of clients with its invisible characters shown: control characters would vanish, and those that turn the direction of
- * writing could make a name look like another.
+ * Escapes invisible characters in client-supplied text. Control characters would not be displayed, and bidirectional overrides
+ * could make one name look like another.
  */
 export function visible(text: string): string {
   return text.replaceAll(hidden, (character) => {
@@ -99,7 +99,7 @@ export function visible(text: string): string {
   });
 }
 
-/** The same for a text of one line: line ends and tabs are shown too. */
+/** Like `visible`, but also escapes line breaks and tabs so that the text stays on one line. */
 export function visibleLine(text: string): string {
   return visible(text).replaceAll(/[\t\n\r]/g, (character) => (character === '\n' ? '\\n' : character === '\t' ? '\\t' : '\\r'));
 }
@@ -109,10 +109,10 @@ export function plural(value: number, noun: string, many = `${noun}s`): string {
   return `${count(value)} ${value === 1 ? noun : many}`;
 }
 
-/** Of more, the first are shown. */
+/** Ranges beyond this number are replaced by an ellipsis. */
 const mostRanges = 6;
 
-/** `orders 0–2, payments 0`. */
+/** Formats partitions as ranges, such as `orders 0–2, payments 0`. */
 export function partitionRanges(partitions: readonly { readonly topic: string; readonly partition: number }[]): string {
   const ranges: { topic: string; first: number; last: number }[] = [];
   const sorted = partitions.toSorted((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));

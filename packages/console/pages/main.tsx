@@ -1,4 +1,4 @@
-// Where the console begins in the browser.
+// The console's entry point in the browser.
 import { render } from 'preact';
 import { App } from './app.tsx';
 import { goOnElsewhere } from './state/elsewhere.ts';
@@ -9,7 +9,7 @@ if (element !== null) render(<App />, element);
 followCluster();
 goOnElsewhere();
 
-// As in many consoles: / goes to the search of the page.
+// The / key focuses the page's search field.
 addEventListener('keydown', (event) => {
   const isTyping = event.target instanceof HTMLElement && event.target.matches('input, textarea, select');
   if (event.key !== '/' || isTyping || event.ctrlKey || event.metaKey) return;

@@ -1,5 +1,5 @@
 /**
- * Whoever wants to hear of changes of the metadata and of new events in the timeline, while a page is open.
+ * Publishes metadata changes and timeline events to the listeners of open pages.
  */
 import type { TimelineEvent } from './contract.ts';
 import type { ClusterChange } from './host.ts';
@@ -8,7 +8,7 @@ export class ChangeFeed {
   readonly #changes = new Set<(change: ClusterChange) => void>();
   readonly #events = new Set<(event: TimelineEvent) => void>();
 
-  /** Both give a function that ends it. */
+  /** Registers a listener and returns a function that removes it. */
   onChange(listener: (change: ClusterChange) => void): () => void {
     this.#changes.add(listener);
     return () => void this.#changes.delete(listener);

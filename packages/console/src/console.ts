@@ -1,9 +1,9 @@
 /**
- * The console of one broker: takes the requests of the admin port that are not a machine's, and answers them by pages or by the
- * API (`routes/`).
+ * A broker's web console. It handles the admin port's requests other than metrics and health checks, and serves static pages or
+ * the API (`routes/`).
  *
- * Most is answered from the broker's memory. Whatever reads records or changes something goes through a Kafka client that speaks
- * for the user (`UserClients`). While nobody looks, nothing runs but the timeline and a ring of the last 15 minutes.
+ * Most responses come from the broker's memory. Reading records and making changes go through a Kafka client that acts as the
+ * user (`UserClients`). While no page is open, only the timeline and a ring buffer of the last 15 minutes are maintained.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { during, settleWork } from '@jackdaw/base';
@@ -43,16 +43,16 @@ import { takeOverMissed, type SeenEvents } from './timeline/missed-events.ts';
 import { Timeline } from './timeline/timeline.ts';
 
 const apiPrefix = '/api/v1';
-/** For the bodies, records and responses of all requests. */
+/** The memory budget shared by the bodies, records and responses of all requests. */
 const maxConsoleBytes = 32 * 1024 * 1024;
-/** For memory. Shorter than the time that the admin port allows for receiving a request. */
+/** The longest that a request waits for memory. It is shorter than the admin port's timeout for receiving a request. */
 const maxConsoleWaitMs = 6_000;
 const deliveryTimeoutMs = 10_000;
 const named = { name: 'the console', remedy: 'set jackdaw.console.url to its public address' };
 
 /**
- * Scripts and styles come from this broker only, and no page may be shown in another one. `others` are consoles that a page may
- * ask whether they are there.
+ * Builds the Content-Security-Policy: scripts and styles load only from this broker, and pages cannot be framed. `others` lists
+ * the origins of other consoles that a page may probe.
  */
 function contentPolicy(others: readonly string[] = []): string {
   return [
@@ -69,11 +69,11 @@ function contentPolicy(others: readonly string[] = []): string {
   ].join('; ');
 }
 
-/** Every console has it, and it says nothing: other consoles' pages may ask for it. */
+/** The path that other consoles' pages fetch to check that this one is reachable. It reveals nothing about the cluster. */
 const signOfLife = '/favicon.svg';
 
 export interface ConsoleOptions {
-  /** Directory of the built pages; by default that of this package. */
+  /** The directory of the built pages. Defaults to this package's. */
   readonly pages?: string;
 }
 
@@ -124,7 +124,7 @@ export class Console {
     };
   }
 
-  /** The metadata is up to date: what changes from now on is told. */
+  /** Starts the timeline. Called once the broker's metadata has caught up. */
   begin(): void {
     const { timeline } = this.#parts;
     if (timeline.beganIndex !== null) return;
@@ -132,9 +132,9 @@ export class Console {
     takeOverMissed(timeline, this.#host, this.#closed.signal).catch((error: unknown) => this.#host.onError(error));
   }
 
-  /** For the consoles of other brokers. */
+  /** This broker's timeline events, which other brokers fetch after a restart. */
   get seenEvents(): SeenEvents {
-    // Also entries that change nothing, of which the timeline is not told.
+    // Use the image's index, because the timeline is not notified of entries that change nothing.
     return { appliedIndex: this.#host.cluster().appliedIndex, happenings: this.#parts.timeline.happenings };
   }
 
@@ -150,7 +150,7 @@ export class Console {
     this.#parts.changes.tellChange(change);
   }
 
-  /** Whoever has logged in here, by the cookie of a request to another port; null: nobody has. */
+  /** Returns the user whose console session cookie is on a request to another port, or null if there is none. */
   userOfSession(request: IncomingMessage): ConsoleUser | null {
     return this.#parts.sessions.userOfSession(request);
   }
@@ -187,7 +187,7 @@ export class Console {
     stats.close();
   }
 
-  /** Without the path under which a proxy shows the console; some cut it off themselves. */
+  /** Strips the public URL's path prefix, unless the proxy has already done so. */
   #pathOf({ pathname }: URL): string {
     const prefix = this.#host.settings.publicUrl?.pathname.replace(/\/$/, '') ?? '';
     const isUnder = prefix !== '' && (pathname === prefix || pathname.startsWith(`${prefix}/`));
@@ -205,7 +205,7 @@ export class Console {
     throw notFound(path === '/' ? 'the pages of the console are not built: npm run build' : 'there is no such page');
   }
 
-  /** Where the user of a page can go on without a login when this broker is gone. */
+  /** Returns the origins of the consoles that the user can fail over to without logging in. */
   async #othersFor(request: IncomingMessage): Promise<string[]> {
     const { sessions, stats } = this.#parts;
     if (!sessions.isKnownEverywhere(request)) return [];
@@ -228,7 +228,7 @@ export class Console {
     onAuthenticated?.(ownerOf(user));
     await this.#scopes.run({ request, response }, user, async (scope) => {
       const body = route.method === 'GET' ? undefined : await readJson(scope);
-      // The name by which the broker tells who has held up its event loop.
+      // The label under which the broker reports event-loop stalls caused by this request.
       const work = `${route.method} ${apiPrefix}${route.path}`;
       const json = await scope.respond(async () => {
         const answer = await during(work, () => route.answer({ ...this.#callOf(scope, user), name, query, body }));
@@ -257,7 +257,7 @@ export class Console {
       return;
     }
     setErrorHeaders(response, error);
-    // What is left of a body is not waited for.
+    // Close the connection instead of waiting for the rest of the body.
     if (!request.complete) response.shouldKeepAlive = false;
     const unknown = {
       status: 500,

@@ -31,38 +31,41 @@
 
 export interface ApiProblem {
   readonly error: {
-    /** Kafka's name of the error (`TOPIC_ALREADY_EXISTS`), or `LOGIN_REQUIRED`, `NOT_FOUND`, `BAD_REQUEST`, `READ_ONLY`. */
+    /** A Kafka error name (`TOPIC_ALREADY_EXISTS`), or `LOGIN_REQUIRED`, `NOT_FOUND`, `BAD_REQUEST` or `READ_ONLY`. */
     readonly code: string;
-    /** A sentence for people, with the value, the limit and the remedy. */
+    /** A human-readable message that includes the value, the limit and the remedy. */
     readonly message: string;
   };
 }
 
 export interface Page<Row> {
-  /** Of all that match `search`. */
+  /** The number of rows that match `search`, across all pages. */
   readonly total: number;
   readonly items: readonly Row[];
 }
 
 export interface Session {
   readonly isLoginRequired: boolean;
-  /** The consoles of other brokers ask this user for no login. */
+  /** True if this user needs no login on other brokers' consoles. */
   readonly isKnownEverywhere: boolean;
-  /** `User:anna`; null before the login, `User:ANONYMOUS` where there are no users. */
+  /** For example `User:anna`. Null before login, and `User:ANONYMOUS` if the cluster has no authentication. */
   readonly principal: string | null;
   readonly clusterId: string;
   /** The broker that serves this console. */
   readonly nodeId: number;
   readonly version: string;
-  /** What the configuration allows at all: a console can be read-only. */
+  /** True if the console is configured to reject all changes. */
   readonly isReadOnly: boolean;
-  /** How people call the jackdaw command where they read the console: `npx jackdaw`. */
+  /** How the CLI is invoked in this installation, such as `npx jackdaw`. */
   readonly command: string;
-  /** What `dev kill 2` needs behind it to be about this cluster; null: `jackdaw dev up` has not started it. */
+  /** The options that make a command such as `dev kill 2` target this cluster. Null unless `jackdaw dev up` started it. */
   readonly devOptions: string | null;
-  /** This broker serves a schema registry. */
+  /** True if this broker serves a schema registry. */
   readonly hasSchemas: boolean;
-  /** What this user may do in the cluster; pages hide what is false. Rights for single topics and groups come with these. */
+  /**
+   * The user's cluster-level permissions, which pages use to hide actions. Topic and group permissions are returned with those
+   * resources.
+   */
   readonly rights: {
     readonly describeCluster: boolean;
     readonly alterCluster: boolean;
@@ -81,12 +84,12 @@ export type Verdict = 'healthy' | 'degraded' | 'unavailable';
 
 export interface Overview {
   readonly verdict: Verdict;
-  /** Why, worst first: a sentence each, with what to do. Empty when healthy. */
+  /** The reasons for the verdict, most severe first, each with a remedy. Empty when healthy. */
   readonly reasons: readonly string[];
   readonly controllerId: number | null;
   readonly term: number;
   readonly voters: readonly number[];
-  /** What the loss of a single voter would do; null when the quorum goes on without any one of them. */
+  /** Describes the effect of losing one voter. Null if the quorum survives the loss of any single voter. */
   readonly quorumRisk: string | null;
   readonly brokers: readonly BrokerRow[];
   readonly topics: number;
@@ -94,7 +97,7 @@ export interface Overview {
   readonly offline: number;
   readonly underReplicated: number;
   readonly underMinIsr: number;
-  /** Partitions on the way to other brokers. */
+  /** The number of partitions being reassigned. */
   readonly moving: number;
   readonly rates: Rates;
   readonly bytes: number;
@@ -124,9 +127,9 @@ export interface BrokerRow {
   readonly disk: { readonly free: number; readonly total: number } | null;
   readonly failedDirectories: readonly string[];
   readonly rates: Rates | null;
-  /** p99 of produce requests over the last seconds. */
+  /** The p99 produce latency over the last few seconds. */
   readonly produceMs: number | null;
-  /** Where this broker's own console is, for when the one that serves this page is gone; null when nobody knows. */
+  /** The URL of this broker's console, used for failover. Null if unknown. */
   readonly consoleUrl: string | null;
 }
 
@@ -152,30 +155,32 @@ export type TimelineKind =
   | 'quotas-changed';
 
 export interface TimelineEvent {
-  /** Rises from event to event on one broker. An event that grows (ten more leaders have moved) comes again with its id. */
+  /**
+   * Increases with each event on one broker. An updated event, such as one with a higher count, is sent again with the same id.
+   */
   readonly id: number;
   readonly at: number;
   readonly kind: TimelineKind;
-  /** The incident: what one broker's end has caused has the same number, and `sinceMs` counts from its first sign. */
+  /** The incident number, shared by all events caused by one broker failure. `sinceMs` is measured from the incident's start. */
   readonly story: number;
   readonly sinceMs: number;
-  /** Later than `sinceMs` when it went on for a while, such as leaders that moved one after the other. */
+  /** Greater than `sinceMs` if the event spans some time, such as a series of leader changes. */
   readonly lastMs: number;
   readonly brokerId: number | null;
-  /** Partitions that it is about, when it counts some. */
+  /** The number of affected partitions, if applicable. */
   readonly count: number | null;
-  /** `broker 2 is gone`, `12 leaders moved from broker 2`. */
+  /** A description such as `12 leaders moved from broker 2`. */
   readonly text: string;
 }
 
-/** Compact, since a cluster may have 100,000 partitions. */
+/** Uses a compact encoding, because a cluster may have 100,000 partitions. */
 export interface PartitionMap {
   readonly total: number;
   readonly brokers: readonly number[];
   readonly topics: readonly { readonly name: string; readonly partitions: readonly PartitionCell[] }[];
 }
 
-/** partition, leader (-1: none), replicas, in-sync replicas, replicas that are being added. */
+/** One partition's state. `leader` is -1 if there is none, and `adding` lists the replicas that a reassignment is adding. */
 export type PartitionCell = readonly [
   partition: number,
   leader: number,
@@ -187,7 +192,7 @@ export type PartitionCell = readonly [
 export type ConsoleEvent =
   | { readonly type: 'overview'; readonly data: Overview }
   | { readonly type: 'timeline'; readonly data: TimelineEvent }
-  /** Partitions that changed, of topics whose map is on the screen. */
+  /** Sent when the partitions of a topic that the page follows have changed. */
   | { readonly type: 'partitions'; readonly data: { readonly topic: string; readonly partitions: readonly PartitionCell[] } }
   | { readonly type: 'history'; readonly data: HistoryPoint };
 
@@ -210,7 +215,7 @@ export interface TopicRow {
   readonly records: number;
   readonly bytes: number;
   readonly rates: Rates;
-  /** Records that the slowest group has not read; null when no group reads it. */
+  /** The lag of the slowest group, or null if no group consumes the topic. */
   readonly lag: number | null;
   readonly state: 'ok' | 'under-replicated' | 'under-min-isr' | 'offline';
   readonly retention: string;
@@ -229,7 +234,7 @@ export interface TopicDetail extends TopicRow {
     readonly bytes: number;
   }[];
   readonly groups: readonly { readonly id: string; readonly lag: number; readonly uncommitted: number }[];
-  /** Records wait there until they are due. */
+  /** True for a schedule topic, which holds records until they are due. */
   readonly isSchedule: boolean;
 }
 
@@ -237,17 +242,17 @@ export interface WaitingRecord {
   readonly partition: number;
   readonly offset: number;
   readonly dueMs: number;
-  /** Empty: it could not be delivered, and waits for a topic for dead letters. */
+  /** The target topic. Empty if delivery failed and the record is waiting for a dead-letter topic. */
   readonly target: string;
   readonly deliverId: string | null;
-  /** Which retry it will be; 0 in topics without retries. */
+  /** The number of the upcoming retry, or 0 in topics without retries. */
   readonly attempt: number;
   readonly sizeInBytes: number;
 }
 
 export interface NewTopic {
   readonly name: string;
-  /** Left out: the cluster's default. */
+  /** Defaults to the cluster's setting. */
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly configs?: Readonly<Record<string, string>>;
@@ -255,7 +260,7 @@ export interface NewTopic {
 
 export interface ConfigEntry {
   readonly name: string;
-  /** Null for a secret. */
+  /** Null if the config is sensitive. */
   readonly value: string | null;
   readonly defaultValue: string | null;
   readonly source: 'default' | 'file' | 'cluster' | 'broker' | 'topic';
@@ -271,37 +276,40 @@ export interface ConfigPatch {
 
 /** Query parameters of `messages`, `tail` and `download`. */
 export interface MessageQuery {
-  /** Left out: all partitions. */
+  /** If omitted, all partitions are read. */
   readonly partition?: number;
-  /** `start`, `end` (the last ones; default), an offset, `@` and a time in ms or ISO 8601. */
+  /**
+   * `start`, `end` (the default, for the newest messages), an offset, or `@` followed by a time in epoch milliseconds or ISO
+   * 8601.
+   */
   readonly from?: string;
-  /** At most this many messages; default 50, at most 500; `tail` has none. */
+  /** The maximum number of messages: 50 by default and at most 500. `tail` has no limit. */
   readonly limit?: number;
-  /** Only messages whose key, value or headers contain this text, upper or lower case. */
+  /** Matches messages whose key, value or headers contain this text, ignoring case. */
   readonly contains?: string;
-  /** Only messages whose JSON value has this at a path: `order.country=DE`. */
+  /** Matches messages whose JSON value has the given value at a path, such as `order.country=DE`. */
   readonly where?: string;
-  /** Where a page goes on: `next` of the page before. */
+  /** The `next` value of the previous page. */
   readonly cursor?: string;
   readonly isolation?: 'read_uncommitted' | 'read_committed';
 }
 
 export interface MessagePage {
   readonly messages: readonly Message[];
-  /** Records looked at for it: a filter may find nothing among many. */
+  /** The number of records scanned for this page, including those that the filter excluded. */
   readonly scanned: number;
-  /** Null at the end. */
+  /** The cursor of the next page, or null if this is the last. */
   readonly next: string | null;
 }
 
 export interface Bytes {
-  /** Text when the bytes are valid UTF-8, else base64. */
+  /** Set if the bytes are valid UTF-8. Otherwise `base64` is set. */
   readonly text?: string;
   readonly base64?: string;
   readonly size: number;
-  /** Only the first bytes are here: `download` has the whole. */
+  /** Set if the bytes are truncated. `download` returns them in full. */
   readonly isCut?: true;
-  /** The data as JSON, if it has a schema in the cluster's registry. */
+  /** The decoded JSON, if the bytes were serialized with a schema from the cluster's registry. */
   readonly data?: { readonly schemaId: number; readonly json: string };
 }
 
@@ -316,7 +324,7 @@ export interface Message {
 
 export interface TailProgress {
   readonly scanned: number;
-  /** Messages that were left out because they came faster than a page can show. */
+  /** The number of messages skipped because they arrived too fast to display. */
   readonly skipped: number;
 }
 
@@ -333,19 +341,19 @@ export interface GroupRow {
   readonly members: number;
   readonly topics: number;
   readonly lag: number;
-  /** Partitions with records of which the group has committed nothing: all their records count as lag. */
+  /** The number of non-empty partitions with no committed offset. All their records count as lag. */
   readonly uncommitted: number;
   readonly coordinator: number;
-  /** A queue (KIP-932): each record goes to one member, and `lag` is what is not done. */
+  /** True for a share group (KIP-932), whose `lag` is the number of unfinished records. */
   readonly isShare: boolean;
 }
 
 export interface GroupDetail extends GroupRow {
-  /** `consumer`: the coordinator assigns the partitions (KIP-848); `classic`: a member does. */
+  /** The group protocol. With `consumer`, the coordinator assigns partitions (KIP-848); with `classic`, a member does. */
   readonly type: 'classic' | 'consumer' | 'share';
-  /** The assignor. */
+  /** The name of the partition assignor. */
   readonly protocol: string;
-  /** Of consumer groups: the group's own, and the one that the assignment is for. */
+  /** The group epoch and the assignment epoch. Null unless the type is `consumer`. */
   readonly epochs: { readonly group: number; readonly assignment: number } | null;
   readonly rights: readonly ('read' | 'delete')[];
   readonly memberList: readonly {
@@ -353,7 +361,7 @@ export interface GroupDetail extends GroupRow {
     readonly clientId: string;
     readonly host: string;
     readonly partitions: readonly { readonly topic: string; readonly partition: number }[];
-    /** Of consumer groups: what the member shall have, and the epoch that it has reached. */
+    /** The member's epoch and target assignment. Null unless the group's type is `consumer`. */
     readonly target: {
       readonly epoch: number;
       readonly partitions: readonly { readonly topic: string; readonly partition: number }[];
@@ -362,20 +370,23 @@ export interface GroupDetail extends GroupRow {
   readonly offsets: readonly {
     readonly topic: string;
     readonly partition: number;
-    /** Null: the group has committed nothing for the partition, and all its records count as lag. Of a share group: its start. */
+    /**
+     * The committed offset, or a share group's start offset. If null, nothing is committed and all the partition's records
+     * count as lag.
+     */
     readonly committed: number | null;
     readonly start: number;
     readonly end: number;
     readonly lag: number;
     readonly memberId: string | null;
   }[];
-  /** Null but for a share group. */
+  /** Null unless this is a share group. */
   readonly share: ShareDetail | null;
 }
 
-/** The records that a share group has in progress. */
+/** A share group's in-flight records. */
 export interface ShareDetail {
-  /** The dead-letter topic, which other groups may use, too; null: none. */
+  /** The dead-letter topic, which other groups may share. Null if none is configured. */
   readonly deadLetters: { readonly topic: string; readonly records: number } | null;
   /** Partitions with active members. The counts below include records that were finished before earlier ones. */
   readonly partitions: readonly {
@@ -384,15 +395,15 @@ export interface ShareDetail {
     /** The offset after the last record that was ever delivered. */
     readonly handedOut: number;
     readonly acquired: number;
-    /** Released by a member, or not acknowledged in time: they are delivered again. */
+    /** The number of records awaiting redelivery after a release or a lock timeout. */
     readonly released: number;
-    /** Rejected, or delivered too often. */
+    /** The number of records that were rejected or reached the delivery limit. */
     readonly archived: number;
-    /** Of these, records whose dead letters are being written. */
+    /** How many of the archived records are still being written to the dead-letter topic. */
     readonly archiving: number;
     readonly mostDeliveries: number;
   }[];
-  /** Records that a member has, up to a few hundred ranges. */
+  /** The ranges of records that members have acquired, limited to a few hundred. */
   readonly locks: readonly {
     readonly topic: string;
     readonly partition: number;
@@ -408,7 +419,7 @@ export interface ShareDetail {
 export interface SubjectRow {
   readonly name: string;
   readonly version: number;
-  /** Of the schema. */
+  /** The schema id. */
   readonly id: number;
   /** `AVRO`, `JSON` or `PROTOBUF`. */
   readonly type: string;
@@ -416,10 +427,10 @@ export interface SubjectRow {
 
 export interface SubjectDetail {
   readonly name: string;
-  /** What a new version must be compatible with: `BACKWARD`, `FULL_TRANSITIVE`, … */
+  /** The compatibility level, such as `BACKWARD` or `FULL_TRANSITIVE`. */
   readonly compatibility: string;
   readonly total: number;
-  /** Newest first, at most a hundred. */
+  /** The latest 100 versions, newest first. */
   readonly versions: readonly {
     readonly version: number;
     readonly id: number;
@@ -431,7 +442,7 @@ export interface SubjectDetail {
 
 export interface NewSchema {
   readonly text: string;
-  /** Left out: `AVRO`. */
+  /** Defaults to `AVRO`. */
   readonly type?: string;
   readonly references?: SubjectDetail['versions'][number]['references'];
 }
@@ -444,7 +455,7 @@ export interface SchemaCheck {
 export interface OffsetReset {
   readonly topic?: string;
   readonly partitions?: readonly number[];
-  /** `start`, `end`, an offset, `@` and a time, `+N` or `-N`. */
+  /** The reset target: `start`, `end`, an offset, `@` followed by a time, or a shift (`+N` or `-N`). */
   readonly to: string;
 }
 
@@ -479,24 +490,24 @@ export interface Moves {
 
 export interface MirrorRow {
   readonly name: string;
-  /** Its `bootstrap.servers`. */
+  /** The source cluster's `bootstrap.servers`. */
   readonly source: string;
   readonly isPaused: boolean;
-  /** Topics that it copies now. */
+  /** The number of topics being mirrored. */
   readonly topics: number;
 }
 
 export interface MirroredTopicRow {
   readonly topic: string;
   readonly mirror: string;
-  /** `mirroring`; `finishing` until the last record is copied; `promoting` without waiting for it. */
+  /** `mirroring`, `finishing` (promoted once the last record is copied) or `promoting` (promoted without waiting). */
   readonly state: string;
   readonly partitions: number;
-  /** Offsets that the source has and the copy has not; null while that is not known. */
+  /** The mirror lag in offsets, or null if unknown. */
   readonly missing: number | null;
-  /** The sum of the ends of its logs: two answers give the rate. */
+  /** The sum of the partitions' log end offsets. Clients compute the copy rate from successive responses. */
   readonly copied: number;
-  /** Why a partition is not copied. */
+  /** The error that is stopping a partition from being mirrored, if any. */
   readonly problem: string | null;
 }
 
@@ -519,16 +530,16 @@ export interface UserRow {
   readonly mechanisms: readonly string[];
 }
 
-/** Creates a user, or gives one a new password. */
+/** Creates a user, or changes an existing user's password. */
 export interface NewUser {
   readonly name: string;
-  /** `SCRAM-SHA-256` or `SCRAM-SHA-512`; left out: the latter. */
+  /** `SCRAM-SHA-256` or `SCRAM-SHA-512` (the default). */
   readonly mechanism?: string;
   readonly password: string;
 }
 
 export interface QuotaRow {
-  /** `user=anna`, `client-id=<default>`. */
+  /** Maps each entity type, such as `user` or `client-id`, to a name. Null selects the default entity. */
   readonly entity: Readonly<Record<string, string | null>>;
   readonly quotas: Readonly<Record<string, number>>;
 }

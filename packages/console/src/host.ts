@@ -1,5 +1,5 @@
 /**
- * What the console needs of the broker that serves it. The broker implements this; nothing here knows how.
+ * The interface through which the console accesses its broker. The broker package implements it.
  */
 import type { Buffer } from 'node:buffer';
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
@@ -10,7 +10,7 @@ import type { BrokerStats, HistoryStats, SharePartitionStats } from './stats/sta
 import type { SeenEvents } from './timeline/missed-events.ts';
 import type { ScannedPart, ScanRequest } from './messages/scan.ts';
 
-/** An entry of the access control lists, in Kafka's numbers. */
+/** An ACL binding, with Kafka's numeric codes. */
 export interface AclState {
   readonly principal: string;
   readonly host: string;
@@ -21,7 +21,7 @@ export interface AclState {
   readonly patternType: number;
 }
 
-/** What one stretch of metadata has changed. */
+/** The changes made by one metadata delta. */
 export interface ClusterChange {
   readonly changedPartitions: ReadonlyMap<
     string,
@@ -30,19 +30,19 @@ export interface ClusterChange {
   readonly changedBrokers: ReadonlyMap<number, { readonly before: BrokerState | null; readonly after: BrokerState | null }>;
   readonly createdTopics: ReadonlyMap<string, string>;
   readonly deletedTopics: ReadonlyMap<string, TopicState>;
-  /** By resource: names whose override was set or removed. */
+  /** For each resource, the config keys whose override was set or removed. */
   readonly changedConfigs: ReadonlyMap<
     string,
     { readonly resourceType: number; readonly resourceName: string; readonly names: ReadonlySet<string> }
   >;
   readonly changedFeatures: ReadonlySet<string>;
   readonly access: {
-    /** By id; null is one that was removed, and stands in `removedAcls`. */
+    /** The changed ACLs by id. A null value means that the ACL was removed and is listed in `removedAcls`. */
     readonly acls: ReadonlyMap<string, AclState | null>;
     readonly removedAcls: readonly AclState[];
-    /** Names whose passwords are new or gone. */
+    /** The users whose credentials were changed or deleted. */
     readonly users: ReadonlySet<string>;
-    /** By entity, as a list of type and name in JSON; null: it has none any more. */
+    /** The changed quotas, keyed by the entity's JSON list of types and names. Null means that all its quotas were removed. */
     readonly quotas: ReadonlyMap<string, { readonly values: ReadonlyMap<string, number> } | null>;
   };
 }
@@ -53,7 +53,7 @@ export interface QuorumState {
   readonly voters: readonly number[];
 }
 
-/** Who speaks to the console: as Kafka's access control lists name principals, and from which address. */
+/** A console user's Kafka principal and client address. */
 export interface ConsoleUser {
   readonly principal: { readonly type: string; readonly name: string; readonly isTokenAuthenticated: boolean };
   readonly address: string;
@@ -61,28 +61,28 @@ export interface ConsoleUser {
   readonly sessionEnded?: AbortSignal;
 }
 
-/** Numbers are Kafka's: AclOperation and AclResource. Nothing is logged. */
+/** Checks a permission without logging. The numbers are Kafka's AclOperation and AclResource codes. */
 export type MayDo = (operation: number, resourceType: number, resourceName: string) => boolean;
 
 export interface TopicSettings {
   readonly minInsyncReplicas: number;
-  /** −1: no limit. */
+  /** −1 means unlimited. */
   readonly retentionMs: number;
   readonly retentionBytes: number;
   readonly isCompacting: boolean;
-  /** Records wait there until they are due. */
+  /** True for a schedule topic, which holds records until they are due. */
   readonly isSchedule: boolean;
 }
 
 export interface ConsoleSettings {
   readonly isReadOnly: boolean;
-  /** The address by which people reach the console through a proxy; null: none. Its path is cut off by the proxy or not. */
+  /** The console's external URL behind a proxy, or null. The proxy may or may not strip its path. */
   readonly publicUrl: URL | null;
-  /** Names that a request may be addressed to, beside addresses and `localhost`. */
+  /** The host names accepted in the Host header, in addition to IP addresses and `localhost`. */
   readonly hostNames: () => readonly string[];
-  /** How the `jackdaw` command is called where the console is read: what stands before `topic list`. */
+  /** How the CLI is invoked in this installation: the text that precedes a subcommand such as `topic list`. */
   readonly command: string;
-  /** What `dev kill 2` needs behind it to be about this cluster, perhaps nothing; null: it is no development cluster. */
+  /** The options, possibly empty, that make `dev kill 2` target this cluster. Null unless this is a development cluster. */
   readonly devOptions: string | null;
 }
 
@@ -97,67 +97,70 @@ export interface ConsoleHost {
   clusterId(): string;
   cluster(): ClusterState;
   quorum(): QuorumState;
-  /** Wall-clock ms at which the link to a broker broke; null while it holds. */
+  /** Returns the wall-clock time at which the connection to a broker was lost, or null while it is connected. */
   silentSince(brokerId: number): number | null;
   topicSettings(name: string): TopicSettings;
-  /** The value of a key on which nothing is set; a topic then goes by its broker. Null: none. */
+  /** Returns a config's default, or null if it has none. A topic config's default comes from the broker's config. */
   defaultOf(type: 'topic' | 'broker', key: string): string | null;
-  /** Whether the value of a key is shown to nobody: passwords, and what no table of keys has. */
+  /** Whether a config's value must be hidden. This applies to passwords and unknown keys. */
   isSecret(type: 'topic' | 'broker', key: string): boolean;
-  /** Kafka listener whose address stands for a broker; null: its first one. */
+  /** The listener whose address is displayed for each broker. If null, the first listener is used. */
   readonly shownListener: string | null;
-  /** Where a share group sends the records that nobody will get any more; null: nowhere. */
+  /** Returns a share group's dead-letter topic, or null if it has none. */
   deadLetterTopicOf(groupId: string): string | null;
   readonly areMovesPaused: () => boolean;
-  /** Brokers whose replicas are being moved away. */
+  /** Returns the ids of the brokers that are being drained. */
   readonly draining: () => readonly number[];
   mayDo(user: ConsoleUser): MayDo;
-  /** The same for a check that decides a request: a denial is logged and counted. */
+  /** Like `mayDo`, but denials are logged and counted. Use it for checks that decide a request's outcome. */
   authorize(user: ConsoleUser): MayDo;
-  /** Whether users have to say who they are. */
+  /** Whether users must authenticate. */
   readonly hasUsers: boolean;
-  /** Null when name or password is wrong, after the same time in every case; it is counted and logged as on a Kafka port. */
+  /**
+   * Verifies a password in constant time, and returns null if the credentials are invalid. Attempts are counted and logged as
+   * on a Kafka port.
+   */
   logIn(login: { readonly user: string; readonly password: string; readonly address: string }): Promise<ConsoleUser | null>;
-  /** Whom a client certificate stands for, where the admin port asks for one; null: nobody. */
+  /** Returns the user that a client certificate identifies, or null if it identifies none. */
   userOfCertificate(certificate: Buffer, address: string): ConsoleUser | null;
-  /** A connection to a broker's request handlers, on which the user has logged in. */
+  /** Opens a connection to a broker's request handlers that is already authenticated as the user. */
   connect(brokerId: number, user: ConsoleUser): BrokerSocket;
-  /** The id behind the address that a broker has on such connections. */
+  /** Returns the id of the broker that has this host name on connections from `connect`. */
   brokerAt(host: string): number | null;
   /**
-   * Looks through records in a thread of its own (`Scanner`), so that the broker goes on meanwhile. Rejects with an ApiError when
-   * the records are damaged, or take too long.
+   * Scans records on a worker thread (`Scanner`), so that the event loop is not blocked. Rejects with an ApiError if the
+   * records are corrupt or the scan times out.
    */
   scan(request: ScanRequest, owner: string): Promise<ScannedPart[]>;
   readonly largeBatches: LargeBatches;
-  /** Null where the broker serves no schema registry. */
+  /** Null if the broker does not serve a schema registry. */
   readonly schemas: SchemaAccess | null;
-  /** Opens the way to a broker's stats, this one's included. */
+  /** Opens a source of statistics for any broker, including this one. */
   statsOf(brokerId: number): StatsSource;
   onError(error: unknown): void;
 }
 
 /** The schema registry of this broker. */
 export interface SchemaAccess {
-  /** A request of its REST API, with the rights of the user. */
+  /** Sends a request to the registry's REST API as the given user. */
   ask(
     request: { readonly method: string; readonly url: string; readonly body: unknown },
     user: ConsoleUser,
   ): Promise<{ readonly status: number; readonly text: string }>;
-  /** A key or value as JSON; null: it has no schema that the user may read, or is not valid for it. */
+  /** Decodes a key or value to JSON. Returns null if it has no schema that the user may read, or does not match its schema. */
   decode(bytes: Uint8Array, user: ConsoleUser): Promise<{ readonly schemaId: number; readonly json: string } | null>;
 }
 
 export interface StatsSource {
   /**
-   * With lists, all topics and groups at the first such call, and later those that have changed. Rejects when the broker is not
-   * reached.
+   * Fetches the broker's statistics. With `hasLists`, the first call returns all topics and groups, and later calls only those
+   * that changed. Rejects if the broker is unreachable.
    */
   next(hasLists: boolean): Promise<BrokerStats>;
   historyOf(topic: string): Promise<readonly HistoryStats[]>;
-  /** What the broker's own timeline holds. */
+  /** Fetches the broker's timeline events. */
   seenEvents(): Promise<SeenEvents>;
-  /** Who has which records of a share group, in the partitions that the broker leads. */
+  /** Fetches a share group's in-flight records for the partitions that the broker leads. */
   sharePartitionsOf(groupId: string): Promise<readonly SharePartitionStats[]>;
   close(): void;
 }

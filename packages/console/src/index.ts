@@ -1,8 +1,8 @@
 /**
- * The web console that every broker serves on its admin port: what the broker needs of it.
+ * The web console that every broker serves on its admin port.
  *
- * `contract.ts` is the HTTP API as types, for the pages (`pages/`) as well as for the server. `host.ts` is what the console needs
- * of its broker, `stats/` what brokers tell each other for it.
+ * `contract.ts` defines the HTTP API's types, which the pages (`pages/`) and the server share. `host.ts` is the console's
+ * interface to its broker, and `stats/` holds the statistics that brokers exchange for it.
  */
 export { Console, type ConsoleOptions } from './console.ts';
 export type {

@@ -1,6 +1,6 @@
 /**
- * What all open pages are told of the cluster as a whole. It is worked out once for all of them, after a change of the metadata
- * or a round of stats, and only what is new is sent. Without a page nothing runs.
+ * Pushes the cluster overview to all open pages. It is computed once for all of them after a metadata change or a statistics
+ * poll, and sent only if it has changed. Nothing runs while no page is open.
  */
 import type { Timer } from '@jackdaw/base';
 import type { ClusterStats } from './stats/cluster-stats.ts';
@@ -17,10 +17,10 @@ export interface OverviewFeedOptions {
   readonly changes: ChangeFeed;
 }
 
-/** `json` is the event's data, the same text for every page. */
+/** `json` is the event's data, serialized once for all pages. */
 export type PageListener = (type: 'overview' | 'history', json: string) => void;
 
-/** A fail-over changes hundreds of partitions in as many entries: pages are told of all together. */
+/** The delay over which changes are coalesced, because a failover changes hundreds of partitions in separate log entries. */
 export const gatherMs = 50;
 
 export class OverviewFeed {
@@ -35,7 +35,7 @@ export class OverviewFeed {
     this.#options = options;
   }
 
-  /** Tells the page what is known now, and then what is new, until the given function is called. */
+  /** Sends the current overview and then updates. Returns a function that unsubscribes. */
   follow(page: PageListener): () => void {
     if (this.#pages.size === 0) this.#begin();
     this.#pages.add(page);

@@ -1,6 +1,6 @@
 /**
- * What a user may do, in the words of access control lists. The brokers check every request again; this is for what is answered
- * from memory, and for pages that hide what would be refused.
+ * Checks a user's ACL permissions. Brokers authorize Kafka requests themselves, so these checks cover responses served from
+ * memory and let pages hide actions that would be denied.
  */
 import { AclOperation, AclResource, type AclOperationName, type AclResourceName } from '@jackdaw/protocol';
 import { ApiError } from '@jackdaw/http';
@@ -10,13 +10,13 @@ import type { ConsoleHost, ConsoleUser } from './host.ts';
 export interface Rights {
   onCluster(operation: AclOperationName): boolean;
   on(resource: AclResourceName, name: string, operation: AclOperationName): boolean;
-  /** The same for a check that decides the request: a denial is logged and counted. */
+  /** Like `on`, but denials are logged and counted. Use it for checks that decide a request's outcome. */
   authorize(resource: AclResourceName, name: string, operation: AclOperationName): boolean;
-  /** Throws what a broker would answer. */
+  /** Throws CLUSTER_AUTHORIZATION_FAILED if the operation is denied. */
   expectOnCluster(operation: AclOperationName): void;
 }
 
-/** Values of configurations and quotas need a right of their own, beside the one to see the timeline. */
+/** Whether the user may see a timeline event. Config and quota changes contain values, so they also require DESCRIBE_CONFIGS. */
 export function mayKnow(rights: Rights, { kind }: Pick<TimelineEvent, 'kind'>): boolean {
   return (kind !== 'config-changed' && kind !== 'quotas-changed') || rights.onCluster('DESCRIBE_CONFIGS');
 }

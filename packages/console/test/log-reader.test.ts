@@ -1,5 +1,5 @@
 /**
- * Steps through logs: a few at once, in turn, and none for a browser that is gone.
+ * Tests how LogReader limits concurrent steps, schedules users fairly and skips cancelled requests.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -8,7 +8,7 @@ import type { LargeBatches } from '@jackdaw/http';
 import type { ScanRequest } from '../src/messages/scan.ts';
 import { LogReader, type Step } from '../src/messages/log-reader.ts';
 
-/** A cluster whose one partition always has a batch. */
+/** A stub cluster whose only partition always returns a batch. */
 const cluster = {
   retrying: <T>(attempt: () => Promise<T>) => attempt(),
   leaderOf: () => Promise.resolve(1),

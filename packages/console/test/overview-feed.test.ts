@@ -1,4 +1,4 @@
-/** What open pages cost: the overview is worked out once for all of them, and only when there is something new. */
+/** Tests that the overview is computed once for all open pages, and only after a change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PartitionState } from '@jackdaw/http';
@@ -12,7 +12,7 @@ import { OverviewFeed } from '../src/overview-feed.ts';
 class Setting {
   readonly changes = new ChangeFeed();
   readonly partitions = new Map<number, PartitionState>();
-  /** How often the partitions were gone through. */
+  /** The number of times that the partitions were counted. */
   counted = 0;
   tellRound: (() => void) | null = null;
   #timers: (() => void)[] = [];

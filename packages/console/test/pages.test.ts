@@ -1,4 +1,4 @@
-/** The built pages as a broker serves them: compressed where the browser can, and sent again only when they have changed. */
+/** Tests serving the built pages: content encoding, ETags and client-side routes. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, request, type IncomingMessage } from 'node:http';

@@ -1,4 +1,4 @@
-/** Counts that follow the changes are those of a count from the start. */
+/** Tests that incrementally updated partition counts equal a full recount. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, Prng } from '@jackdaw/base';
@@ -24,14 +24,14 @@ test('after any changes of topics and settings the counts are those of all parti
     clock,
     scheduler: { defer: setImmediate },
     cluster: () => ({ topicsById }),
-    // Each topic is a slice of its own.
+    // Advance the clock so that each topic takes a whole time slice.
     topicSettings: (name: string) => {
       clock.advance(10);
       return { minInsyncReplicas: minIsrs.get(name) ?? 1 };
     },
   } as unknown as ConsoleHost;
   const counts = new PartitionCounts(host);
-  // Others count anew again and again, while the topics change.
+  // A second instance repeatedly recounts in time slices while the topics change.
   let slow = new PartitionCounts(host);
   let counting = slow.whenKnown();
   let finished = 0;

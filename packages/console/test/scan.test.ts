@@ -1,5 +1,5 @@
 /**
- * How batches are looked through: from either end, as far as there is room, and each inflated once.
+ * Tests scanning batches forward and backward, the output limits, and the decompression cache.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -7,7 +7,7 @@ import { codecGzip, encodeBatch, encodeEndTxnMarker, type Codecs } from '@jackda
 import type { Message } from '../src/contract.ts';
 import { Scanner, type ScanPart, type ScanRequest } from '../src/messages/scan.ts';
 
-/** Counts what it inflates. */
+/** A pass-through codec that counts decompressions. */
 class CountingCodecs implements Codecs {
   inflated = 0;
 

@@ -1,4 +1,4 @@
-/** A session that expires aborts its signal, and with it its streams, without another request. */
+/** Tests that an expired session aborts its signal, and thus its streams, without a further request. */
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { test, type TestContext } from 'node:test';

@@ -1,4 +1,4 @@
-/** What the console makes of the stats that brokers send: sizes, rates, lag, and the last minutes. */
+/** Tests aggregating the brokers' statistics into sizes, rates, lag and history. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TopicStats } from '../src/stats/stats.ts';
@@ -7,7 +7,7 @@ import { ShareProgress } from '../src/stats/share-progress.ts';
 import { TopicTable } from '../src/stats/topic-table.ts';
 import { settledHistory } from '../src/routes/overview.ts';
 
-/** `ends` by partition; each begins at 10 and has a byte a record. */
+/** Builds a leader's report from end offsets by partition. Each partition starts at offset 10 and has one byte per record. */
 function led(ends: Readonly<Record<number, number>>, bytesIn = 0): TopicStats {
   const partitions = Object.keys(ends).map(Number);
   const ofPartitions = { partitions, starts: partitions.map(() => 10), ends: Object.values(ends) };

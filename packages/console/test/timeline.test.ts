@@ -1,4 +1,4 @@
-/** What the timeline tells of changes of the metadata: one incident for each fail-over, with the time since its first sign. */
+/** Tests how the timeline turns metadata changes into events, with one timed incident per failover. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BrokerState, ClusterState, PartitionState, TopicState } from '@jackdaw/http';
@@ -51,7 +51,7 @@ class Cluster {
     this.change({ changedBrokers: new Map([[id, { before, after }]]) });
   }
 
-  /** Each partition as the function gives it, in one entry of the log. */
+  /** Applies the function to every partition, as a single metadata change. */
   alter(alter: (before: PartitionState) => PartitionState): void {
     const partitions = this.#topics.get('t')?.partitions ?? new Map<number, PartitionState>();
     const changed = new Map<number, { before: PartitionState; after: PartitionState }>();

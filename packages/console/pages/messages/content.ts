@@ -1,18 +1,18 @@
 /**
- * Bytes of records for the eye: as JSON, text or hex, whatever they are. Pure functions.
+ * Pure functions that render record bytes as JSON, text or hex.
  */
 import type { Bytes, Message, MessageQuery } from '../../src/contract.ts';
 import { visibleLine } from '../format.ts';
 import { quoted } from '../state/command.ts';
 
-/** A number that JavaScript cannot hold exactly, as it was written: identifiers must not change on the screen. */
+/** An integer outside JavaScript's safe range, kept as its original digits so that ids are displayed exactly. */
 export interface LongNumber {
   readonly digits: string;
 }
 
 export type Json = string | number | boolean | null | LongNumber | readonly Json[] | ReadonlyMap<string, Json>;
 
-/** Undefined: it is no JSON. A bare word or number counts as text. */
+/** Parses the value as JSON, or returns undefined if it is not JSON. A bare scalar without a schema is treated as text. */
 export function jsonOf(value: Bytes | null): Json | undefined {
   const text = value?.data?.json ?? value?.text;
   const isData = value?.data !== undefined;
@@ -26,7 +26,7 @@ export function jsonOf(value: Bytes | null): Json | undefined {
 
 const longNumbers = new WeakSet<object>();
 
-/** Browsers that tell the source of a value (since 2023) keep long numbers whole. */
+/** A JSON reviver that preserves large integers in browsers that expose the source text (since 2023). */
 function exactNumber(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
   const source = context?.source;
   if (typeof value !== 'number' || source === undefined || Number.isSafeInteger(value) || !/^-?\d+$/.test(source)) return value;
@@ -35,7 +35,7 @@ function exactNumber(_key: string, value: unknown, context?: { readonly source?:
   return long;
 }
 
-/** Objects become maps: a record may have a key `__proto__`. */
+/** Converts objects to maps, because a record may contain the key `__proto__`. */
 function treeOf(value: unknown): Json {
   if (Array.isArray(value)) return value.map(treeOf);
   if (typeof value === 'object' && value !== null) {
@@ -48,7 +48,7 @@ function treeOf(value: unknown): Json {
 
 const previewLength = 300;
 
-/** One line for the list. */
+/** Returns a one-line preview for the message list. */
 export function preview(value: Bytes | null): string {
   if (value === null) return 'null';
   if (value.data !== undefined) return visibleLine(value.data.json.slice(0, previewLength));
@@ -64,7 +64,7 @@ export function rawBytes({ text, base64 = '' }: Bytes): Uint8Array {
 const bytesInLine = 16;
 const mostLines = 512;
 
-/** Offset, bytes and their ASCII, as `hexdump -C` writes them. */
+/** Formats offsets, bytes and ASCII in the style of `hexdump -C`. */
 export function hexDump(value: Bytes): string {
   const all = rawBytes(value);
   const lines: string[] = [];
@@ -88,24 +88,27 @@ export function keyOfMessage({ partition, offset }: Message): string {
 export interface ConsumeOptions {
   readonly topic: string;
   readonly query: MessageQuery;
-  /** Those on the page; null: what comes from now on. */
+  /** The messages shown on the page, or null to consume new messages only. */
   readonly messages: readonly Pick<Message, 'partition' | 'offset'>[] | null;
 }
 
-/** What prints the same on the command line, behind the name of the command. */
+/** Builds the `jackdaw consume` arguments that print the same messages. */
 export function consumeWords({ topic, query, messages }: ConsumeOptions): string {
   const { partition, contains = '', where = '', isolation } = query;
   const words = ['consume', ...(topic.startsWith('-') ? [`--topic=${topic}`] : [topic])];
   if (messages !== null) words.push(`--range=${rangesOf(messages)}`);
   else if (partition !== undefined) words.push(`--partition=${partition}`);
-  // With the sign of equality a text may begin with a hyphen.
+  // The `--flag=value` form allows a value that starts with a hyphen.
   if (contains !== '') words.push(`--contains=${contains}`);
   if (where !== '') words.push(`--where=${where}`);
   if (isolation === 'read_committed') words.push('--isolation-level=read_committed');
   return words.map(quoted).join(' ');
 }
 
-/** `0:17-42,2:5`. What lies between two messages on a page is on it, too, or does not match. */
+/**
+ * Formats offset ranges such as `0:17-42,2:5`. One range per partition suffices, because any record between two displayed
+ * messages is either displayed too or does not match the filter.
+ */
 function rangesOf(messages: readonly Pick<Message, 'partition' | 'offset'>[]): string {
   const ranges = new Map<number, { first: number; last: number }>();
   for (const { partition, offset } of messages) {

@@ -1,4 +1,4 @@
-// JSON as a tree that folds. Long lists are shown in parts, so that a record of a megabyte does not stop the page.
+// A collapsible JSON tree. Long lists are rendered incrementally, so that a 1 MB record does not freeze the page.
 import { useState } from 'preact/hooks';
 import { plural, visible } from '../format.ts';
 import type { Json, LongNumber } from './content.ts';

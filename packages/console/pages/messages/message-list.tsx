@@ -1,4 +1,4 @@
-// Messages as lines; one opens to its value, key and headers.
+// A list with one line per message. A line expands to show the value, key and headers.
 import { useState } from 'preact/hooks';
 import type { Bytes, Message } from '../../src/contract.ts';
 import { bytes, clock, exactTime, visible, visibleLine } from '../format.ts';

@@ -1,6 +1,6 @@
 /**
- * Pages of messages for one query. With a filter it goes on by itself until a page is full or the end is reached, and tells
- * how many records it has looked at: a filter that finds nothing at first has not looked at everything.
+ * Loads pages of messages for one query. With a filter, it keeps scanning until a page is full or the log ends. It reports the
+ * number of records scanned, because an empty result may only mean that the scan is incomplete.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Message, MessagePage, MessageQuery } from '../../src/contract.ts';
@@ -60,7 +60,7 @@ export function useMessages(topic: string, query: MessageQuery | null): Found & 
   };
 }
 
-/** The newest stand first when one asks for the end, the oldest when one reads from somewhere on. */
+/** Sorts newest first when reading from the end of the log, and oldest first otherwise. */
 function ordered(messages: readonly Message[], from = 'end'): readonly Message[] {
   const sign = from === 'end' ? -1 : 1;
   return messages.toSorted((a, b) => sign * (a.timestamp - b.timestamp || a.partition - b.partition || a.offset - b.offset));

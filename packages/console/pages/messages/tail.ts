@@ -1,6 +1,6 @@
 /**
- * Messages as they arrive. While it is held they are kept, not lost: the list stands still, and what came shows when it goes
- * on. They are put on the screen once a frame, however many come.
+ * The live tail of a topic. While it is paused, new messages are buffered and shown on resume. The list is rendered at most
+ * once per animation frame, regardless of the message rate.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Message, MessageQuery, TailProgress } from '../../src/contract.ts';
@@ -10,15 +10,15 @@ export interface Tail {
   /** Newest first. */
   readonly messages: readonly Message[];
   readonly waiting: number;
-  /** Of all that matched since the beginning, also those that are no longer kept. */
+  /** The number of matching messages since the tail started, including those dropped from the buffer. */
   readonly arrived: number;
   readonly scanned: number;
-  /** Left out by the broker: they came faster than any page can show. */
+  /** The number of messages that the broker skipped because they arrived too fast to display. */
   readonly skipped: number;
   readonly isConnected: boolean;
 }
 
-/** Kept in the page, on the screen and held together. */
+/** The maximum number of messages kept for display, and of messages buffered while paused. */
 export const mostKept = 10_000;
 
 const empty: Tail = { messages: [], waiting: 0, arrived: 0, scanned: 0, skipped: 0, isConnected: false };
@@ -54,7 +54,7 @@ interface Following {
 }
 
 function follow({ topic, query, held, waiting, flush, setTail }: Following): () => void {
-  /** The next offset of each partition: after a lost connection nothing comes twice. */
+  /** The next expected offset of each partition, used to drop duplicates after a reconnect. */
   const seen = new Map<number, number>();
   let frame = 0;
   let arrived = 0;
@@ -70,12 +70,12 @@ function follow({ topic, query, held, waiting, flush, setTail }: Following): () 
     }));
   };
   const soon = (): void => {
-    // A hidden page gets no frames; what arrives waits for the first one.
+    // A hidden tab gets no animation frames, so messages stay buffered until it is visible again.
     if (frame === 0) frame = requestAnimationFrame(show);
   };
   flush.current = soon;
   const stop = stream({
-    // After a break it goes on at the time of the last message: what came meanwhile is not lost.
+    // After a disconnect, resume from the last message's timestamp so that no messages are missed.
     url: () => apiUrl(['topics', topic, 'tail'], { ...query, from: lastAt === null ? 'end' : `@${lastAt}` }),
     onOpen: () => {
       lastAt ??= Date.now();
@@ -112,7 +112,10 @@ interface StreamOptions {
 
 const retryMs = 1000;
 
-/** One event stream after the other, and none in a hidden tab; the address of each is asked for when it begins. */
+/**
+ * Opens an event stream and reconnects after errors. The stream is closed while the tab is hidden. `url` is called for each
+ * connection.
+ */
 function stream({ url, onOpen, onBreak, onMessage, onProgress }: StreamOptions): () => void {
   let source: EventSource | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;

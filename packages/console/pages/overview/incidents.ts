@@ -1,5 +1,5 @@
 /**
- * The timeline as incidents: what belongs to one fail-over stands together, with the milliseconds from its first event.
+ * Groups timeline events into incidents. The events of one failover form one incident and are timed from its start.
  */
 import type { TimelineEvent, TimelineKind } from '../../src/contract.ts';
 
@@ -8,11 +8,13 @@ export interface Incident {
   readonly at: number;
   /** Oldest first. */
   readonly events: readonly TimelineEvent[];
-  /** Whether something failed in it: then it has a duration worth reading. */
+  /** True if the incident includes a failure, in which case its duration is shown. */
   readonly isFailover: boolean;
-  /** Until all partitions that lost their leader had one again; null when none did, or some still have none. */
+  /**
+   * The time until every partition that lost its leader had a new one. Null if none lost its leader or some are still offline.
+   */
   readonly leadersMs: number | null;
-  /** Until all replicas were in sync again. */
+  /** The time until all replicas were back in sync. */
   readonly restoredMs: number | null;
 }
 
@@ -48,7 +50,7 @@ function leadersMsIn(events: readonly TimelineEvent[]): number | null {
   const lost = events.findLastIndex(({ kind }) => kind === 'partitions-offline');
   const online = events.findLast(({ kind }) => kind === 'partitions-online');
   if (lost >= 0) return online !== undefined && events.indexOf(online) > lost ? online.sinceMs : null;
-  // Leaders move once more when the broker is back; that took nobody's leader away.
+  // Leadership moves again when the broker returns. Ignore those moves, because they are not part of the failover.
   const gone = events.find(({ kind }) => kind === 'broker-fenced')?.brokerId;
   const moved = events.filter(({ kind, brokerId }) => kind === 'leaders-moved' && (gone === undefined || brokerId === gone));
   return moved.length === 0 ? null : Math.max(...moved.map(({ lastMs }) => lastMs));

@@ -1,10 +1,10 @@
 /**
- * The partition map, in one answer.
+ * Loads the partition map in a single request.
  */
 import type { PartitionMap } from '../../src/contract.ts';
 import { call } from '../state/api.ts';
 
-/** Above it cells would be smaller than a finger of a mouse can point at; the search narrows it. */
+/** With more topics, the cells would be too small to point at. Users narrow the map with the search field. */
 const mostTopics = 10_000;
 
 export async function loadMap(search: string, signal: AbortSignal): Promise<PartitionMap> {

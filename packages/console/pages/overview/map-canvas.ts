@@ -1,6 +1,6 @@
 /**
- * Draws one broker's row of the partition map. Cells that change light up for a moment, so that a fail-over is seen even from
- * the corner of the eye. Only they are drawn again while they do.
+ * Draws one broker's row of the partition map. Changed cells are highlighted briefly, so that a failover is easy to notice.
+ * Only those cells are redrawn during the animation.
  */
 import { cellStates, type Grid } from './partition-cells.ts';
 
@@ -34,7 +34,7 @@ export function mapCanvas(canvas: HTMLCanvasElement): MapCanvas {
     canvas.style.height = `${grid.height}px`;
     context.setTransform(scale, 0, 0, scale, 0, 0);
     const brushes = brushesOf(canvas);
-    // A colour at a time: changing it costs more than a rectangle.
+    // Draw one color at a time, because switching colors costs more than drawing a rectangle.
     for (const [code, brush] of brushes.entries()) {
       for (let index = 0; index < states.length; index++) {
         if (states[index] === code) drawCell(context, { index, grid, brush });

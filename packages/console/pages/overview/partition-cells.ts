@@ -1,10 +1,10 @@
 /**
- * The partition map as numbers: for every broker and partition one state, and where its cell lies. Pure, so that 10,000
- * partitions cost a few milliseconds and tests need no browser.
+ * The partition map's data model: the state and position of the cell for each broker and partition. The functions are pure, so
+ * 10,000 partitions take a few milliseconds and tests need no browser.
  */
 import type { BrokerRow, PartitionCell, PartitionMap } from '../../src/contract.ts';
 
-/** What a broker is for a partition. `leaderless`: it has a replica of a partition that nobody leads. */
+/** A broker's role for a partition. `leaderless` means that it has a replica of a partition without a leader. */
 export const cellStates = ['none', 'leader', 'in-sync', 'lagging', 'offline', 'arriving', 'leaderless'] as const;
 export type CellState = (typeof cellStates)[number];
 
@@ -16,11 +16,11 @@ export interface Place {
 export interface Cells {
   readonly places: readonly Place[];
   readonly brokers: readonly number[];
-  /** For each broker the index of a state for each place. */
+  /** One array per broker, holding an index into `cellStates` for each partition. */
   readonly states: readonly Uint8Array[];
 }
 
-/** Topics that people made come first, then those of the cluster. */
+/** Builds the cells, with user topics before internal topics. */
 export function cellsOf(topics: PartitionMap['topics'], brokers: readonly Pick<BrokerRow, 'id' | 'state'>[]): Cells {
   const ordered = [...topics.filter(({ name }) => !name.startsWith('__')), ...topics.filter(({ name }) => name.startsWith('__'))];
   const places = ordered.flatMap(({ name, partitions }) => partitions.map((cell): Place => ({ topic: name, cell })));
@@ -47,7 +47,7 @@ export function stateOn(broker: number, cell: PartitionCell, isGone: boolean): C
 }
 
 export interface Grid {
-  /** Of a cell with its gap, in CSS pixels. */
+  /** The size of a cell plus its gap, in CSS pixels. */
   readonly pitch: number;
   readonly columns: number;
   readonly height: number;
@@ -58,7 +58,10 @@ const smallestPitch = 3;
 const allRowsHeight = 480;
 const shortestRow = 22;
 
-/** The largest cells with which the rows of all brokers fit on a screen. Depends on numbers alone: live data move nothing. */
+/**
+ * Chooses the largest cell size at which all brokers' rows fit on the screen. It depends only on counts, so live updates do not
+ * shift the layout.
+ */
 export function gridOf(size: { places: number; brokers: number; width: number }): Grid {
   const { places, brokers, width } = size;
   const allowed = Math.max(shortestRow, allRowsHeight / Math.max(1, brokers));
@@ -70,7 +73,7 @@ export function gridOf(size: { places: number; brokers: number; width: number })
   throw new Error('no pitch is left');
 }
 
-/** `orders-3: leader 1; in sync 2; lagging 3`. */
+/** Describes a partition, for example `orders-3: leader 1; in sync 2; lagging 3`. */
 export function describePlace({ topic, cell }: Place, cells: Cells, index: number): string {
   const named: readonly (readonly [CellState, string])[] = [
     ['in-sync', 'in sync'],

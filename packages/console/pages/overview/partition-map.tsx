@@ -1,5 +1,5 @@
-// Brokers × partitions, live. Every broker has a row, and a partition has the same place in each, so one sees its leader go
-// from one row to another. The pointer and the arrow keys name a partition.
+// A live map of brokers and partitions. Each broker has a row, and a partition has the same position in every row, so a leader
+// change appears as a move between rows. The pointer or the arrow keys select a partition.
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { BrokerRow, PartitionMap as MapData } from '../../src/contract.ts';
 import { count, plural } from '../format.ts';
@@ -21,7 +21,7 @@ const legend = [
 
 interface MapProps {
   readonly brokers: readonly BrokerRow[];
-  /** Of the whole cluster: the place for them is there before they are. */
+  /** The cluster's partition count, used to reserve space before the map has loaded. */
   readonly partitions: number;
 }
 
@@ -176,10 +176,10 @@ function Row({ states = new Uint8Array(), grid, picked, label, onPick, onOpen }:
 }
 
 const typingMs = 150;
-/** Between two requests for the same map, while a fail-over changes it again and again. */
+/** The minimum delay between map requests, which limits reloads during a failover. */
 const breathMs = 120;
 
-/** The map as it is now: asked for again whenever leaders or replicas may have changed, one request after the other. */
+/** Loads the map and reloads it whenever leaders or replicas may have changed, with one request in flight at a time. */
 function useMap(search: string): { map: MapData | null; error: string | null } {
   const [state, setState] = useState<{ map: MapData | null; error: string | null }>({ map: null, error: null });
   const version = partitionsVersion.value;

@@ -1,5 +1,5 @@
-// What happened, newest first. A fail-over is one incident: the number that counts is large, its events stand below with their
-// milliseconds.
+// The cluster's events, newest first. A failover is shown as one incident, with its duration as the headline and its events
+// listed below.
 import { useState } from 'preact/hooks';
 import type { TimelineEvent, TimelineKind } from '../../src/contract.ts';
 import { duration, exactTime, visibleLine } from '../format.ts';
@@ -84,7 +84,10 @@ function IncidentCard({ incident }: { incident: Incident }) {
   );
 }
 
-/** The controller needs a moment to be sure; the incident counts from the last that was heard. */
+/**
+ * Marks the last contact with the broker. The incident is timed from there, because the controller detects a failure only after
+ * a delay.
+ */
 function Silence() {
   return (
     <li>
@@ -111,7 +114,7 @@ function sentence(text: string): string {
 }
 
 function NothingYet() {
-  // Not the one that this page comes from.
+  // Do not suggest killing the broker that serves this page.
   const others = overview.value?.brokers.filter(({ id, state }) => state === 'online' && id !== session.value?.nodeId) ?? [];
   const last = others.at(-1);
   const command = last === undefined ? null : devCommand(`kill ${last.id}`);

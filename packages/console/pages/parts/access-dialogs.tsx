@@ -1,4 +1,4 @@
-// The forms for a right, a user and a quota.
+// Dialogs for creating an ACL, a user and a quota.
 import { useState } from 'preact/hooks';
 import type { AclRow, NewUser, QuotaRow } from '../../src/contract.ts';
 import { call } from '../state/api.ts';

@@ -1,4 +1,4 @@
-// Brokers with their state, leaders and disks: on the overview, and with more columns on the page of the brokers.
+// The table of brokers with their state, leader counts and disks. The Brokers page shows more columns than the overview.
 import type { BrokerRow } from '../../src/contract.ts';
 import { bytes, count, duration, visibleLine } from '../format.ts';
 import { linkTo } from '../state/route.ts';

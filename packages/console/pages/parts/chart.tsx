@@ -1,4 +1,4 @@
-// A graph with its title and the latest values, which are what a screen reader reads.
+// A chart with a title and the latest values. Screen readers announce those values instead of the plot.
 import { useEffect, useRef } from 'preact/hooks';
 import type { HistoryPoint } from '../../src/contract.ts';
 import { lineChart, type Line, type LineChart } from './line-chart.ts';
@@ -12,7 +12,7 @@ interface ChartProps {
   readonly lines: readonly ChartLine[];
   readonly format: (value: number) => string;
   readonly points: readonly HistoryPoint[];
-  /** Why there may be nothing to see. */
+  /** The text shown when there is no data. */
   readonly empty: string;
 }
 

@@ -1,4 +1,4 @@
-// The configuration of a topic or a broker: every key with its value, where the value comes from, and the default beside it.
+// The config table of a topic or broker, with each key's value, source and default.
 import { useState } from 'preact/hooks';
 import type { ConfigEntry, ConfigPatch } from '../../src/contract.ts';
 import { bytes, count, duration, visibleLine } from '../format.ts';
@@ -54,7 +54,7 @@ export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayC
   );
 }
 
-/** Whoever types `retention.ms` means that key, not `delete.retention.ms`, and not one that is explained by it. */
+/** Ranks search results: exact matches first, then prefix matches, substring matches and matches in the documentation only. */
 function rankOf(name: string, words: string): number {
   const at = name.toLowerCase().indexOf(words);
   if (at < 0) return 3;
@@ -104,7 +104,7 @@ function columnsFor(mayChange: boolean, onEdit: (entry: ConfigEntry) => void): r
   ];
 }
 
-/** `604800000` of `retention.ms` is 7 d. */
+/** Formats a duration or size config for humans. For example, `retention.ms=604800000` is shown as 7 d. */
 function meaningOf(name: string, value: string | null): string {
   const number = Number(value);
   if (value === null || value === '' || !(number >= 1000) || number > Number.MAX_SAFE_INTEGER) return '';

@@ -1,5 +1,5 @@
-// Questions before something changes. The browser's own dialog keeps the focus inside and closes with Escape. What failed is
-// said inside of it, and nothing that was typed is lost.
+// Confirmation dialogs. The native dialog element traps the focus and closes on Escape. Errors are shown inside the dialog, so
+// the user's input is kept.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { messageOf } from '../state/api.ts';
@@ -45,7 +45,7 @@ export function Dialog({ title, action, isDangerous = false, isReady = true, onC
   );
 }
 
-/** A removal that asks for the name: the button works once it is there. */
+/** A delete confirmation whose button is enabled once the user has typed the resource's name. */
 export function DeleteDialog({
   noun,
   name,
@@ -67,7 +67,7 @@ export function DeleteDialog({
   );
 }
 
-/** One request at a time, with what went wrong. `run` tells whether it was done. */
+/** Tracks the busy state and error of one request at a time. `run` resolves to true on success. */
 export function useAction() {
   const [isBusy, setIsBusy] = useState(false);
   const [error, setError] = useState<string | null>(null);

@@ -1,4 +1,4 @@
-// Fields of forms: a label above, a hint below.
+// Form fields with a label above and a hint below.
 import type { ComponentChildren } from 'preact';
 import { useId } from 'preact/hooks';
 
@@ -15,9 +15,9 @@ interface FieldProps {
 
 export function Field({ label, hint, value, onText, type = 'text', autoComplete = 'off', ...rest }: FieldProps) {
   const id = useId();
-  // The hint is read after the name of the field, not as a part of it.
+  // Make screen readers announce the hint as a description, not as part of the field's name.
   const names = hint === undefined ? {} : { 'aria-labelledby': `${id}-name`, 'aria-describedby': `${id}-hint` };
-  // Preact's types want to know the kind of a field before it runs.
+  // Preact's types require a statically known input type, so the attributes are passed untyped.
   const attributes: Readonly<Record<string, unknown>> = { type, ...rest, ...(type === 'datetime-local' ? { step: 1 } : {}) };
   return (
     <label class="field">
@@ -62,7 +62,7 @@ export function Select({ label, value, choices, onText }: SelectProps) {
   );
 }
 
-/** Parts of a page, each with an address of its own. */
+/** A row of tabs, each with its own URL. */
 export function Tabs({ label, tabs, current }: { label: string; tabs: readonly (Choice & { href: string })[]; current: string }) {
   return (
     <nav class="tabs" aria-label={label}>

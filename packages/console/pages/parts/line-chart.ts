@@ -1,11 +1,11 @@
 /**
- * A graph of the last minutes, drawn by uPlot in the colours of the page. It keeps its size while data arrive.
+ * A time series chart, drawn by uPlot in the page's colors. Its size stays fixed as data arrives.
  */
 import uPlot from 'uplot';
 
 export interface Line {
   readonly title: string;
-  /** Name of a custom property of the style sheet. */
+  /** The name of a CSS custom property. */
   readonly color: string;
 }
 
@@ -16,7 +16,7 @@ export interface LineChart {
 
 const height = 150;
 const axisWidth = 68;
-/** Distances of the lines behind the graph: whole minutes, and round numbers of bytes as well as of milliseconds. */
+/** Grid line intervals: whole minutes on the x axis, and powers of two on the y axis, which suit both bytes and milliseconds. */
 const minutes = [60, 120, 300, 600];
 const steps = [0.1, 0.2, 0.5, ...Array.from({ length: 50 }, (_none, power) => 2 ** power)];
 

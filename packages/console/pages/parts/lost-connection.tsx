@@ -1,11 +1,11 @@
-// The broker that serves this page is gone, which is what people come to see. What is on the screen stays; the others'
-// consoles are named.
+// The banner shown when the broker that serves this page is unreachable. The page keeps its last data and links to the other
+// brokers' consoles.
 import { duration } from '../format.ts';
 import { otherConsoles, thisPageAt } from '../state/elsewhere.ts';
 import { lostSince, now } from '../state/live.ts';
 import { session } from '../state/session.ts';
 
-/** A stream that breaks and is back at once is not worth a word. */
+/** The length of an outage is shown only once it exceeds this. */
 const patienceMs = 700;
 
 export function LostConnection() {

@@ -1,5 +1,4 @@
-// Moves a group's offsets. The broker says first what would change, partition by partition; only then there is a button that
-// does it.
+// The dialog for resetting a group's offsets. The user must preview the change for each partition before confirming it.
 import { useState } from 'preact/hooks';
 import type { GroupDetail, OffsetChange, OffsetReset } from '../../src/contract.ts';
 import { count, visibleLine } from '../format.ts';
@@ -33,7 +32,7 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
   const body: OffsetReset = { to: to ?? '', ...(topic === '' ? {} : { topic }) };
   const send = (dryRun: boolean) =>
     call<{ changes: readonly OffsetChange[] }>(['groups', group.id, 'offsets'], { method: 'POST', body, query: { dryRun } });
-  /** What is previewed is what will be done: another choice needs another preview. */
+  /** Wraps a setter so that any change discards the preview. Only a previewed reset can be confirmed. */
   function change(setter: (text: string) => void) {
     return (text: string) => {
       setter(text);
@@ -110,7 +109,7 @@ function Detail({ way, value, onText }: { way: string; value: string; onText: (t
   return null;
 }
 
-/** As the API takes it; null while it is incomplete. */
+/** Returns the reset target in the API's format, or null if the input is incomplete. */
 function targetOf(way: string, detail: string): string | null {
   if (way === 'start' || way === 'end') return way;
   if (way === 'time') return Number.isFinite(Date.parse(detail)) ? `@${Date.parse(detail)}` : null;

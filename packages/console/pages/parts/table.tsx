@@ -1,5 +1,5 @@
-// Tables of all pages: numbers to the right, headings that sort, pages that the server cuts. The rows before stay until new
-// ones are here.
+// The table component used by all pages, with right-aligned numbers, sortable columns and server-side paging. Old rows stay
+// visible until new ones have loaded.
 import type { ComponentChildren } from 'preact';
 import { count } from '../format.ts';
 import { changeQuery, route } from '../state/route.ts';
@@ -11,7 +11,7 @@ export interface Column<Row> {
   readonly cell: (row: Row) => ComponentChildren;
   readonly isNumber?: boolean;
   readonly isSortable?: boolean;
-  /** Left out on small screens. */
+  /** Hidden on small screens. */
   readonly isMinor?: boolean;
 }
 
@@ -97,7 +97,7 @@ function Skeleton() {
 
 export const pageLength = 50;
 
-/** Search, order and place of a list that the server pages; they live in the address. */
+/** Returns the search text, sort order and offset of a server-paged list. They are stored in the URL. */
 export function useListQuery(defaultSort: string, isDescendingFirst = false) {
   const { query } = route.value;
   const by = query.get('sort') ?? defaultSort;
@@ -110,7 +110,7 @@ export function useListQuery(defaultSort: string, isDescendingFirst = false) {
     sort: {
       by,
       isDescending,
-      // A first click on a number shows the largest.
+      // The first click on any column but the name sorts in descending order.
       onSort: (next: string) =>
         changeQuery({
           sort: next,

@@ -1,5 +1,4 @@
-// Small pieces of text that every page uses: states, times, commands to copy, and what to say when there is nothing or
-// something failed.
+// Small text components shared by all pages: badges, times, copyable commands, empty states and errors.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { ago, exactTime, visibleLine } from '../format.ts';
@@ -32,7 +31,7 @@ export function When({ at }: { at: number }) {
   );
 }
 
-/** A name that clients chose. */
+/** Displays a client-supplied name with its invisible characters escaped. */
 export function Name({ text }: { text: string }) {
   return <span class="name">{text === '' ? '(empty)' : visibleLine(text)}</span>;
 }
@@ -46,7 +45,7 @@ export function Command({ text }: { text: string }) {
   );
 }
 
-/** `label` says what of: it follows the title. */
+/** A copy button. `label` names what is copied and is appended to the title for screen readers. */
 export function Copy({ text, label, title = 'Copy' }: { text: string | (() => string); label: string; title?: string }) {
   const [outcome, setOutcome] = useState<string | null>(null);
   async function copy(): Promise<void> {
@@ -61,7 +60,7 @@ export function Copy({ text, label, title = 'Copy' }: { text: string | (() => st
   );
 }
 
-/** The clipboard is there only over HTTPS and on loopback; the old way works everywhere. */
+/** The Clipboard API is available only over HTTPS and on loopback, so this falls back to `execCommand`. */
 async function copyText(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);
@@ -77,7 +76,7 @@ async function copyText(text: string): Promise<boolean> {
   }
 }
 
-/** A share of something, as a bar with its text beside it. */
+/** A progress bar for a fraction between 0 and 1. */
 export function Bar({ share, tone = 'accent', label }: { share: number; tone?: Tone; label: string }) {
   const percent = Math.round(Math.min(1, Math.max(0, share)) * 100);
   return (

@@ -1,13 +1,12 @@
 /**
- * Compares two texts line by line: the longest common subsequence stays, and all other lines were removed or added. Pure
- * functions.
+ * A line-by-line diff based on the longest common subsequence.
  */
 export interface DiffLine {
   readonly kind: 'same' | 'added' | 'removed';
   readonly text: string;
 }
 
-/** In longer texts, all lines between the first and the last difference count as changed. */
+/** The maximum size of the LCS table. For larger inputs, all lines between the first and last difference count as changed. */
 const maxCells = 4_000_000;
 
 export function lineDiff(before: string, after: string): readonly DiffLine[] {
@@ -27,7 +26,7 @@ export function lineDiff(before: string, after: string): readonly DiffLine[] {
 function changed(old: readonly string[], now: readonly string[]): DiffLine[] {
   const width = now.length + 1;
   const isTooLong = (old.length + 1) * width > maxCells;
-  // For each pair of positions: how many lines the rest of the two texts have in common.
+  // For each pair of positions, the length of the longest common subsequence of the remaining lines.
   const common = new Uint32Array(isTooLong ? 0 : (old.length + 1) * width);
   const at = (i: number, j: number): number => common[i * width + j] ?? 0;
   for (let i = old.length - 1; i >= 0 && !isTooLong; i--) {
@@ -54,9 +53,9 @@ function changed(old: readonly string[], now: readonly string[]): DiffLine[] {
   return lines;
 }
 
-/** A schema with line breaks. The registry returns JSON in one line. */
+/** Pretty-prints a JSON schema, which the registry returns on a single line. */
 export function readable(schema: string): string {
-  // This changes only white space. `JSON.parse` would round long numbers.
+  // Change only whitespace, because `JSON.parse` would round large numbers.
   if (!/^\s*[[{]/.test(schema)) return schema;
   let level = 0;
   const line = (): string => `\n${'  '.repeat(level)}`;

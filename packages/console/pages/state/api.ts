@@ -1,11 +1,11 @@
 /**
- * Requests to the broker that serves this page. Addresses are relative to the page, so that they work below the path of a
- * proxy. An answer that is not 2xx becomes an `ApiError` with the server's sentence.
+ * Sends requests to the broker that serves this page. URLs are relative to the page, so they work under a proxy's path prefix.
+ * A non-2xx response becomes an `ApiError` with the server's message.
  */
 import type { ApiProblem } from '../../src/contract.ts';
 
 export class ApiError extends Error {
-  /** Kafka's name of the error, or one of the contract's; `UNREACHABLE` when no broker answered. */
+  /** A Kafka error name, a code from the API contract, or `UNREACHABLE` if the broker did not respond. */
   readonly code: string;
 
   constructor(code: string, message: string) {
@@ -23,7 +23,7 @@ export interface Call {
   readonly signal?: AbortSignal;
 }
 
-/** `path`: its parts, each of which may hold any character. */
+/** Builds an API URL. The segments of `path` are escaped, so they may contain any character. */
 export function apiUrl(path: readonly string[], query: Query = {}): string {
   const url = new URL(`api/v1/${path.map(encodeURIComponent).join('/')}`, document.baseURI);
   url.hash = '';
@@ -54,7 +54,7 @@ export async function call<Answer>(path: readonly string[], options: Call = {}):
   throw isProblem(answer) ? new ApiError(answer.error.code, answer.error.message) : statusError(response.status);
 }
 
-/** Set by the session: any answer may say that the login has ended. */
+/** Called on any 401 response. The session module sets it. */
 export const onLoginRequired: { current: (() => void) | null } = { current: null };
 
 export function messageOf(error: unknown): string {
@@ -62,7 +62,7 @@ export function messageOf(error: unknown): string {
 }
 
 function statusError(status: number): ApiError {
-  // A proxy in front of a dead broker answers in its place.
+  // A proxy returns these statuses when the broker behind it is down.
   if (status >= 502 && status <= 504) return new ApiError('UNREACHABLE', 'The broker does not answer.');
   return new ApiError('BAD_REQUEST', `The broker answered with status ${status}.`);
 }

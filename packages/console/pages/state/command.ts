@@ -1,10 +1,10 @@
 /**
- * Lines for the terminal, as whoever reads this page can type them: the broker knows how people call the command there.
+ * Builds shell commands for the user to copy. The broker reports how the CLI is invoked in its installation.
  */
 import { overview } from './live.ts';
 import { session } from './session.ts';
 
-/** Where the command looks by itself. */
+/** The CLI's default bootstrap addresses, which need no `-b` option. */
 const usualAddresses: ReadonlySet<string> = new Set(['localhost:9092', '127.0.0.1:9092']);
 
 /** `topic list` → `npx jackdaw topic list -b localhost:9192`. */
@@ -15,14 +15,14 @@ export function clusterCommand(words: string): string {
   return `${session.value?.command ?? 'jackdaw'} ${words}${place}`;
 }
 
-/** `kill 2`, for a cluster that `jackdaw dev up` has started; null: this is none. */
+/** Builds a `jackdaw dev` command such as `kill 2`. Returns null unless `jackdaw dev up` started this cluster. */
 export function devCommand(words: string): string | null {
   const current = session.value;
   if (current === null || current.devOptions === null) return null;
   return `${current.command} dev ${words} ${current.devOptions}`.trimEnd();
 }
 
-/** A word for a POSIX shell. Control characters are written out: a terminal would act on them while they are pasted. */
+/** Quotes an argument for a POSIX shell. Control characters are escaped, because a terminal would interpret them on paste. */
 export function quoted(word: string): string {
   if (/^[\w@%+:,./=-]+$/.test(word)) return word;
   if (!/\p{Cc}/u.test(word)) return `'${word.replaceAll("'", `'\\''`)}'`;

@@ -1,12 +1,12 @@
 /**
- * The consoles of other brokers, for the time when this one's broker is gone. A user who needs no login there is taken to the
- * same page of the first one that answers. Everybody else gets links, which lead there by way of the login.
+ * Fails over to another broker's console when this page's broker is down. A user who needs no login there is redirected to the
+ * same page on the first broker that responds. Other users get links, and must log in again.
  */
 import { effect } from '@preact/signals';
 import { lostSince, now, overview } from './live.ts';
 import { session } from './session.ts';
 
-/** A broker that is only restarted is back before that. */
+/** The delay before redirecting, which is long enough for a broker to restart. */
 const patienceMs = 8_000;
 const answerMs = 3_000;
 
@@ -21,7 +21,7 @@ export function otherConsoles(): OtherConsole[] {
   );
 }
 
-/** The same page, with its search and filters, there. */
+/** Returns the URL of the current page, including its search and filters, on another console. */
 export function thisPageAt(url: string): string {
   return url + location.hash;
 }
@@ -41,7 +41,7 @@ export function goOnElsewhere(): void {
 
 async function firstThatAnswers(): Promise<string | null> {
   for (const { url } of otherConsoles()) {
-    // Only whether somebody is there can be seen from here, and that is enough.
+    // A no-cors request reveals only whether the server responds, which is all that is needed.
     const options: RequestInit = {
       mode: 'no-cors',
       credentials: 'omit',
@@ -57,7 +57,7 @@ async function firstThatAnswers(): Promise<string | null> {
   return null;
 }
 
-/** What somebody has typed would be lost. */
+/** Whether a dialog is open or a field holds input that a redirect would discard. */
 function isWriting(): boolean {
   const fields = document.querySelectorAll<HTMLInputElement | HTMLTextAreaElement>('textarea, input:not([type=search])');
   return (

@@ -1,6 +1,6 @@
 /**
- * What the broker tells by itself: one event stream for all pages. A hidden tab has none. When the connection is lost, which is
- * normal for people who stop brokers, the last state stays on the screen, and this tries again until somebody answers.
+ * Live cluster state, received over one event stream that all pages share. The stream is closed while the tab is hidden. If the
+ * connection is lost, the last state stays on screen and the stream reconnects with backoff.
  */
 import { effect, signal } from '@preact/signals';
 import type { History, HistoryPoint, Overview, TimelineEvent } from '../../src/contract.ts';
@@ -11,11 +11,11 @@ export const overview = signal<Overview | null>(null);
 /** Newest first. */
 export const timeline = signal<readonly TimelineEvent[]>([]);
 export const historyPoints = signal<readonly HistoryPoint[]>([]);
-/** Rises when leaders or in-sync replicas may have changed: the partition map then asks again. */
+/** Incremented when leaders or ISRs may have changed, which makes the partition map reload. */
 export const partitionsVersion = signal(0);
-/** Since when the broker has not answered; null while it does. */
+/** The time at which the broker became unreachable, or null while connected. */
 export const lostSince = signal<number | null>(null);
-/** Now, for relative times; changes once a second while the page is visible. */
+/** The current time, for relative timestamps. Updated once per second while the page is visible. */
 export const now = signal(Date.now());
 
 const historyMs = 15 * 60_000;
@@ -26,10 +26,10 @@ const longestRetryMs = 4000;
 let stream: EventSource | null = null;
 let retryTimer: ReturnType<typeof setTimeout> | undefined;
 let retryMs = firstRetryMs;
-/** Events of this stream: the list that is asked for when it opens may be older. */
+/** The events received on the current stream. They may be newer than the timeline that is fetched when it opens. */
 let fresh: readonly TimelineEvent[] = [];
 
-/** From now on the stream is open while the page is visible and the user is logged in. */
+/** Keeps the event stream open whenever the page is visible and the user is logged in. */
 export function followCluster(): void {
   document.addEventListener('visibilitychange', onVisibility);
   keepTime();
@@ -97,10 +97,10 @@ function close(): void {
 function retryLater(): void {
   lostSince.value ??= Date.now();
   clearTimeout(retryTimer);
-  // Whoever looks again asks again.
+  // A hidden tab reconnects when it becomes visible.
   if (document.hidden) return;
   retryTimer = setTimeout(() => {
-    // The stream does not say why it failed; this answer does, also when it is a login.
+    // EventSource does not report why it failed. The session request does, for example if the login has expired.
     loadSession().then(() => {
       if (stream === null && !isLoginMissing()) connect();
     }, retryLater);
@@ -112,7 +112,7 @@ async function onOpen(source: EventSource): Promise<void> {
   retryMs = firstRetryMs;
   lostSince.value = null;
   partitionsVersion.value++;
-  // Numbers of events are those of one broker, and begin anew with it.
+  // Event ids are local to a broker and reset when it restarts.
   fresh = [];
   const [events, history] = await Promise.all([
     call<{ events: readonly TimelineEvent[] }>(['timeline']).catch(() => null),
@@ -129,7 +129,7 @@ function onOverview(next: Overview): void {
   if (before === null || placesOf(before) !== placesOf(next)) partitionsVersion.value++;
 }
 
-/** Differs when the overview shows that the partition map is old. */
+/** Returns a fingerprint that changes when the partition map needs reloading. */
 function placesOf({ brokers, offline, underReplicated, underMinIsr, moving, partitions }: Overview): string {
   const ofBrokers = brokers.map(({ id, state, leaders, replicas }) => [id, state, leaders, replicas]);
   return JSON.stringify([ofBrokers, offline, underReplicated, underMinIsr, moving, partitions]);

@@ -1,6 +1,6 @@
 /**
- * Data of one page: asked for when the page opens, again while it is visible, and again when an action has changed something.
- * What is on the screen stays there until the new answer is here, so nothing flickers.
+ * Loads a page's data when it opens, periodically while it is visible, and after an action. Old data stays on screen until the
+ * new response arrives, to avoid flicker.
  */
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { call, messageOf, type Query } from './api.ts';
@@ -8,7 +8,7 @@ import { lostSince } from './live.ts';
 
 export interface Result<Data> {
   readonly data: Data | null;
-  /** Of the last request; the data of the one before is still here. */
+  /** The error of the latest request. `data` still holds the previous result. */
   readonly error: string | null;
   readonly isLoading: boolean;
   readonly reload: () => void;
@@ -16,11 +16,11 @@ export interface Result<Data> {
 
 export interface QueryOptions {
   readonly query?: Query;
-  /** Asks again so often; left out: only when asked to. */
+  /** The polling interval. If omitted, there is no polling. */
   readonly everyMs?: number;
 }
 
-/** `path` null: nothing is asked for. */
+/** Fetches `path` from the API. No request is sent if `path` is null. */
 export function useApi<Data>(path: readonly string[] | null, { query = {}, everyMs }: QueryOptions = {}): Result<Data> {
   const [state, setState] = useState<{ data: Data | null; error: string | null; isLoading: boolean; path: string }>({
     ...{ data: null, error: null, isLoading: true, path: '' },
@@ -59,12 +59,12 @@ export function useApi<Data>(path: readonly string[] | null, { query = {}, every
   useEffect(() => {
     if (everyMs === undefined) return undefined;
     const timer = setInterval(() => {
-      // An answer that takes longer than this would never come if it was asked for again.
+      // Skip the poll while a request is in flight. Otherwise a slow request would always be aborted by the next one.
       if (!document.hidden && !isAsking.current) reload();
     }, everyMs);
     return () => clearInterval(timer);
   }, [everyMs]);
-  // When the broker is back, what is on the screen is old.
+  // Reload after a reconnect, because the displayed data is stale.
   const isLost = lostSince.value !== null;
   const wasLost = useRef(isLost);
   useEffect(() => {
@@ -72,6 +72,6 @@ export function useApi<Data>(path: readonly string[] | null, { query = {}, every
     wasLost.current = isLost;
   }, [isLost]);
 
-  // Another topic's data must never stand under this one's name.
+  // Never return data that was loaded for another path, such as a different topic.
   return { ...state, data: state.path === pathKey ? state.data : null, reload };
 }

@@ -1,11 +1,11 @@
 /**
- * Which page is on the screen: the part of the address behind `#`, as `#/topics/orders/messages?from=start`. It never reaches
- * the server, so the console works below any path of a proxy, and a link can be sent to somebody else.
+ * Client-side routing by URL fragment, such as `#/topics/orders/messages?from=start`. The fragment never reaches the server, so
+ * the console works under any proxy path and links can be shared.
  */
 import { signal } from '@preact/signals';
 
 export interface Route {
-  /** Decoded, without empty ones: `['topics', 'orders']`. */
+  /** The decoded, non-empty path segments, such as `['topics', 'orders']`. */
   readonly path: readonly string[];
   readonly query: ReadonlyMap<string, string>;
 }
@@ -27,7 +27,7 @@ export function routeOf(hash: string): Route {
   };
 }
 
-/** An address for `href`. */
+/** Builds the `href` of a console page. */
 export function linkTo(path: readonly string[], query: Readonly<Record<string, string | number | boolean | null>> = {}): string {
   const parameters = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
@@ -41,7 +41,10 @@ export function go(to: string): void {
   location.hash = to;
 }
 
-/** Changes the query of the page that is shown. Typing into a search field makes no new step for the back button. */
+/**
+ * Updates the current page's query without adding a history entry, so that typing in a search field does not affect the back
+ * button.
+ */
 export function changeQuery(changes: Readonly<Record<string, string | number | boolean | null>>): void {
   const { path, query } = route.value;
   const to = linkTo(path, { ...Object.fromEntries(query), ...changes });

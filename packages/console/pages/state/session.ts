@@ -1,11 +1,11 @@
 /**
- * Who uses the console and what they may do. Pages ask `can` and leave out what is false.
+ * The current user and their permissions. Pages call `can` to hide actions that are not allowed.
  */
 import { signal } from '@preact/signals';
 import type { Login, Session } from '../../src/contract.ts';
 import { call, onLoginRequired } from './api.ts';
 
-/** Null until the broker has answered for the first time. */
+/** Null until the broker's first response. */
 export const session = signal<Session | null>(null);
 
 export async function loadSession(): Promise<void> {
@@ -25,14 +25,14 @@ export function isLoginMissing(): boolean {
   return session.value !== null && session.value.isLoginRequired && session.value.principal === null;
 }
 
-/** Whether this user may do it, and the console's configuration allows changes at all. */
+/** Whether the user has the permission. In a read-only console, only the describe permissions apply. */
 export function can(right: keyof Session['rights']): boolean {
   const current = session.value;
   if (current === null || !current.rights[right]) return false;
   return !current.isReadOnly || right === 'describeCluster' || right === 'describeConfigs';
 }
 
-/** What is left of the rights for a topic or a group where the console changes nothing. */
+/** Returns the user's permissions on a topic or group, or none if the console is read-only. */
 export function usable<Right extends string>(rights: readonly Right[] | undefined): readonly Right[] {
   return session.value?.isReadOnly === false ? (rights ?? []) : [];
 }

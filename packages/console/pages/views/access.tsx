@@ -1,4 +1,4 @@
-// Who may do what, who can log in, and how much each may use.
+// The Access page: ACLs, users and quotas.
 import type { AclRow, QuotaRow, UserRow } from '../../src/contract.ts';
 import { AclDialog, QuotaDialog, UserDialog } from '../parts/access-dialogs.tsx';
 import { useState } from 'preact/hooks';
@@ -34,14 +34,14 @@ interface ListProps<Row> {
   readonly kind: 'acls' | 'users' | 'quotas';
   readonly columns: readonly Column<Row>[];
   readonly keyOf: (row: Row) => string;
-  /** What DELETE wants to see. */
+  /** Builds the body of the DELETE request for a row. */
   readonly bodyOf: (row: Row) => unknown;
   readonly add: string;
   readonly empty: string;
   readonly dialog: (props: { onClose: () => void; reload: () => void }) => preact.ComponentChild;
 }
 
-/** The three lists differ in their columns and their form alone. */
+/** The list shared by ACLs, users and quotas, which differ only in their columns and dialog. */
 function List<Row>({ kind, columns, keyOf, bodyOf, add, empty, dialog }: ListProps<Row>) {
   const { data, error, reload } = useApi<Readonly<Record<string, readonly Row[]>>>([kind]);
   const [search, setSearch] = useState('');

@@ -1,4 +1,4 @@
-// One broker: its load, its configuration, and how to take its work away before it is stopped.
+// The page for one broker: its load, its configuration, and draining it before a shutdown.
 import { useState } from 'preact/hooks';
 import type { BrokerRow } from '../../src/contract.ts';
 import { bytes, count, duration, plural, visibleLine } from '../format.ts';

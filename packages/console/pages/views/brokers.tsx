@@ -1,4 +1,4 @@
-// All brokers, with what the overview has no room for.
+// The Brokers page, which shows more columns than the overview.
 import { Problem } from '../parts/texts.tsx';
 import { BrokerTable } from '../parts/broker-table.tsx';
 import { useApi } from '../state/query.ts';
@@ -6,7 +6,7 @@ import type { BrokerRow } from '../../src/contract.ts';
 import { overview } from '../state/live.ts';
 
 export function Brokers() {
-  // The event stream has them already; the request is for the first moment.
+  // This request only fills the table until the event stream delivers the brokers.
   const { data, error } = useApi<{ brokers: readonly BrokerRow[] }>(['brokers']);
   const brokers = overview.value?.brokers ?? data?.brokers ?? null;
   return (

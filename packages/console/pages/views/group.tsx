@@ -1,4 +1,4 @@
-// One group: how far behind it is in each partition, who reads what, and where it goes on.
+// The page for one group: lag by partition, member assignments and offset resets.
 import { useState } from 'preact/hooks';
 import type { GroupDetail, ShareDetail } from '../../src/contract.ts';
 import { count, partitionRanges, plural, visibleLine } from '../format.ts';
@@ -112,7 +112,7 @@ function Contents({ group }: { group: GroupDetail | null }) {
   );
 }
 
-/** Of a share group any member may have a record of any partition. */
+/** Share groups have no member column, because any member may acquire records from any partition. */
 function offsetColumns(most: number, share: ShareDetail | null): readonly Column<OffsetRow>[] {
   const columns: readonly Column<OffsetRow>[] = [
     {
@@ -156,7 +156,7 @@ const memberColumns: readonly Column<MemberRow>[] = [
   { id: 'id', title: 'Member', isMinor: true, cell: ({ id }) => <span class="quiet long">{visibleLine(id)}</span> },
 ];
 
-/** What a member has, and what it shall have while it is on its way there. */
+/** Shows a member's current assignment and, during a rebalance, its target assignment. */
 function MemberPartitions({ partitions, target }: MemberRow) {
   const has = new Set(partitions.map(({ topic, partition }) => `${topic}-${partition}`));
   const isThere =

@@ -1,4 +1,4 @@
-// All consumer groups, the furthest behind first.
+// The list of groups, sorted by descending lag by default.
 import type { GroupRow, Page } from '../../src/contract.ts';
 import { count, plural } from '../format.ts';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
@@ -8,7 +8,7 @@ import { useApi } from '../state/query.ts';
 import { linkTo } from '../state/route.ts';
 import { Lag } from './topics.tsx';
 
-/** The same states have other spellings in the protocols of Kafka: `Stable`, `PreparingRebalance`, `STABLE`. */
+/** Compares case-insensitively, because Kafka's protocols spell states differently (`Stable`, `STABLE`). */
 export function groupTone(state: string): Tone {
   const word = state.toLowerCase();
   if (word === 'stable') return 'good';
@@ -32,7 +32,7 @@ const columns: readonly Column<GroupRow>[] = [
   { id: 'coordinator', title: 'Coordinator', isMinor: true, cell: ({ coordinator }) => `broker ${coordinator}` },
 ];
 
-/** Also what was never committed for. */
+/** Shows a group's lag and the number of partitions with no committed offset. */
 export function GroupLag({ lag, uncommitted }: Pick<GroupRow, 'lag' | 'uncommitted'>) {
   return (
     <>

@@ -1,4 +1,4 @@
-// The login, where the cluster has users.
+// The login page, shown if the cluster requires authentication.
 import { useState } from 'preact/hooks';
 import { useAction } from '../parts/dialog.tsx';
 import { Field } from '../parts/fields.tsx';

@@ -1,5 +1,4 @@
-// Messages of a topic: from any place, filtered, or as they arrive. The address holds what is asked for, so a link shows the
-// same.
+// A topic's Messages tab: browse from any position, filter, or tail. The query is stored in the URL, so links can be shared.
 import { useEffect, useState } from 'preact/hooks';
 import type { MessageQuery } from '../../src/contract.ts';
 import { count } from '../format.ts';
@@ -129,7 +128,7 @@ interface LateFieldProps {
   readonly inputMode?: 'numeric';
 }
 
-/** Asks once the typing pauses. */
+/** A search field that updates the query after a pause in typing. */
 function LateField({ label, name, value = '', ...rest }: LateFieldProps) {
   const [text, setText] = useState(value);
   useEffect(() => {
@@ -158,12 +157,12 @@ function TimeField({ from }: { from: string }) {
   );
 }
 
-/** As the browser's field wants it: without a zone, in that of the reader. */
+/** Formats a timestamp for a `datetime-local` input: local time, without a zone. */
 function localTime(at: number): string {
   return new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 }
 
-/** The same messages as a file, and on the command line. */
+/** Buttons that download the displayed messages or copy the equivalent CLI command. */
 function Elsewhere({ topic, query, messages }: ConsumeOptions) {
   return (
     <span class="buttons">

@@ -1,4 +1,4 @@
-// Topics that are copied from another cluster: what is missing, how fast it comes, and the end of the copy.
+// The Mirrors page: topics mirrored from another cluster, with their lag, copy rate and promotion.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MirroredTopicRow, MirrorRow, Mirrors as MirrorsData } from '../../src/contract.ts';
 import { count, short, visibleLine } from '../format.ts';
@@ -14,7 +14,7 @@ const refreshMs = 2000;
 
 interface Promotion {
   readonly mirror: string;
-  /** Null: all of the mirror. */
+  /** Null to promote all of the mirror's topics. */
   readonly topic: string | null;
 }
 
@@ -59,7 +59,7 @@ export function Mirrors() {
   );
 }
 
-/** Offsets a second by topic, from this answer and the one before. */
+/** Computes each topic's copy rate, in offsets per second, from the last two responses. */
 function useRates(data: MirrorsData | null): ReadonlyMap<string, number> {
   const [rates, setRates] = useState<ReadonlyMap<string, number>>(new Map());
   const before = useRef<{ readonly copied: ReadonlyMap<string, number>; readonly atMs: number } | null>(null);

@@ -1,4 +1,4 @@
-// Partitions on their way to other brokers, and the balancer that sends them.
+// The Reassignments page: running partition reassignments and the balancer's controls.
 import { useState } from 'preact/hooks';
 import type { Moves as MovesData, TopicDetail } from '../../src/contract.ts';
 import { bytes, plural, visibleLine } from '../format.ts';
@@ -140,7 +140,7 @@ function MoveDialog({ onClose, reload }: { onClose: () => void; reload: () => vo
   );
 }
 
-/** Null when there is something else than numbers. */
+/** Parses a list of integers. Returns null if the text contains anything else. */
 function numbersOf(text: string): readonly number[] | null {
   const words = text.split(/[\s,]+/).filter((word) => word !== '');
   return words.every((word) => /^\d+$/.test(word)) ? words.map(Number) : null;

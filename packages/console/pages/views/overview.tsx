@@ -1,4 +1,4 @@
-// The first page: is the cluster healthy, and if not, why; who is there; what happened; where every partition is.
+// The Overview page: cluster health with reasons, brokers, the timeline and the partition map.
 import type { BrokerRow, HistoryPoint, Overview as OverviewData, Verdict } from '../../src/contract.ts';
 import { bytes, count, duration, plural, short, visibleLine } from '../format.ts';
 import { PartitionMap } from '../overview/partition-map.tsx';
@@ -41,7 +41,7 @@ const verdicts: Readonly<Record<Verdict, { text: string; tone: string }>> = {
 };
 
 function VerdictPanel({ data }: { data: OverviewData }) {
-  // Nobody knows how the cluster is now.
+  // While disconnected, the cluster's health is unknown.
   const { text, tone } = lostSince.value === null ? verdicts[data.verdict] : { text: 'Cut off', tone: 'warn' };
   const online = data.brokers.filter(({ state }) => state === 'online').length;
   return (

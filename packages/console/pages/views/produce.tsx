@@ -1,4 +1,4 @@
-// Writes one record. What was typed stays, so that the next one is a key press away.
+// The form for producing one record. It keeps its input, so that a similar record is quick to send.
 import { useState } from 'preact/hooks';
 import type { NewMessage } from '../../src/contract.ts';
 import { count } from '../format.ts';

@@ -1,4 +1,4 @@
-// Subjects of the schema registry, each with its latest version.
+// The list of schema registry subjects, each with its latest version.
 import type { Page, SubjectRow } from '../../src/contract.ts';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
 import { Name } from '../parts/texts.tsx';

@@ -1,4 +1,4 @@
-// The records of a share group: which worker has which, how often they were delivered, and where the dead letters are.
+// Share group details: acquired records by member, delivery counts and the dead-letter topic.
 import type { GroupDetail, ShareDetail } from '../../src/contract.ts';
 import { count, duration, plural, visibleLine } from '../format.ts';
 import { Table, type Column } from '../parts/table.tsx';
@@ -10,7 +10,7 @@ type OffsetRow = GroupDetail['offsets'][number];
 type PartitionRow = ShareDetail['partitions'][number];
 type LockRow = ShareDetail['locks'][number];
 
-/** For the table of partitions. Those without active members have no figures. */
+/** Extra columns for the partition table. Partitions without active members have no statistics. */
 export function shareColumns(share: ShareDetail): readonly Column<OffsetRow>[] {
   const known = new Map(share.partitions.map((one) => [`${one.topic}-${one.partition}`, one]));
   const figure =

@@ -1,4 +1,5 @@
-// One subject: its versions with their changes, and a form for a new version, which is checked before it is registered.
+// The page for one subject: its versions, diffs between them, and a form that checks a new version's compatibility before
+// registering it.
 import { useState } from 'preact/hooks';
 import type { NewSchema, SchemaCheck, SubjectDetail } from '../../src/contract.ts';
 import { plural, visible } from '../format.ts';
@@ -110,7 +111,7 @@ function Versions({ versions }: { versions: readonly Version[] }) {
 
 const marks = { same: ' ', added: '+', removed: '-' } as const;
 
-/** With the lines that were removed and added since the version before. */
+/** Shows a schema, marking the lines added and removed since the compared version. */
 function Text({ before, after }: { before: string | undefined; after: string }) {
   const text = readable(after);
   const lines = lineDiff(before === undefined ? text : readable(before), text);

@@ -1,4 +1,4 @@
-// One topic: its messages first, since that is what people come for; then partitions, groups and configuration.
+// The page for one topic, with tabs for messages (the default), partitions, groups and configuration.
 import { useState } from 'preact/hooks';
 import type { TopicDetail } from '../../src/contract.ts';
 import { bytes, count, plural, visibleLine } from '../format.ts';

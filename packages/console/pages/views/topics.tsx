@@ -1,4 +1,4 @@
-// All topics. The server searches, sorts and cuts the list, so 10,000 topics are as fast as ten.
+// The list of topics. The server searches, sorts and pages it, so it stays fast with 10,000 topics.
 import { useState } from 'preact/hooks';
 import type { NewTopic, Page, TopicRow } from '../../src/contract.ts';
 import { bytes, count, short } from '../format.ts';
@@ -149,7 +149,7 @@ function CreateTopic({ onClose }: { onClose: () => void }) {
   );
 }
 
-/** `a=b` a line; what has no `=` gets an empty value, which the broker then names. */
+/** Parses one `key=value` pair per line. A line without `=` gets an empty value, which the broker validates. */
 export function pairsOf(text: string): Record<string, string> {
   const pairs = text.split('\n').filter((line) => line.trim() !== '');
   return Object.fromEntries(

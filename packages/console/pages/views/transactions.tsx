@@ -1,5 +1,5 @@
-// Transactions: an open one holds back everybody who reads only what is committed, so those stand first (`Ongoing` is late in
-// the alphabet).
+// The Transactions page. Open transactions block read_committed consumers, so the default sort (descending by state) lists them
+// first.
 import { useState } from 'preact/hooks';
 import type { Page, TransactionRow } from '../../src/contract.ts';
 import { count, duration, visibleLine } from '../format.ts';

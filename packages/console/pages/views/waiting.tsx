@@ -1,4 +1,4 @@
-// The records of a schedule topic that wait until they are due: when that is, and where they go then.
+// The pending records of a schedule topic, with their due times and target topics.
 import { useState } from 'preact/hooks';
 import type { WaitingRecord } from '../../src/contract.ts';
 import { bytes, duration, exactTime, visibleLine } from '../format.ts';
@@ -11,7 +11,7 @@ import { useApi } from '../state/query.ts';
 import { linkTo } from '../state/route.ts';
 
 const refreshMs = 3000;
-/** The server sends no more. */
+/** The maximum number of records that the server returns. */
 const maxRecords = 100;
 
 const columns: readonly Column<WaitingRecord>[] = [
@@ -38,7 +38,7 @@ const columns: readonly Column<WaitingRecord>[] = [
     ...{ id: 'deliver-id', title: 'Deliver-id', isMinor: true },
     cell: ({ deliverId }) => <span class="quiet long">{deliverId === null ? '–' : visibleLine(deliverId)}</span>,
   },
-  // As `jackdaw schedule deliver` takes it.
+  // This is the format that `jackdaw schedule deliver` accepts.
   { id: 'record', title: 'Record', isNumber: true, cell: ({ partition, offset }) => `${partition}:${offset}` },
   {
     ...{ id: 'attempt', title: 'Retry', isNumber: true, isMinor: true },

@@ -1,5 +1,5 @@
 /**
- * Where a group's offsets go when they are reset: a target turned into an offset of each partition, within what its log holds.
+ * Resets a group's offsets. The target is resolved to an offset in each partition and clamped to the log's range.
  */
 import {
   alterShareOffsets,
@@ -16,10 +16,10 @@ import type { OffsetChange } from '../contract.ts';
 import { timeOf } from '../messages/query.ts';
 
 export interface ResetRequest {
-  /** Null: all that the group has committed. */
+  /** If null, all partitions with a committed offset are reset. */
   readonly topic: string | null;
   readonly partitions: readonly number[] | null;
-  /** `start`, `end`, an offset, `@` and a time, `+N` or `-N`. */
+  /** The reset target: `start`, `end`, an offset, `@` followed by a time, or a shift (`+N` or `-N`). */
   readonly to: string;
 }
 

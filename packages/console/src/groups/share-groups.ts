@@ -1,12 +1,12 @@
 /**
- * Share groups in the console. Their coordinators know the start offsets and how many records are left; the leaders of the
- * partitions know which member has which records.
+ * Describes share groups for the console. The coordinator provides start offsets and lag, and the partition leaders provide the
+ * acquired records.
  */
 import { describeShareGroup, fetchShareOffsets, listOffsets, type Cluster, type GroupMember } from '@jackdaw/client';
 import type { GroupDetail, ShareDetail } from '../contract.ts';
 import type { SharePartitionStats } from '../stats/stats.ts';
 
-/** Null when there is no such group any more. */
+/** Returns null if the group no longer exists. */
 export async function shareGroupOf(cluster: Cluster, id: string): Promise<Omit<GroupDetail, 'rights' | 'share'> | null> {
   const group = await describeShareGroup(cluster, id);
   if (group === null) return null;
@@ -29,7 +29,7 @@ export async function shareGroupOf(cluster: Cluster, id: string): Promise<Omit<G
   };
 }
 
-/** `nowMs`: of the wall clock. */
+/** Summarizes the partitions' in-flight records and acquisition locks. `nowMs` is wall-clock time. */
 export function locksOf(found: readonly SharePartitionStats[], nowMs: number): Omit<ShareDetail, 'deadLetters'> {
   const partitions = found.map(({ topic, partition, endOffset, acquired, released, archiving, archived, ranges }) => ({
     ...{ topic, partition, handedOut: endOffset, acquired, released, archiving, archived: archived + archiving },

@@ -1,5 +1,5 @@
 /**
- * One request to the API on its way to a route, and what a route is.
+ * The types for API routes and for the request context that they receive.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cluster } from '@jackdaw/client';
@@ -15,7 +15,7 @@ import type { Timeline } from '../timeline/timeline.ts';
 import type { EventStreams } from './event-streams.ts';
 import type { Sessions } from './sessions.ts';
 
-/** What all routes share. */
+/** The components shared by all routes. */
 export interface Parts {
   readonly host: ConsoleHost;
   readonly sessions: Sessions;
@@ -33,19 +33,19 @@ export interface Parts {
 export interface Call extends Parts {
   readonly user: ConsoleUser;
   readonly rights: Rights;
-  /** Of `:name` in the path. */
+  /** The value of the `:name` path parameter. */
   readonly name: string;
   readonly query: URLSearchParams;
-  /** Parsed JSON; undefined without a body. */
+  /** The parsed JSON body, or undefined if there is none. */
   readonly body: unknown;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly scope: RequestScope;
-  /** The cluster, asked as this user. */
+  /** Runs a function with a Kafka client that is authenticated as this user. */
   readonly ask: <T>(question: (cluster: Cluster) => Promise<T>) => Promise<T>;
 }
 
-/** The route has written the answer itself. */
+/** Returned by a route that has written the response itself. */
 export const isAnswered = Symbol('answered');
 
 /** A response body that is already serialized. */
@@ -57,10 +57,10 @@ export class JsonText {
   }
 }
 
-/** Its path is below `/api/v1`. */
+/** An API route. Its path is relative to `/api/v1`. */
 export interface Route extends RoutePattern {
-  /** Without a login, `user` is nobody: only the session's own routes. */
+  /** Set if the route needs no login, in which case `user` may be a placeholder. Only the session routes set it. */
   readonly isOpen?: true;
-  /** Gives the body of the answer. */
+  /** Handles the request and returns the response body. */
   readonly answer: (call: Call) => unknown;
 }

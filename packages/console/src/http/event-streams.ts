@@ -1,5 +1,5 @@
 /**
- * The open event streams, within a limit of their own: pages that stay open must never keep probes and Prometheus out.
+ * Limits the number of open event streams, so that open pages cannot lock out health probes and Prometheus.
  */
 import { type EventStream, openEventStream, type RequestScope, StreamSlots } from '@jackdaw/http';
 
@@ -8,7 +8,7 @@ export const maxEventStreams = 100;
 export class EventStreams {
   readonly #slots = new StreamSlots(maxEventStreams);
 
-  /** The stream ends when the scope is aborted. Throws when there are too many. */
+  /** Opens a stream that ends when the scope is aborted. Throws if the limit has been reached. */
   open(scope: RequestScope): EventStream {
     this.#slots.take(scope);
     return openEventStream(scope);

@@ -1,5 +1,5 @@
 /**
- * Which requests may change something. Requests from pages of other sites are refused earlier (`@jackdaw/http`).
+ * Checks whether a request may make changes. Cross-site requests are rejected earlier, by `@jackdaw/http`.
  */
 import type { IncomingMessage } from 'node:http';
 import { ApiError } from '@jackdaw/http';

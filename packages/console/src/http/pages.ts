@@ -1,5 +1,6 @@
 /**
- * The built pages: files of one directory, read once, each with its compressed forms beside it (`app.js.br`, `app.js.gz`).
+ * Serves the built pages from one directory. Each file is read once, together with its precompressed variants (`app.js.br`,
+ * `app.js.gz`).
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -7,13 +8,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { extname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Where the build puts them, beside the compiled server. */
+/** The build's output directory for the pages, next to the compiled server. */
 export const pagesDirectory = fileURLToPath(new URL('../../pages', import.meta.url));
 
 interface PageFile {
   readonly type: string;
   readonly etag: string;
-  /** By content encoding; '' is the file as it is. */
+  /** The file's contents by content encoding. The key '' holds the uncompressed file. */
   readonly forms: Map<string, Buffer>;
 }
 
@@ -43,17 +44,17 @@ export class Pages {
     this.#directory = directory;
   }
 
-  /** False: there is no such page. Addresses within the console, such as `/topics/orders`, are all the same page. */
+  /** Serves a file, or returns false if it does not exist. Client-side routes such as `/topics/orders` all get index.html. */
   serve(path: string, request: IncomingMessage, response: ServerResponse): boolean {
     this.#files ??= readFiles(this.#directory);
     const isPage = path === '/' || (extname(path) === '' && (request.headers.accept ?? '').includes('text/html'));
     const place = this.#files.has(path) ? path : isPage ? entry : null;
     const file = place === null ? undefined : this.#files.get(place);
     if (file === undefined) return false;
-    // Names of what the build makes change with the content.
+    // Asset names contain a content hash, so assets can be cached forever.
     const isLasting = path.startsWith('/assets/');
     response.setHeader('etag', file.etag);
-    // Who wants no HTML gets something else at some of these addresses.
+    // The response at some of these paths depends on whether the client accepts HTML.
     response.setHeader('vary', 'accept, accept-encoding');
     response.setHeader('cache-control', isLasting ? 'public, max-age=31536000, immutable' : 'no-cache');
     if (request.headers['if-none-match'] === file.etag) {
@@ -101,7 +102,7 @@ function readFiles(directory: string): Map<string, PageFile> {
   return files;
 }
 
-/** Nothing where the pages were not built. */
+/** Lists the files recursively. Returns an empty list if the pages have not been built. */
 function pathsIn(directory: string): string[] {
   try {
     return readdirSync(directory, { withFileTypes: true }).flatMap((one) => {

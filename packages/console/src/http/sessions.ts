@@ -1,5 +1,6 @@
 /**
- * Who speaks: by the session of a login, by a client certificate, or nobody in particular where a cluster has no users.
+ * Identifies the user of a request by session cookie or client certificate. If the cluster has no authentication, the user is
+ * anonymous.
  */
 import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
@@ -8,7 +9,7 @@ import { TLSSocket } from 'node:tls';
 import type { Timer } from '@jackdaw/base';
 import type { ConsoleHost, ConsoleUser } from '../host.ts';
 
-/** Logins that are open at once; the oldest ends when there is another. */
+/** The maximum number of sessions. A further login evicts the least recently used one. */
 const maxSessions = 1_000;
 const idleMs = 60 * 60_000;
 const lifetimeMs = 12 * 60 * 60_000;
@@ -25,7 +26,7 @@ interface Session {
 
 export class Sessions {
   readonly #host: ConsoleHost;
-  /** By token, in the order of their use. */
+  /** The sessions by token, least recently used first. */
   readonly #sessions = new Map<string, Session>();
   #passwordChanges = 0;
 
@@ -33,19 +34,22 @@ export class Sessions {
     this.#host = host;
   }
 
-  /** Rises when a password has changed: whoever was being checked meanwhile may have given the old one. */
+  /**
+   * Incremented on each password change. A login that overlaps a change must be verified again, because it may have used the
+   * old password.
+   */
   get passwordChanges(): number {
     return this.#passwordChanges;
   }
 
-  /** Null: a login is needed. */
+  /** Returns null if the client must log in. */
   userOf(request: IncomingMessage): ConsoleUser | null {
     const address = addressOf(request);
     if (!this.#host.hasUsers) return { principal: anonymous, address };
     return this.#userOfCertificate(request) ?? this.userOfSession(request);
   }
 
-  /** No other broker will ask for a login: a session counts for one only. */
+  /** Whether other brokers would accept this user without a login. Sessions are valid on one broker only. */
   isKnownEverywhere(request: IncomingMessage): boolean {
     return !this.#host.hasUsers || this.#userOfCertificate(request) !== null;
   }
@@ -62,7 +66,7 @@ export class Sessions {
     const oldest = this.#sessions.keys().next().value;
     if (this.#sessions.size >= maxSessions && oldest !== undefined) this.#end(oldest);
     const ended = new AbortController();
-    // Each open request listens.
+    // Every open request of the session adds a listener.
     setMaxListeners(0, ended.signal);
     const expiryTimer = this.#checkExpiryIn(token, idleMs);
     this.#sessions.set(token, { user: { ...user, sessionEnded: ended.signal }, beganMs: now, usedMs: now, ended, expiryTimer });
@@ -74,7 +78,7 @@ export class Sessions {
     this.#setCookie(request, response, { value: '', maxAgeSeconds: 0 });
   }
 
-  /** Users whose password has changed, or who are gone, log in again. */
+  /** Ends the sessions of users whose credentials were changed or deleted. */
   endThoseOf(names: ReadonlySet<string>): void {
     this.#passwordChanges++;
     for (const [token, { user }] of this.#sessions) if (names.has(user.principal.name)) this.#end(token);
@@ -123,7 +127,10 @@ export class Sessions {
     return cookies.find((cookie) => cookie.startsWith(name))?.slice(name.length) ?? '';
   }
 
-  /** Browsers keep one set of cookies for all ports of a machine, where several brokers may run. */
+  /**
+   * Includes the cluster and broker ids, because browsers share cookies between all ports of a host, which may run several
+   * brokers.
+   */
   get #cookieName(): string {
     const cluster = createHash('sha256').update(this.#host.clusterId()).digest('hex').slice(0, 8);
     return `jackdaw-${cluster}-${this.#host.nodeId}`;

@@ -1,5 +1,5 @@
 /**
- * Whole records as lines of JSON, as far as the log goes now; as fast as the browser takes them.
+ * Streams complete records as newline-delimited JSON, up to the current log end offset, with backpressure.
  */
 import type { Cluster } from '@jackdaw/client';
 import { writeAndDrain, writeCostOf, type RequestScope } from '@jackdaw/http';
@@ -12,14 +12,14 @@ export interface DownloadRequest {
   readonly topic: string;
   readonly query: RecordQuery;
   readonly positions: Positions;
-  /** Infinite: all. */
+  /** The maximum number of records, or Infinity for all. */
   readonly limit: number;
   readonly scope: RequestScope;
 }
 
-/** Characters that are ready and not sent yet. */
+/** The maximum number of characters buffered for sending. */
 const maxText = 1024 * 1024;
-/** Characters of one record as JSON. */
+/** The maximum length of one record as JSON, in characters. */
 const maxDownloadedRecordText = 12 * 1024 * 1024;
 
 export async function download(cluster: Cluster, logs: LogReader, request: DownloadRequest): Promise<void> {
@@ -49,7 +49,7 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
     parts.length = 0;
     const cost = lines.reduce((sum, line) => sum + writeCostOf(line), 0);
     if (!scope.tryReserveAhead(cost)) {
-      // The download holds nothing while it waits, and then repeats the step.
+      // Release the lines while waiting for memory, then repeat the step.
       lines.length = 0;
       await scope.reserveAhead(cost);
       continue;

@@ -1,8 +1,8 @@
 /**
- * Reads stretches of a topic's partitions and has them looked through: one step of a page, a download or a tail.
+ * Fetches and scans offset ranges of a topic's partitions. One fetch and scan is a step of a page, download or tail.
  *
- * Whoever searches takes a step at a time, and a few steps are taken at once, and users take turns. So many
- * people can search, the memory for it has a limit, and a search ends with its step when nobody waits for it any more.
+ * Each search runs one step at a time, only a few steps run concurrently, and users take turns. This bounds memory however many
+ * users search, and an abandoned search stops after its current step.
  */
 import { fetchBatches, listOffsets, type Cluster, type FetchedRange } from '@jackdaw/client';
 import { ApiError, isBatchPrefix } from '@jackdaw/http';
@@ -10,27 +10,27 @@ import type { ConsoleHost } from '../host.ts';
 import type { Stretch } from './positions.ts';
 import type { ScannedPart, ScanRequest } from './scan.ts';
 
-/** A stretch, and the offset from which on it is read now. One that follows the log ends at infinity. */
+/** An offset range and the offset to fetch from in this step. For a tail, the range ends at Infinity. */
 export interface WantedStretch extends Readonly<Stretch> {
   readonly offset: number;
 }
 
-/** What was found in a stretch, and what is left of it. */
+/** The records found in a range, and the part of the range that remains to be read. */
 export interface SteppedPart extends ScannedPart {
-  /** The log can be read as far as this; −1: not known this time. */
+  /** The end of the readable log, or −1 if this step did not learn it. */
   readonly end: number;
 }
 
 export interface Step extends Omit<ScanRequest, 'parts'> {
   readonly wanted: readonly WantedStretch[];
   readonly isCommittedOnly: boolean;
-  /** The user whose turn this step takes. */
+  /** The user that the step is scheduled under. */
   readonly owner: string;
-  /** Aborted when nobody waits for it. */
+  /** Aborted when the request is cancelled. */
   readonly signal: AbortSignal;
 }
 
-/** Batches of one leader that are read in a step; a larger batch comes whole. */
+/** The fetch size per leader and step. A larger batch is still read in full. */
 const maxBytes = 1024 * 1024;
 const maxSteps = 4;
 /** A user's only step may exceed `maxSteps`, so that it does not wait for the slow steps of others. */
@@ -38,7 +38,7 @@ const maxStepsWithFirst = 16;
 
 export class LogReader {
   readonly #host: Pick<ConsoleHost, 'scan' | 'largeBatches'>;
-  /** By owner, in the order of their turns. */
+  /** The queued steps by owner, in round-robin order. */
   readonly #waiting = new Map<string, (() => void)[]>();
   /** The owner of each step in progress. */
   readonly #running: string[] = [];
@@ -47,7 +47,10 @@ export class LogReader {
     this.#host = host;
   }
 
-  /** In the order of the stretches. An answer may have no room for some: they are to come first the next time. */
+  /**
+   * Runs one step and returns the results in the order of the ranges. Partitions that did not fit in the fetch response should
+   * come first in the next step.
+   */
   async take(cluster: Cluster, step: Step): Promise<SteppedPart[]> {
     await new Promise<void>((resolve) => {
       const waiting = this.#waiting.get(step.owner) ?? [];
@@ -80,7 +83,7 @@ export class LogReader {
     const fetched = await fetchBatches(cluster, { topic, from: wanted, isolationLevel, maxBytes });
     const large = fetched.find(({ bytes }) => isBatchPrefix(bytes));
     if (large === undefined) return this.#look(cluster, step, fetched);
-    // One step reads one large batch. Those of other leaders are left for the next.
+    // A step reads at most one large batch. Other leaders' large batches wait for the next step.
     const rest = fetched.map((range): FetchedRange => (isBatchPrefix(range.bytes) ? { ...range, kind: 'later' } : range));
     const reader = { cluster, owner, expectWanted: () => expectWanted(step) };
     return this.#host.largeBatches.read({ ...large, topic, fromOffset: large.offset }, reader, (whole) =>
@@ -116,12 +119,12 @@ function expectWanted({ signal }: Step): void {
   throw reason instanceof ApiError ? reason : new ApiError(503, 'CANCELLED', 'nobody waits for the answer any more');
 }
 
-/** The characters that a step has found, which its caller holds until they are sent. */
+/** Returns the total length of the JSON that a step found. The caller holds it in memory until it is sent. */
 export function foundLengthOf(parts: readonly Pick<ScannedPart, 'found'>[]): number {
   return parts.reduce((sum, { found }) => found.reduce((length, { json }) => length + json.length, sum), 0);
 }
 
-/** For the next step: those first for which the answer had no room. */
+/** Orders the partitions for the next step, starting with those that did not fit in the last response. */
 export function unreadFirst(parts: readonly SteppedPart[]): SteppedPart[] {
   return parts.toSorted((a, b) => Number(a.bytesPerOffset > 0) - Number(b.bytesPerOffset > 0));
 }
@@ -131,7 +134,7 @@ interface Bounds {
   readonly end: number;
 }
 
-/** What the logs hold now: retention, or a new leader, has cut off what was there when the search began. */
+/** Fetches the current start and end offsets, after retention or truncation has removed records during a search. */
 async function boundsOf(cluster: Cluster, topic: string, stretches: readonly WantedStretch[]): Promise<Bounds[]> {
   const asked = (at: 'earliest' | 'latest') =>
     listOffsets(

@@ -1,14 +1,14 @@
 /**
- * Where reading begins and ends in each partition, and how a page goes on from the one before.
+ * The offset range to read in each partition, and the cursor that carries those ranges from page to page.
  */
 import { listOffsets, type Cluster } from '@jackdaw/client';
 import { badRequest, notFound } from '@jackdaw/http';
 import type { RecordQuery } from './query.ts';
 
-/** As `Consumer` takes it. */
+/** A start position in the form that `Consumer` accepts. */
 export type StartPosition = number | 'earliest' | 'latest' | { readonly timestamp: number };
 
-/** What is still to be read of a partition: [from, to). */
+/** The offsets of a partition that remain to be read: [from, to). */
 export interface Stretch {
   readonly partition: number;
   from: number;
@@ -16,7 +16,7 @@ export interface Stretch {
 }
 
 export interface Positions {
-  /** The newest first, towards the start of the log. */
+  /** True to read newest first, toward the start of the log. */
   readonly isBackward: boolean;
   readonly stretches: Stretch[];
 }
@@ -38,14 +38,14 @@ export async function firstPositions(cluster: Cluster, topic: string, query: Rec
     const start = starts[i]?.offset ?? 0;
     const end = Math.max(start, ends[i]?.offset ?? 0);
     const at = found?.[i]?.offset;
-    // No record is that young.
+    // An offset of -1 means that no record has a timestamp at or after the requested time.
     const chosen = at === -1 ? end : (at ?? (typeof from === 'number' ? from : start));
     return { partition, from: Math.min(end, Math.max(start, chosen)), to: end };
   });
   return { isBackward: from === 'latest', stretches };
 }
 
-/** A text that says where the next page begins; null when nothing is left. */
+/** Encodes the position of the next page. Returns null if nothing remains to be read. */
 export function cursorOf({ isBackward, stretches }: Positions): string | null {
   if (stretches.every(({ from, to }) => from >= to)) return null;
   const parts = stretches.map(({ partition, from, to }) => `${partition}-${from}-${to}`);

@@ -1,14 +1,14 @@
 /**
- * Which records a page asks for, from the query of its address.
+ * Parses the query parameters that select records.
  */
 import { recordSearch, type SearchTerms } from '@jackdaw/client';
 import { badRequest, wholeIn } from '@jackdaw/http';
 import type { StartPosition } from './positions.ts';
 
 export interface RecordQuery {
-  /** Null: all. */
+  /** Null selects all partitions. */
   readonly partition: number | null;
-  /** `end`: the last ones, the newest first. */
+  /** `latest` selects the most recent records, newest first. */
   readonly from: StartPosition;
   readonly isCommittedOnly: boolean;
   readonly terms: SearchTerms;
@@ -22,7 +22,7 @@ export function recordQueryOf(query: URLSearchParams): RecordQuery {
     throw badRequest(`isolation=${isolation.slice(0, 40)}: it is read_uncommitted or read_committed`);
   }
   const terms = { contains: query.get('contains') ?? '', where: query.get('where') ?? '' };
-  // Says what is wrong with them.
+  // Called only to validate the search terms. It throws if they are invalid.
   recordSearch(terms);
   const isAll = (query.get('partition') ?? '') === '';
   return {
@@ -40,7 +40,7 @@ function startOf(text: string): StartPosition {
   return { timestamp: timeOf(text) };
 }
 
-/** `@1730000000000` or `@2026-01-31T12:00:00Z`. */
+/** Parses a time such as `@1730000000000` or `@2026-01-31T12:00:00Z`. */
 export function timeOf(text: string): number {
   const time = text.slice(1);
   const ms = /^\d+$/.test(time) ? Number(time) : Date.parse(time);

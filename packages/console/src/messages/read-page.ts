@@ -1,8 +1,8 @@
 /**
- * One page of messages: reads on from a place in every partition until the page is full, and says where the next one begins.
+ * Reads one page of messages from a position in each partition, and returns the cursor of the next page.
  *
- * Partitions are read in steps, and what matches is merged by time. A filter may look at many records and find none: a page
- * ends after so many, or so long, with what it has. So its memory and time have a limit whatever is in the log.
+ * Partitions are read in steps, and matches are merged by timestamp. A filter may scan many records without a match, so a page
+ * also ends after a maximum number of records or a timeout. This bounds its memory and time for any log contents.
  */
 import type { Clock } from '@jackdaw/base';
 import type { Cluster, SearchTerms } from '@jackdaw/client';
@@ -21,28 +21,31 @@ export interface PageRequest {
   readonly scope: RequestScope;
 }
 
-/** `MessagePage`, with its messages as JSON. */
+/** A `MessagePage` whose messages are already serialized. */
 export interface JsonPage {
   readonly messages: readonly string[];
   readonly scanned: number;
   readonly next: string | null;
 }
 
-/** Records that one page looks at. */
+/** The maximum number of records scanned for one page. */
 export const maxScanned = 200_000;
 const maxMs = 3_000;
 const maxPageText = 4 * 1024 * 1024;
-/** Backward, a step begins so far before its end that it reads about this much. */
+/** The approximate number of bytes per step when reading backward. */
 const backwardBytes = 768 * 1024;
 
 interface Lane {
-  /** What no step has covered yet. */
+  /** The range that has not been scanned yet. */
   rest: Stretch;
-  /** Found and not on the page yet, in the order of reading. */
+  /** The matches that have not been added to the page yet, in reading order. */
   found: readonly FoundRecord[];
-  /** Backward: where the next step begins. */
+  /** The offset at which the next step starts when reading backward. */
   offset: number;
-  /** Steps that had something of it. An answer may have no room for all partitions: then the others come first. */
+  /**
+   * The number of steps that returned data for this partition. The least served go first, because a response may not fit all
+   * partitions.
+   */
   served: number;
 }
 
@@ -111,7 +114,7 @@ class Page {
     return this.messages.length >= this.#limit || this.#text >= maxPageText;
   }
 
-  /** What was found and has no place on this page is read again for the next. */
+  /** The ranges for the next page. They include matches that did not fit on this page, which will be read again. */
   get rest(): Stretch[] {
     return this.#lanes.map(({ rest, found }): Stretch => {
       const [next] = found;
@@ -120,7 +123,10 @@ class Page {
     });
   }
 
-  /** Onto the page, by time. A partition of which more is to be read may have an earlier one: then it is waited for, or not. */
+  /**
+   * Moves matches onto the page in timestamp order. Unless `isLast`, it stops when a partition has unscanned records that might
+   * come first.
+   */
   merge(isLast: boolean): void {
     const places = new Map(this.#lanes.map((lane) => [lane, 0]));
     const nextOf = (lane: Lane): FoundRecord | undefined => lane.found[places.get(lane) ?? 0];

@@ -1,8 +1,8 @@
 /**
- * Looks through batches of records for a page, a download or a tail, and gives what it finds as JSON, ready to be sent.
+ * Scans record batches for a page, download or tail, and returns the matches as serialized JSON.
  *
- * This inflates, decodes and compares, which takes longer than a broker's event loop may stand still: it runs in a thread of its
- * own (`ScanThread` of the broker). Nothing here knows where bytes come from or who asks.
+ * Decompressing, decoding and matching would block the event loop for too long, so the broker runs this on a worker thread
+ * (`ScanThread`). This module does no I/O.
  */
 import {
   eachFetchedBatch,
@@ -17,15 +17,15 @@ import {
 import { readHeaders, RecordCursor, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
 import { shownMessage } from './shown-message.ts';
 
-/** What is to be looked through of a partition, [from, to), and some batches of it. */
+/** A partition's offset range to scan, [from, to), and the batches fetched for it. */
 export interface ScanPart {
   readonly partition: number;
   readonly from: number;
   readonly to: number;
-  /** The offset from which on the batches were asked for. */
+  /** The fetch offset of `bytes`. */
   readonly offset: number;
   readonly bytes: Uint8Array;
-  /** Null: nothing is left out. */
+  /** The aborted transactions whose records are skipped. If null, no records are skipped. */
   readonly aborted: readonly AbortedTransaction[] | null;
 }
 
@@ -33,17 +33,20 @@ export interface ScanRequest {
   readonly topic: string;
   readonly parts: readonly ScanPart[];
   readonly terms: SearchTerms;
-  /** From the end of each part to its start. */
+  /** True to scan each range from its end to its start. */
   readonly isBackward: boolean;
-  /** As a page shows a record, or as the command line prints it. */
+  /** The output format: `message` for the console's pages, or `line` for the CLI's JSON format. */
   readonly form: 'message' | 'line';
-  /** Records of each part that are wanted. */
+  /** The maximum number of records to return per partition. */
   readonly limit: number;
-  /** Characters of all parts together. Beyond it, each further part gets one record, up to `maxExtraText` in total. */
+  /**
+   * The character limit for all partitions together. Once it is reached, each further partition gets one record, up to
+   * `maxExtraText` in total.
+   */
   readonly maxText: number;
-  /** Characters of one record. Of a longer one, only the place is told, and its text is empty. */
+  /** The character limit for one record. A longer record is returned with its position and an empty text. */
   readonly maxRecordText?: number;
-  /** What is beyond the limit is looked at all the same, and counted. */
+  /** True to keep scanning after the limit, in order to count the matches. */
   readonly isCounting?: boolean;
 }
 
@@ -55,27 +58,33 @@ export interface FoundRecord {
 
 export interface ScannedPart {
   readonly partition: number;
-  /** In the order of reading. */
+  /** The matches, in reading order. */
   readonly found: readonly FoundRecord[];
-  /** With `isCounting`: all that match, `found` included. */
+  /** With `isCounting`, the total number of matches, including those in `found`. */
   readonly matched: number;
   readonly scanned: number;
-  /** What is left of the part. */
+  /** The range that remains to be scanned. */
   readonly from: number;
   readonly to: number;
-  /** Backward: the batches end here, before the end of the part, of which nothing was looked at. Else null. */
+  /**
+   * Set in a backward scan if the fetched batches end at this offset, short of the range's end. Nothing was scanned in that
+   * case.
+   */
   readonly missingFrom: number | null;
-  /** Of the batches, as they are stored. */
+  /** The average stored size of the batches per offset. */
   readonly bytesPerOffset: number;
 }
 
-/** Inflated batches that are kept: the next page of messages often begins in the batch in which the last one ended. */
+/** The size of the cache of decompressed batches. A page often starts in the batch where the previous page ended. */
 const maxKeptBytes = 8 * 1024 * 1024;
 /** The default of `max.decompressed.message.bytes`. */
 const maxScannedBatchBytes = 100 * 1024 * 1024;
-/** A scan ends after the batch with which it has inflated this much, so that other users get their turn. */
+/** A scan stops once it has decompressed this many bytes, so that other users get their turn. */
 const maxInflatedPerScan = 32 * 1024 * 1024;
-/** A filter sees this much of a key, of a value and of all headers. It needs them as text, which must fit the thread's heap. */
+/**
+ * Filters search only this many bytes each of the key, the value and the headers, because the decoded text must fit in the
+ * worker's heap.
+ */
 const maxSearchedBytes = 2 * 1024 * 1024;
 const maxScannedHeaders = 10_000;
 const maxExtraText = 2 * 1024 * 1024;
@@ -85,7 +94,7 @@ interface Batch {
   readonly records: Buffer;
 }
 
-/** A record that matches: where it is in its batch, and how many are before it. */
+/** A matching record's byte position in its batch, its offset, and the number of records scanned before it. */
 interface Place {
   readonly start: number;
   readonly offset: number;
@@ -95,11 +104,11 @@ interface Place {
 export class Scanner {
   readonly #codecs: Codecs;
   readonly #release: (bytes: Buffer) => void;
-  /** The one that was used last is at the end, and stays however large it is. */
+  /** An LRU cache of decompressed batches. The most recently used one is last and is kept regardless of its size. */
   readonly #inflated = new Map<string, Buffer>();
   #inflatedBytes = 0;
 
-  /** `release` is given inflated bytes that nobody uses any more. */
+  /** `release` is called with each buffer that is evicted from the cache. */
   constructor(codecs: Codecs, release: (bytes: Buffer) => void = () => undefined) {
     this.#codecs = codecs;
     this.#release = release;
@@ -119,7 +128,7 @@ export class Scanner {
       ...{ partition: part.partition, found: [] as FoundRecord[], matched: 0, scanned: 0 },
       ...{ from: part.from, to: part.to, missingFrom: null, bytesPerOffset },
     };
-    // Without `bytesPerOffset`, the part comes first in the next step.
+    // Reporting `bytesPerOffset` as 0 puts this partition first in the next step.
     if (isExhausted(scan)) return { ...result, bytesPerOffset: 0 };
     if (isBackward && !isWhole) return { ...result, missingFrom: end };
     for (const { header, isHidden } of isBackward ? batches.reverse() : batches) {
@@ -133,7 +142,7 @@ export class Scanner {
       else result.from = Math.min(part.to, header.lastOffset + 1);
       if ((result.found.length >= limit && !isCounting) || isExhausted(scan)) return result;
     }
-    // Where compaction has left no batch there is nothing to look at.
+    // Skip offsets whose batches were removed by compaction.
     if (isBackward) result.to = Math.max(part.from, Math.min(result.to, part.offset));
     else if (isWhole) result.from = part.to;
     return result;
@@ -145,7 +154,7 @@ export class Scanner {
     if (header.codec === 0) return bufferOf(uncompressedRecords(batch, this.#codecs, limits));
     const key = JSON.stringify([topic, partition, header.baseOffset, header.crc, header.sizeInBytes]);
     const known = this.#inflated.get(key);
-    // Before inflating, so that two huge batches are never in memory together.
+    // Evict before decompressing, so that two huge batches are never in memory together.
     for (const [oldest, unused] of known === undefined ? this.#inflated : []) {
       if (this.#inflatedBytes <= maxKeptBytes) break;
       this.#inflated.delete(oldest);
@@ -163,7 +172,7 @@ export class Scanner {
 interface Scan {
   readonly request: ScanRequest;
   readonly search: RecordSearch | null;
-  /** What this scan may still produce, in characters, and inflate. */
+  /** The remaining allowance of output characters and decompressed bytes. */
   readonly room: { text: number; inflatedBytes: number };
 }
 
@@ -173,9 +182,9 @@ function isExhausted({ room }: Scan): boolean {
 
 interface Batches {
   readonly batches: FetchedBatch[];
-  /** Behind the last batch. */
+  /** The offset after the last batch. */
   readonly end: number;
-  /** They go as far as the part does. */
+  /** True if the batches reach the end of the range. */
   readonly isWhole: boolean;
   readonly bytesPerOffset: number;
 }
@@ -196,7 +205,7 @@ function batchesWithin({ partition, bytes, aborted, from, to }: ScanPart, topic:
   return { batches, end, isWhole: end >= to, bytesPerOffset: size / Math.max(1, end - start) };
 }
 
-/** Adds what the batch has to the result. Gives the offset of the first match for which there is no room; null: all fit. */
+/** Adds the batch's matches to the result. Returns the offset of the first match that does not fit, or null if all fit. */
 function lookThrough(
   batch: Batch,
   scan: Scan & { readonly part: ScanPart },
@@ -222,7 +231,10 @@ function lookThrough(
   return null;
 }
 
-/** Empty if the record is too large. Its length is checked first, because a huge string would end the whole process. */
+/**
+ * Serializes a record, or returns '' if it is too large. The size is checked first, because a huge string would crash the
+ * process.
+ */
 function lineOf(record: ConsumedRecord, cursor: RecordCursor, { maxRecordText = Infinity }: ScanRequest): string {
   const { bytes, recordStart, recordEnd } = cursor;
   if (!hasReadableHeaders(cursor) || recordEnd - recordStart > maxRecordText) return '';
@@ -244,7 +256,7 @@ function hasReadableHeaders({ headersCount, headersPosition, recordEnd }: Record
 }
 
 interface Matches {
-  /** In the order of reading, at most one more than are wanted. */
+  /** The matches in reading order, at most one more than requested. */
   readonly places: readonly Place[];
   readonly matched: number;
   readonly scanned: number;
@@ -260,7 +272,7 @@ function matchesIn(
   const most = Math.max(0, wanted) + 1;
   const findPlace = search?.candidatesIn(records) ?? null;
   let next = findPlace?.(0) ?? 0;
-  // Most batches have nothing in them, and no record of theirs is looked at.
+  // Fast path: most batches contain no candidate, so their records need not be decoded.
   if (next < 0 && header.baseOffset >= from && header.lastOffset < to) {
     return { places: [], matched: 0, scanned: header.recordsCount };
   }
@@ -279,7 +291,7 @@ function matchesIn(
     matched++;
     if (isBackward || places.length < most) places.push({ start: cursor.recordStart, offset, ordinal });
     if (!isBackward && !isCounting && places.length >= most) break;
-    // Only the last ones are wanted; they are not known before the end.
+    // A backward scan needs only the last matches, which are not known until the batch ends.
     if (isBackward && places.length > 2 * most) places = places.slice(-most);
   }
   return { places: isBackward ? places.slice(-most).reverse() : places, matched, scanned };

@@ -1,5 +1,5 @@
 /**
- * A record as a page shows it: text where it is text, and only the beginning of what is very long.
+ * Converts a record for display. Valid UTF-8 becomes text, other bytes become base64, and long fields are truncated.
  */
 import type { ConsumedRecord } from '@jackdaw/client';
 import type { Bytes, Message } from '../contract.ts';
@@ -28,7 +28,7 @@ function shownBytes(bytes: Uint8Array | null, maxBytes: number): Bytes | null {
 
 function encoded(bytes: Uint8Array, isCut: boolean): { text: string } | { base64: string } {
   try {
-    // A cut may go through the middle of a letter, which is then left out.
+    // Truncation may split a multi-byte character. Streaming mode drops it instead of failing.
     return { text: new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isCut }) };
   } catch {
     return { base64: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64') };

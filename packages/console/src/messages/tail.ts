@@ -1,5 +1,5 @@
 /**
- * New messages as they come, on an event stream. A page can show some in a second: what comes faster is left out and counted.
+ * Streams new messages to a page as server-sent events. Messages beyond a per-second limit are skipped and counted.
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import { sleepUnlessAborted, type Cluster } from '@jackdaw/client';
@@ -16,19 +16,19 @@ export interface TailRequest {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly scope: RequestScope;
-  /** A message as the page gets it. */
+  /** Transforms a serialized message before it is sent. */
   readonly shown: (json: string) => Promise<string>;
 }
 
 const maxPerSecond = 100;
 const progressMs = 1_000;
-/** Between two looks at the end of the log. */
+/** The polling interval once the tail has caught up. */
 const pauseMs = 250;
 const maxText = 1024 * 1024;
-/** Whoever looks at what comes now is not told of what came before so many others. */
+/** A tail that lags by more than this many records skips to the end of the log. */
 const maxBehind = 100_000;
 
-/** Resolves when the page is gone. */
+/** Tails the topic until the client disconnects. */
 export async function tail(cluster: Cluster, logs: LogReader, request: TailRequest): Promise<void> {
   const { topic, query, stream, clock, timers, scope, shown } = request;
   const { signal, owner } = scope;

@@ -1,5 +1,5 @@
 /**
- * Access control lists, users and quotas, in the small letters of the command line.
+ * Routes for ACLs, users and quotas. Enum values use the CLI's lowercase spelling.
  */
 import {
   alterQuotas,
@@ -20,7 +20,7 @@ import type { AclRow, QuotaRow, UserRow } from '../contract.ts';
 import type { Route } from '../http/call.ts';
 import { done } from './topics.ts';
 
-/** Rounds of hashing for new passwords. */
+/** The SCRAM iteration count for new passwords. */
 const iterations = 8_192;
 
 export const accessRoutes: readonly Route[] = [
@@ -138,7 +138,7 @@ function aclOf(fields: Fields): Acl {
   return { principal, host, operation, permission, resourceType, resourceName, patternType };
 }
 
-/** Without the words of filters: an entry is about something definite. */
+/** Maps lowercase names to enum names, excluding ANY and UNKNOWN, which are not valid in an ACL binding. */
 function wordsFor<Name extends string>(names: Readonly<Record<Name, number>>): Readonly<Record<string, Name>> {
   const definite = (Object.keys(names) as Name[]).filter((name) => name !== 'ANY' && name !== 'UNKNOWN');
   return Object.fromEntries(definite.map((name) => [wordOf(name), name]));

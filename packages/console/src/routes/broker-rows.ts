@@ -1,5 +1,5 @@
 /**
- * Brokers as rows: what the metadata knows of each, and what it has last said of itself.
+ * Builds the broker table's rows from the cluster metadata and each broker's latest statistics.
  */
 import type { BrokerState } from '@jackdaw/http';
 import type { BrokerRow } from '../contract.ts';
@@ -34,7 +34,7 @@ export function brokerRows({ host, stats, counts }: Pick<Parts, 'host' | 'stats'
     });
 }
 
-/** To a thousandth: somebody always writes a little, and each difference is sent to all pages and drawn. */
+/** Rounds free space down to 0.1% of the disk. Otherwise every small write would push an update to all pages. */
 function diskOf({ diskFree, diskTotal: total }: BrokerStats): { free: number; total: number } {
   const step = Math.max(1, Math.floor(total / 1_000));
   return { free: Math.floor(diskFree / step) * step, total };

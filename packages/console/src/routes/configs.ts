@@ -1,5 +1,5 @@
 /**
- * Configurations of topics and brokers: every key with its value, its default and where the value comes from; and changes.
+ * Routes that describe and alter topic and broker configs.
  */
 import { alterConfigs, describeConfigs, type ConfigChange, type ConfigResource, type ConfigSource } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, isOn, notFound, textsOf } from '@jackdaw/http';
@@ -12,7 +12,7 @@ export const configRoutes: readonly Route[] = [
   ...routesFor('/brokers/:name/config', (call) => ({ type: 'broker', name: String(brokerIdOf(call)) })),
 ];
 
-/** The broker in the path, which must be one of the cluster. */
+/** Returns the broker id from the path. Throws 404 if it is not registered. */
 export function brokerIdOf({ host, name }: Pick<Call, 'host' | 'name'>): number {
   const id = Number(name);
   if (/^\d{1,10}$/.test(name) && host.cluster().brokers.has(id)) return id;
@@ -27,7 +27,7 @@ function routesFor(path: string, resourceOf: (call: Call) => ConfigResource): Ro
 }
 
 async function read({ ask, host }: Call, resource: ConfigResource): Promise<{ entries: ConfigEntry[] }> {
-  // Only the broker itself knows its file. One that is gone would be waited for.
+  // Only the broker itself knows its static config. Fail fast if it is fenced, instead of waiting for a timeout.
   if (resource.type === 'broker' && host.cluster().brokers.get(Number(resource.name))?.fenced === true) {
     const message = `broker ${resource.name} is gone: its configuration can be read when it is back`;
     throw new ApiError(503, 'BROKER_NOT_AVAILABLE', message);
@@ -59,7 +59,7 @@ const sources: Readonly<Record<ConfigSource, ConfigEntry['source']>> = {
   unknown: 'default',
 };
 
-/** Answers with the configuration as it is then. */
+/** Applies the changes and returns the updated config. */
 async function change(call: Call, resource: ConfigResource): Promise<{ entries: ConfigEntry[] }> {
   const fields = fieldsOf(call.body);
   const { reset = [] } = fields;

@@ -1,6 +1,6 @@
 /**
- * What a page is told without asking: the overview, the timeline, the graphs' next step, and partitions that are on the screen.
- * The user's ACLs are checked again for each event.
+ * The event stream that pushes the overview, timeline events, chart points and partition changes to a page. The user's ACLs are
+ * checked again for each event.
  */
 import type { Timer } from '@jackdaw/base';
 import { badRequest, type EventStream } from '@jackdaw/http';
@@ -11,7 +11,7 @@ import { isAnswered, type Call, type Route } from '../http/call.ts';
 import { gatherMs } from '../overview-feed.ts';
 import { cellsOf } from './partitions.ts';
 
-/** Topics whose partitions one page may follow. */
+/** The maximum number of topics that one page may follow. */
 const maxTopics = 500;
 
 export const eventRoutes: readonly Route[] = [

@@ -1,5 +1,5 @@
 /**
- * Consumer groups: the list with lag from memory, one group as its coordinator knows it, and a reset of its offsets.
+ * Routes for groups: the list with lag (from memory), one group's details (from its coordinator), and offset resets.
  */
 import {
   deleteGroups,
@@ -162,7 +162,10 @@ interface GroupParts {
   readonly cluster: ClusterState;
 }
 
-/** Of every partition that has a commit or a member, and of all others of topics that the group reads. */
+/**
+ * Returns a row for each partition that is assigned or has a committed offset, and for the other partitions of subscribed
+ * topics.
+ */
 function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster }: GroupParts): GroupDetail['offsets'] {
   const commits = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one.offset]));
   const owners = new Map(
@@ -182,7 +185,7 @@ function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster
   ]);
   return Array.from(all, ([key, { topic, partition }]) => {
     const offset = commits.get(key) ?? null;
-    // A commit may be a moment newer than what the leader has last told.
+    // The committed offset may be newer than the leader's last reported end offset.
     const { start, end } = topics.partitionsOf(topic).get(partition) ?? { start: 0, end: offset ?? 0 };
     const lag = Math.max(0, end - (offset ?? start));
     return {
@@ -197,11 +200,11 @@ function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster
   }).sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
 }
 
-/** Members would go on with the offsets that they have, and commit those. */
+/** Throws if the group has members, because their next commit would overwrite the reset offsets. */
 async function expectNoMembers(cluster: Cluster, id: string): Promise<void> {
   const shared = await describeShareGroup(cluster, id);
   const { group, error } = shared === null ? await describeGroup(cluster, id) : { group: shared, error: undefined };
-  // Offsets may be there before the first member comes.
+  // Offsets may be set for a group that does not exist yet.
   if (error !== undefined && error.codeName !== 'GROUP_ID_NOT_FOUND') throw error;
   const members = group?.members.length ?? 0;
   if (members === 0) return;

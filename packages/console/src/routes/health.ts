@@ -1,5 +1,5 @@
 /**
- * Is the cluster healthy, and if not, why, and what is to be done?
+ * Computes the cluster overview and its health verdict, with reasons and remedies.
  */
 import { quorumRisk } from '@jackdaw/client';
 import type { BrokerRow, Overview, Verdict } from '../contract.ts';
@@ -8,7 +8,7 @@ import type { Counts } from '../stats/partition-counts.ts';
 import type { Parts } from '../http/call.ts';
 import { brokerRows } from './broker-rows.ts';
 
-/** A disk with less than this share left is about to stop its broker. */
+/** The fraction of free disk space below which the cluster is reported as degraded. */
 const scarceShare = 0.1;
 
 export function overviewOf(parts: Pick<Parts, 'host' | 'stats' | 'counts'>): Overview {

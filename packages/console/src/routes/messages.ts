@@ -1,5 +1,5 @@
 /**
- * Records of a topic: pages, a live tail, a download, and a new one.
+ * Routes that browse, tail, download and produce a topic's records.
  */
 import { Slices } from '@jackdaw/base';
 import type { ProducerRecord } from '@jackdaw/client';
@@ -30,11 +30,11 @@ export const messageRoutes: readonly Route[] = [
       const { name: topic } = topicOf(call, call.name);
       const wanted = recordQueryOf(query);
       const limit = wholeIn(query, 'limit', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: Number.POSITIVE_INFINITY });
-      // The status is sent before the first Fetch, which could then only break the connection.
+      // Authorize now. The status is sent before the first Fetch, so a later denial could only close the connection.
       if (!call.rights.authorize('TOPIC', topic, 'READ')) {
         throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `you may not read topic ${topic}`);
       }
-      // The last ones have no beginning: a file has all there is.
+      // A download always reads forward, so a query for the newest records downloads the whole log.
       const from = wanted.from === 'latest' ? 'earliest' : wanted.from;
       await ask(async (cluster) => {
         const positions = await firstPositions(cluster, topic, { ...wanted, from });
@@ -89,7 +89,7 @@ function follow(call: Call): typeof isAnswered {
       shown: (json) => withSchemas(host.schemas, json, user),
     }),
   );
-  // The page connects again by itself, and is then told what is wrong.
+  // On an error, end the stream. The page reconnects automatically and gets the error then.
   following.catch(() => undefined).finally(() => stream.end());
   return isAnswered;
 }

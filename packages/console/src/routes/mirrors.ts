@@ -1,6 +1,6 @@
 /**
- * Mirrors: topics that are copied from another cluster, and how far they are; pause, resume and promote, as `jackdaw mirror` does
- * them. Which topics those are is known from memory; their progress is asked of the brokers that copy.
+ * Routes that list, pause, resume and promote mirrors, like `jackdaw mirror`. The mirrored topics come from the metadata, and
+ * their progress from the brokers that mirror them.
  */
 import {
   alterConfigs,
@@ -17,7 +17,7 @@ import type { MirroredTopicRow, MirrorRow, Mirrors } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { done } from './topics.ts';
 
-/** Kafka's number of topics among the resources that have configurations, and ours of mirrors. */
+/** Config resource type codes: Kafka's for topics, and Jackdaw's custom one for mirrors. */
 const resources = { topic: 2, mirror: 64 } as const;
 
 export const mirrorRoutes: readonly Route[] = [
@@ -83,7 +83,7 @@ async function mirrorsOf(call: Call): Promise<Mirrors> {
     sorts: {
       mirror: ({ mirror }) => mirror,
       state: ({ state }) => state,
-      // What is not known may be the most.
+      // Sort an unknown lag as the largest.
       missing: (topic) => mirrorLag(topic) ?? Number.MAX_SAFE_INTEGER,
       problem: (topic) => (problemOf(topic) === null ? 1 : 0),
     },
@@ -97,7 +97,7 @@ async function mirrorsOf(call: Call): Promise<Mirrors> {
   return { ...page, mirrors };
 }
 
-/** A broker that does not answer is not waited for: nothing is known of what it copies. */
+/** Fetches the mirroring progress by topic. The partitions of unresponsive brokers are omitted. */
 async function progressOf(
   cluster: Cluster,
   copied: readonly CopiedTopic[],
@@ -110,7 +110,7 @@ async function progressOf(
   return grouped(await mirroredPartitions(cluster, { topics, onSilent: () => undefined }), ({ topic }) => topic);
 }
 
-/** Names of mirrors are for those who may list them. */
+/** Looks up the mirror in the path. This requires DESCRIBE_CONFIGS, because the error lists all mirror names. */
 function mirrorOf(call: Call): MirrorRow {
   call.rights.expectOnCluster('DESCRIBE_CONFIGS');
   const mirrors = allMirrors(call, []);

@@ -1,6 +1,5 @@
 /**
- * Partitions on the way to other brokers: what moves and how far it is, new moves, brokers that hand over all they have, and the
- * balancer's pause.
+ * Routes that list, start and cancel partition reassignments, drain brokers, and pause the balancer.
  */
 import {
   alterConfigs,
@@ -62,7 +61,7 @@ export const moveRoutes: readonly Route[] = [
     method: 'POST',
     path: '/brokers/:name/drain',
     answer: async (call) => {
-      // Before the checks, whose errors name topics.
+      // Authorize before validating, because validation errors reveal topic names.
       call.rights.expectOnCluster('ALTER_CONFIGS');
       const id = brokerIdOf(call);
       expectRoomElsewhere(call, id);
@@ -109,7 +108,7 @@ async function movesOf(call: Call): Promise<Moves> {
   rights.expectOnCluster('DESCRIBE');
   await stats.whenListed();
   const moving = movingPartitions(call);
-  // One that is gone would be waited for.
+  // Skip fenced brokers, because requests to them would have to time out.
   const { brokers } = host.cluster();
   const targets = [...new Set(moving.flatMap(({ state }) => state.addingReplicas))].filter(
     (id) => brokers.get(id)?.fenced === false,
@@ -132,7 +131,7 @@ async function movesOf(call: Call): Promise<Moves> {
   };
 }
 
-/** What replicas have on the disks of these brokers. One that does not answer is left out, and not waited for. */
+/** Fetches the replica sizes on the given brokers. Unresponsive brokers are omitted. */
 async function sizesOn(cluster: Cluster, brokers: readonly number[]): Promise<Map<number, ReadonlyMap<string, number>>> {
   const told = await storageFanOut(cluster).ask(brokers, () => undefined);
   return new Map(
@@ -143,7 +142,7 @@ async function sizesOn(cluster: Cluster, brokers: readonly number[]): Promise<Ma
   );
 }
 
-/** Of several partitions each begins with the next broker, so that one does not lead them all. */
+/** Parses the requested reassignments. With several partitions, the replica list is rotated to spread the preferred leaders. */
 function wantedMoves(call: Call): Reassignment[] {
   const fields = fieldsOf(call.body);
   const { name: topic, partitions } = topicOf(call, textOf(fields, 'topic'));
@@ -167,14 +166,14 @@ async function change(ask: Call['ask'], changes: readonly ConfigChange[]): Promi
   done([await ask((cluster) => alterConfigs(cluster, { type: 'broker', name: '' }, changes))]);
 }
 
-/** The controller leaves a replica where nobody else can take it, and the broker would never be empty. */
+/** Throws if too few other brokers can take this broker's replicas, because the drain would never finish. */
 function expectRoomElsewhere({ host }: Call, id: number): void {
   const { brokers, topicsById } = host.cluster();
   const draining = host.draining();
   const others = [...brokers.values()].filter((one) => one.brokerId !== id && !one.fenced && !draining.includes(one.brokerId));
   for (const { name, partitions } of topicsById.values()) {
     for (const [partition, { replicas: all, removingReplicas }] of partitions) {
-      // While it moves, it has the old ones and the new ones.
+      // During a reassignment, the replica list contains both the old and the new replicas.
       const replicas = all.filter((one) => !removingReplicas.includes(one));
       if (!replicas.includes(id) || replicas.length <= others.length) continue;
       const problem = `${name}-${partition} has ${replicas.length} replicas, and only ${others.length} other brokers take any`;

@@ -1,5 +1,5 @@
 /**
- * The cluster as a whole: overview, brokers, timeline and the last minutes.
+ * Routes for cluster-wide data: the overview, brokers, timeline and recent history.
  */
 import { ApiError } from '@jackdaw/http';
 import type { History, HistoryPoint } from '../contract.ts';
@@ -53,12 +53,12 @@ export const overviewRoutes: readonly Route[] = [
   },
 ];
 
-/** Until then each broker has told of its part of a step. */
+/** The time after a step's start by which every broker has reported its sample. */
 const settlingMs = historyStepMs + 3_000;
 
 /**
- * Brokers take their steps at different moments: those within one step are added up. The last is left out until all have told of
- * it, or every graph would end with a fall. Only steps later than `afterMs`.
+ * Sums the brokers' samples by step, for the steps after `afterMs`. Brokers sample at different times, so the latest step is
+ * omitted until all have reported. Otherwise every chart would end with a dip.
  */
 export function settledHistory(
   histories: Iterable<readonly HistoryStats[]>,

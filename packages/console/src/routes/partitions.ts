@@ -1,5 +1,5 @@
 /**
- * The partition map: which broker holds what, leads what, and is in sync. From memory.
+ * The route for the partition map: each partition's leader, replicas and ISR, served from memory.
  */
 import { pageOf, type TopicState } from '@jackdaw/http';
 import type { PartitionCell, PartitionMap } from '../contract.ts';
@@ -7,7 +7,7 @@ import type { ConsoleHost } from '../host.ts';
 import type { Route } from '../http/call.ts';
 import type { Rights } from '../rights.ts';
 
-/** Topics in one answer: the map of a console is drawn again with each change, and a topic takes some 50 bytes of it. */
+/** The maximum number of topics per response. The map is reloaded on each change, and a topic takes about 50 bytes. */
 const wholeMap = 10_000;
 
 export const partitionRoutes: readonly Route[] = [
@@ -26,7 +26,7 @@ export const partitionRoutes: readonly Route[] = [
   },
 ];
 
-/** The topics that the user may know of. */
+/** Returns the topics that the user is authorized to describe. */
 export function visibleTopics(host: ConsoleHost, rights: Rights): TopicState[] {
   return [...host.cluster().topicsById.values()].filter(({ name }) => rights.on('TOPIC', name, 'DESCRIBE'));
 }

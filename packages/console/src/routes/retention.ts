@@ -1,5 +1,5 @@
 /**
- * How long a topic keeps its records, in a few words.
+ * Formats a topic's retention settings for display.
  */
 import type { TopicSettings } from '../host.ts';
 
@@ -26,7 +26,7 @@ function durationText(ms: number): string {
   return `${count} ${unit.name}${count === 1 ? '' : 's'}`;
 }
 
-/** Of each partition. */
+/** Formats `retention.bytes`, which applies per partition. */
 function sizeText(bytes: number): string {
   const names = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const power = Math.min(names.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));

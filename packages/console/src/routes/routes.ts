@@ -1,5 +1,5 @@
 /**
- * All routes of the API, in the order of the contract.
+ * All API routes, in the same order as in contract.ts.
  */
 import type { Route } from '../http/call.ts';
 import { accessRoutes } from './access.ts';

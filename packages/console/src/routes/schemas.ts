@@ -1,12 +1,12 @@
 /**
- * Subjects of the schema registry with their versions, and new versions, which can be checked before they are registered.
+ * Routes that list schema registry subjects and versions, check compatibility and register new versions.
  */
 import { fieldsOf, optionalText, pageOf, textOf } from '@jackdaw/http';
 import type { Page, SchemaCheck, SubjectDetail, SubjectRow } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { askRegistry } from '../schemas/registry.ts';
 
-/** As the registry's REST API describes them. */
+/** A schema version as the registry's REST API returns it. */
 interface Version {
   readonly version: number;
   readonly id: number;
@@ -15,7 +15,7 @@ interface Version {
   readonly references?: SubjectDetail['versions'][number]['references'];
 }
 
-/** The newest ones of a subject. */
+/** Only this many of a subject's latest versions are returned. */
 const maxVersions = 100;
 
 export const schemaRoutes: readonly Route[] = [

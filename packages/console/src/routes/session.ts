@@ -1,5 +1,5 @@
 /**
- * Who is logged in, and what this user may do.
+ * Routes for logging in and out, and for reading the current user and their permissions.
  */
 import { ApiError, fieldsOf, textOf } from '@jackdaw/http';
 import type { Session } from '../contract.ts';

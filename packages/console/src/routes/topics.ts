@@ -1,5 +1,5 @@
 /**
- * Topics: the list from memory; changes by the same requests as every client's.
+ * Routes for topics. Lists are served from memory, and changes use ordinary Kafka admin requests.
  */
 import {
   alterScheduledRecords,
@@ -98,7 +98,7 @@ export const topicRoutes: readonly Route[] = [
   },
 ];
 
-/** The one outcome of a request about one thing; throws its error. */
+/** Returns the only outcome of a single-resource request, or throws its error. */
 export function done<T extends Outcome>(outcomes: readonly T[]): T {
   const [outcome] = outcomes;
   if (outcome === undefined) throw new ApiError(503, 'UNKNOWN_SERVER_ERROR', 'the broker gave no answer for it');
@@ -106,7 +106,7 @@ export function done<T extends Outcome>(outcomes: readonly T[]): T {
   return outcome;
 }
 
-/** The topic, as far as the user may know of it. Throws what a broker would answer. */
+/** Looks up a topic. Throws the same 404 whether it does not exist or the user may not describe it. */
 export function topicOf({ host, rights }: Pick<Call, 'host' | 'rights'>, name: string): TopicState {
   const topic = rights.authorize('TOPIC', name, 'DESCRIBE') ? host.cluster().topicByName(name) : null;
   if (topic !== null) return topic;
@@ -139,7 +139,7 @@ function factorOf({ partitions }: TopicState): number {
 
 const states: readonly TopicRow['state'][] = ['ok', 'under-replicated', 'under-min-isr', 'offline'];
 
-/** That of the partition that is worst off. */
+/** Returns the worst state among the topic's partitions. */
 function stateOf({ partitions }: TopicState, { minInsyncReplicas }: TopicSettings): TopicRow['state'] {
   let worst = 0;
   for (const { leader, isr, replicas, addingReplicas } of partitions.values()) {
@@ -151,7 +151,7 @@ function stateOf({ partitions }: TopicState, { minInsyncReplicas }: TopicSetting
   return states[worst] ?? 'ok';
 }
 
-/** As many as a page shows. */
+/** The maximum number of pending records to return, which is as many as the page shows. */
 const maxWaiting = 100;
 
 async function waitingIn(call: Call): Promise<{ readonly records: readonly WaitingRecord[] }> {

@@ -1,5 +1,5 @@
 /**
- * Transactions of all coordinators, and the end of one whose producer does not end it.
+ * Routes that list the transactions of all coordinators and abort an open transaction.
  */
 import {
   describeTransaction,
@@ -13,7 +13,7 @@ import { pageOf } from '@jackdaw/http';
 import type { Page, TransactionRow } from '../contract.ts';
 import type { Route } from '../http/call.ts';
 
-/** Open ones that are asked for their age when a page wants the oldest first. */
+/** The maximum number of open transactions that are described in order to sort by start time. */
 const maxDescribed = 500;
 
 export const transactionRoutes: readonly Route[] = [
@@ -34,7 +34,7 @@ export const transactionRoutes: readonly Route[] = [
           },
           rowOf: (one) => one,
         });
-        // Only what is on the page is asked for in full.
+        // Describe only the transactions on this page.
         const shown = await describeAll(cluster, items);
         return { total, items: items.map((one) => rowOf(one, shown.get(one.transactionalId))) };
       }),
@@ -44,7 +44,7 @@ export const transactionRoutes: readonly Route[] = [
     path: '/transactions/:name/abort',
     answer: async ({ ask, name: id }) =>
       await ask(async (cluster) => {
-        // An id that nobody uses would come into being.
+        // Describe first, because fencing an unknown transactional id would create it.
         const { state, timeoutMs } = await describeTransaction(cluster, id);
         await fenceProducer(cluster, id, timeoutMs);
         return { id, wasOpen: state === 'Ongoing' };
@@ -56,7 +56,7 @@ function isOpen({ state }: ListedTransaction): boolean {
   return state !== 'Empty' && !state.startsWith('Complete');
 }
 
-/** One that is gone meanwhile is left out. */
+/** Describes the transactions, omitting any that fail, such as those that no longer exist. */
 async function describeAll(cluster: Cluster, listed: readonly ListedTransaction[]): Promise<Map<string, TransactionDescription>> {
   const described = await Promise.allSettled(listed.map(({ transactionalId }) => describeTransaction(cluster, transactionalId)));
   return new Map(described.flatMap((one) => (one.status === 'fulfilled' ? [[one.value.transactionalId, one.value]] : [])));

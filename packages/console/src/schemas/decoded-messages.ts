@@ -1,10 +1,10 @@
 /**
- * Adds the data as JSON to messages with a schema.
+ * Adds the decoded JSON to messages that were serialized with a schema.
  */
 import type { Bytes, Message } from '../contract.ts';
 import type { ConsoleUser, SchemaAccess } from '../host.ts';
 
-/** Finds a key or value that begins with a zero byte, as text or in base64. Those with a schema do. */
+/** Matches a key or value, in text or base64, that starts with the schema wire format's zero magic byte. */
 const mayHaveSchema = /"(?:key|value)":\{(?:"text":"\\u0000|"base64":"AA)/;
 
 /** Takes and returns a {@link Message} as JSON. */

@@ -1,5 +1,5 @@
 /**
- * Calls the REST API of this broker's schema registry, within the process, with the rights of the console's user.
+ * Calls this broker's schema registry in-process through its REST API, as the console's user.
  */
 import { ApiError, notFound } from '@jackdaw/http';
 import type { ConsoleHost, ConsoleUser } from '../host.ts';
@@ -10,7 +10,7 @@ export interface RegistryQuestion {
   readonly body?: unknown;
 }
 
-/** Returns the body of the answer. Throws an `ApiError` with the registry's message. */
+/** Returns the response body, or throws an `ApiError` with the registry's message. */
 export async function askRegistry<Answer>(
   { host, user }: { readonly host: ConsoleHost; readonly user: ConsoleUser },
   { method = 'GET', url, body }: RegistryQuestion,

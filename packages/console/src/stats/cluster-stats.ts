@@ -1,7 +1,6 @@
 /**
- * The stats of the whole cluster, gathered while somebody looks at the console, and only then. Every two seconds each broker
- * is asked for its totals. What has changed in its topics and groups it is asked when a page shows them, which is answered from
- * memory, however many there are.
+ * Collects cluster-wide statistics, but only while the console is in use. Each broker's totals are polled every two seconds.
+ * Changes to topics and groups are fetched when a page needs them, and the page is then served from memory.
  */
 import { Slices, type EventLoop, type Scheduler, type Timer } from '@jackdaw/base';
 import type { Rates } from '../contract.ts';
@@ -13,7 +12,7 @@ import { TopicTable } from './topic-table.ts';
 
 export interface ClusterStatsOptions extends EventLoop {
   readonly scheduler: Scheduler;
-  /** Brokers that are up. */
+  /** Returns the ids of the unfenced brokers. */
   readonly brokerIds: () => readonly number[];
   readonly sourceOf: (brokerId: number) => StatsSource;
 }
@@ -33,20 +32,20 @@ export interface KnownGroup {
 }
 
 const intervalMs = 2_000;
-/** Topics and groups of so long ago are shown as they are. */
+/** Topic and group statistics younger than this are served without a refresh. */
 const freshMs = 1_000;
-/** A page that is read once in a while finds fresh stats, and nobody is asked for long after it was closed. */
+/** How long polling continues after the last request, so that occasional requests find fresh statistics. */
 const lingerMs = 15_000;
-/** Longest wait of a first page for the first answers. */
+/** How long a request waits for the brokers' first responses. */
 const firstWaitMs = 1_000;
-/** The same when there are answers from before. */
+/** How long a request waits for a refresh when older statistics are available. */
 const updateWaitMs = 200;
 
 interface Watched {
   readonly source: StatsSource;
-  /** The question that is open, and since when. */
+  /** The in-flight request and its start time. */
   asking: { readonly answered: Promise<void>; readonly sinceMs: number } | null;
-  /** When it last told of its topics and groups; null: not yet. */
+  /** When the broker last reported its topics and groups, or null if it has not yet. */
   listedMs: number | null;
 }
 
@@ -63,7 +62,7 @@ export class ClusterStats {
   #wantedUntilMs = 0;
   #firstRound: Promise<void> | null = null;
   #listing: Promise<void> | null = null;
-  /** When the last round with topics and groups began. */
+  /** The start time of the last poll that included topics and groups. */
   #listedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ClusterStatsOptions) {
@@ -82,7 +81,7 @@ export class ClusterStats {
     return this.#timer !== null;
   }
 
-  /** Steps of all brokers, by broker. */
+  /** The history samples, by broker id. */
   get history(): ReadonlyMap<number, readonly HistoryStats[]> {
     return this.#history;
   }
@@ -93,20 +92,20 @@ export class ClusterStats {
     return new Map(answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : [])));
   }
 
-  /** Who has which records of a share group, as the leaders of the partitions know it. */
+  /** Fetches a share group's in-flight records from the partition leaders. */
   async sharePartitionsOf(groupId: string): Promise<readonly SharePartitionStats[]> {
     const asked = [...this.#watched.values()].map(({ source }) => source.sharePartitionsOf(groupId));
     const answers = await Promise.allSettled(asked);
     return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
   }
 
-  /** Resolves when every broker has given its totals once, or has had the time to. */
+  /** Resolves once every broker has reported its totals, or after a timeout. */
   async whenKnown(): Promise<void> {
     this.#want();
     if (this.#firstRound !== null) await this.#within(firstWaitMs, this.#firstRound);
   }
 
-  /** Resolves when `topics` and `groups` are new, or every broker has had the time to tell of them. */
+  /** Resolves once `topics` and `groups` are fresh, or after a timeout. */
   async whenListed(): Promise<void> {
     this.#want();
     const now = this.#options.clock.monotonicMs();
@@ -137,7 +136,7 @@ export class ClusterStats {
     return this.#listing;
   }
 
-  /** Calls back after each round until the given function is called. */
+  /** Calls the listener after each poll. Returns a function that unsubscribes. */
   follow(listener: () => void): () => void {
     this.#listeners.add(listener);
     void this.whenKnown();
@@ -163,7 +162,7 @@ export class ClusterStats {
         return;
       }
       this.#timer = scheduler.setTimer(intervalMs, round);
-      // Whoever opens the list of topics next finds them here.
+      // Prefetch topics and groups once, so that the topic list opens quickly.
       const isFirst = this.#listedMs === Number.NEGATIVE_INFINITY;
       void (isFirst ? this.#list() : this.#askAll(false)).then(() => this.#tell());
     };
@@ -189,7 +188,7 @@ export class ClusterStats {
     const watched = this.#watched.get(id) ?? { source: this.#options.sourceOf(id), asking: null, listedMs: null };
     this.#watched.set(id, watched);
     if (watched.asking !== null) {
-      // One that does not answer is asked no second time, and no page waits for it again.
+      // Do not send a second request to an unresponsive broker, or make another page wait for it.
       const { answered, sinceMs } = watched.asking;
       if (!hasLists || this.#options.clock.monotonicMs() - sinceMs > updateWaitMs) return;
       await answered;
@@ -217,7 +216,7 @@ export class ClusterStats {
     const atMs = this.#options.clock.monotonicMs();
     const before = this.#brokers.get(id);
     this.#history.set(id, [...(this.#history.get(id) ?? []), ...stats.history].slice(-historyLength));
-    // Rates over a moment say nothing: a page may have asked right after the last round.
+    // Rates over a very short interval are noisy, and a page may have triggered this request right after a poll.
     if (before !== undefined && atMs - before.atMs < intervalMs / 2) return;
     const seconds = before === undefined ? 0 : (atMs - before.atMs) / 1_000;
     const last = this.#history.get(id)?.at(-1);
@@ -228,7 +227,7 @@ export class ClusterStats {
 
   async #takeLists(id: number, watched: Watched, { topics: ofLeader, groups, shares = [] }: BrokerStats): Promise<void> {
     const atMs = this.#options.clock.monotonicMs();
-    // What a broker says first is all there is: what it led before it went away is others' now.
+    // A broker's first report is complete. Discard its older entries, because other brokers may lead those partitions now.
     if (watched.listedMs === null) this.#forgetLeadership(id);
     const seconds = watched.listedMs === null ? 0 : (atMs - watched.listedMs) / 1_000;
     watched.listedMs = atMs;
@@ -271,7 +270,7 @@ export class ClusterStats {
     }
   }
 
-  /** Its topics stay as they were last known until others lead them. */
+  /** Stops polling a broker. Its topics keep their last known statistics until new leaders report them. */
   #forget(id: number): void {
     this.#watched.get(id)?.source.close();
     this.#watched.delete(id);

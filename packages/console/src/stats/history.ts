@@ -1,16 +1,16 @@
 /**
- * The last 15 minutes of one broker: a small ring of what it did in each step, filled whether somebody looks or not.
+ * A ring buffer of one broker's activity over the last 15 minutes. It is filled even when no page is open.
  *
- * A step costs one pass over the counters of topics. Topics that were busy have a ring of their own, while there is room.
+ * Each sample costs one pass over the topic counters. A limited number of active topics get their own ring buffer.
  */
 import type { HistoryStats } from './stats.ts';
 
 export const historyStepMs = 5_000;
 export const historySteps = 180;
-/** Topics with a history of their own, 6 KB each. */
+/** The maximum number of topics with their own history, at 6 KB each. */
 const maxTopics = 200;
 
-/** Grown since the broker started. */
+/** Cumulative counters since the broker started. */
 export interface Counters {
   readonly bytesIn: number;
   readonly bytesOut: number;
@@ -37,12 +37,12 @@ export class HistoryRing {
     return this.#topics.get(name)?.points ?? [];
   }
 
-  /** `atMs` is the wall clock's. */
+  /** Records a sample. `atMs` is wall-clock time. */
   add(atMs: number, { topics, ...sample }: HistorySample): void {
     const last = this.#last;
     this.#last = { ...sample, atMs };
     const seconds = last === null ? 0 : (atMs - last.atMs) / 1_000;
-    // A clock that was set back.
+    // Skip the sample if the clock has gone backward.
     if (last !== null && seconds > 0) {
       const { produceMs, fetchMs } = sample;
       this.#points = kept(this.#points, { at: atMs, ...rates(sample, last, seconds), produceMs, fetchMs });
@@ -57,7 +57,7 @@ export class HistoryRing {
       return;
     }
     const isQuiet = known.last.requests === counters.requests && known.last.recordsIn === counters.recordsIn;
-    // Its place goes to another topic once nothing but silence is left in it.
+    // Free the slot for another topic once this topic's history shows no activity.
     const oldest = known.points[0];
     if (isQuiet && (oldest === undefined || known.points.every(({ requests }) => requests === 0))) {
       this.#topics.delete(name);
@@ -76,7 +76,7 @@ function kept(points: HistoryStats[], point: HistoryStats): HistoryStats[] {
   return points;
 }
 
-/** Per second. A counter that is smaller than before is one that began anew. */
+/** Computes per-second rates. A counter that has decreased was reset, and yields a rate of 0. */
 export function rates(now: Counters, before: Counters, seconds: number): Counters {
   const rate = (key: keyof Counters): number => Math.max(0, now[key] - before[key]) / seconds;
   return { bytesIn: rate('bytesIn'), bytesOut: rate('bytesOut'), recordsIn: rate('recordsIn'), requests: rate('requests') };

@@ -1,6 +1,6 @@
 /**
- * How many partitions there are, in which state, and how many of them each broker has. A cluster may have 100,000: they are
- * counted once, in slices, and from then on those that change.
+ * Counts partitions by state and by broker. A cluster may have 100,000 partitions, so they are counted once, in time slices,
+ * and then updated incrementally.
  */
 import { Slices } from '@jackdaw/base';
 import type { PartitionState, TopicState } from '@jackdaw/http';
@@ -31,7 +31,7 @@ type Host = Pick<ConsoleHost, 'cluster' | 'topicSettings' | 'clock' | 'scheduler
 export class PartitionCounts {
   readonly #host: Host;
   #counted: Counted | null = null;
-  /** Has those topics that were counted so far; null while nobody counts. */
+  /** The counts for the topics visited so far, or null if no count is in progress. */
   #partial: Counted | null = null;
   #counting: Promise<void> | null = null;
 
@@ -39,12 +39,12 @@ export class PartitionCounts {
     this.#host = host;
   }
 
-  /** Otherwise they are counted when they are asked for, all in one go. */
+  /** Whether the counts are ready. If not, reading them triggers a blocking count. */
   get isKnown(): boolean {
     return this.#counted !== null;
   }
 
-  /** Whoever can wait lets others have their turn while thousands are counted. */
+  /** Resolves when the counts are ready. Counting yields to the event loop between time slices. */
   async whenKnown(): Promise<void> {
     while (this.#counted === null) {
       this.#counting ??= this.#countInSlices().finally(() => (this.#counting = null));
@@ -52,7 +52,7 @@ export class PartitionCounts {
     }
   }
 
-  /** The metadata has changed: topics, brokers or configurations. */
+  /** Updates the counts for a metadata change. */
   onChange(change: ClusterChange): void {
     if ([...change.changedConfigs.values()].some(({ names }) => names.has('min.insync.replicas'))) {
       this.#counted = null;
@@ -61,7 +61,7 @@ export class PartitionCounts {
     }
     if (this.#counted !== null) this.#apply(this.#counted, change, () => true);
     const partial = this.#partial;
-    // The others are yet to be counted, as they are then.
+    // Topics that have not been visited yet will be counted later, in their new state.
     if (partial !== null) this.#apply(partial, change, (id) => partial.minIsrs.has(id));
   }
 
@@ -107,7 +107,7 @@ export class PartitionCounts {
     return counted;
   }
 
-  /** Gives up when the settings of topics have changed, or the metadata was replaced as a whole. */
+  /** Gives up if `min.insync.replicas` changes or the metadata image is replaced. */
   async #countInSlices(): Promise<void> {
     const slices = new Slices('partitions for a page', this.#host);
     const counted = nothing();
@@ -116,7 +116,7 @@ export class PartitionCounts {
     for (const topic of topicsById.values()) {
       if (slices.isOver) await new Promise<void>(slices.next);
       if (this.#partial !== counted || this.#host.cluster().topicsById !== topicsById) return;
-      // Deleted while this waited.
+      // The topic may have been deleted while this loop was yielding.
       if (topicsById.has(topic.id)) this.#add(counted, topic);
     }
     this.#counted = counted;
@@ -135,7 +135,7 @@ function nothing(): Counted {
   return { all, brokers: new Map(), minIsrs: new Map() };
 }
 
-/** Adds a partition, or takes it away as it was counted. */
+/** Adds a partition to the counts, or subtracts it if `sign` is -1. */
 function count(
   { all, brokers }: Counted,
   { leader, isr, replicas, addingReplicas, removingReplicas }: PartitionState,

@@ -1,11 +1,11 @@
 /**
- * The progress of share groups. The brokers that keep their state report it partition by partition. It is collected here in the
- * same form as the committed offsets of consumer groups.
+ * Collects the progress of share groups, which the brokers that store their state report per partition. It uses the same format
+ * as consumer groups' committed offsets.
  */
 import type { GroupStats, ShareGroupStats } from './stats.ts';
 
 export class ShareProgress {
-  /** By broker and group. */
+  /** The reported progress, by broker id and group id. */
   readonly #told = new Map<number, Map<string, GroupStats['topics']>>();
 
   take(brokerId: number, { id, topics }: ShareGroupStats): void {
@@ -26,7 +26,10 @@ export class ShareProgress {
     this.#told.clear();
   }
 
-  /** While a state moves to another broker, both may report it. The higher offset is the newer one. */
+  /**
+   * Merges the brokers' reports. While a partition's state moves between brokers, both may report it, and the higher offset
+   * wins.
+   */
   topicsOf(groupId: string): GroupStats['topics'] {
     const found = new Map<string, Map<number, number>>();
     for (const ofBroker of this.#told.values()) {

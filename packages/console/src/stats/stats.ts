@@ -1,8 +1,8 @@
 /**
- * What a broker tells the console of another one about itself: peers.proto's BrokerStats as types.
+ * The statistics that a broker reports to other brokers' consoles. These types mirror BrokerStats in peers.proto.
  *
- * Counters have grown since the broker started; whoever asks makes rates of them. Lists have only what has changed since the last
- * answer on the same stream, so that ten thousand quiet topics cost nothing.
+ * Counters are cumulative since the broker started, and the receiver computes rates. Lists contain only the changes since the
+ * previous response on the same stream, so idle topics cost nothing.
  */
 export interface BrokerStats {
   readonly version: string;
@@ -14,23 +14,23 @@ export interface BrokerStats {
   readonly bytesIn: number;
   readonly bytesOut: number;
   readonly recordsIn: number;
-  /** Of all logs, followers' included. */
+  /** The total size of all logs, including follower replicas. */
   readonly bytes: number;
-  /** −1 where too little happened to tell. */
+  /** The p99 latency, or −1 if there were too few samples. */
   readonly produceMs: number;
   readonly fetchMs: number;
   readonly topics: readonly TopicStats[];
   readonly groups: readonly GroupStats[];
   readonly history: readonly HistoryStats[];
-  /** Empty from brokers of older releases. */
+  /** Empty if the broker runs an older release. */
   readonly shares?: readonly ShareGroupStats[];
-  /** Where they were asked for. */
+  /** Present only if requested. */
   readonly sharePartitions?: readonly SharePartitionStats[];
-  /** Where this broker's console is; empty where it has none. */
+  /** The URL of this broker's console, or empty if it has none. */
   readonly consoleUrl: string;
-  /** Where they were asked for: what the broker's timeline holds. Null from brokers that do not know the question. */
+  /** The broker's timeline events, if requested. Null if the broker does not support the request. */
   readonly seen?: SeenStats | null;
-  /** On the way from broker to broker only: more of the lists follows. */
+  /** Used only on the wire: true if the lists continue in the next message. */
   readonly hasMore?: boolean;
 }
 
@@ -39,7 +39,7 @@ export interface SeenStats {
   readonly events: readonly EventStats[];
 }
 
-/** `Happening`, with 0 for the absence of a time, −1 for that of a broker or a count. */
+/** The wire form of a timeline event. A missing time is 0, and a missing broker id or count is −1. */
 export interface EventStats {
   readonly kind: string;
   readonly at: number;
@@ -53,7 +53,10 @@ export interface EventStats {
   readonly index: number;
 }
 
-/** Partitions that the broker leads, with first offset, end and size of each; without any, others lead them now. */
+/**
+ * The partitions of a topic that the broker leads, with their start offsets, end offsets and sizes. An empty list means that it
+ * no longer leads any.
+ */
 export interface TopicStats {
   readonly name: string;
   readonly bytesIn: number;
@@ -66,62 +69,65 @@ export interface TopicStats {
   readonly sizes: readonly number[];
 }
 
-/** A group that the broker coordinates; one without a state is gone. */
+/** A group that the broker coordinates. An empty state means that the group has been removed. */
 export interface GroupStats {
   readonly id: string;
   readonly state: string;
   readonly members: number;
-  /** A share group: how far it is, its coordinator is asked. */
+  /** True for a share group, whose progress is reported separately. */
   readonly isShare: boolean;
   readonly topics: readonly {
     readonly topic: string;
     readonly partitions: readonly number[];
     readonly offsets: readonly number[];
-    /** Every partition of the topic counts: of those that are not here nothing was committed. False from old brokers. */
+    /**
+     * True if the group consumes the whole topic, so that unlisted partitions have no committed offset. Older brokers send
+     * false.
+     */
     readonly isWhole: boolean;
   }[];
 }
 
-/** The progress of a share group whose state the broker keeps. Without topics, the group was deleted. */
+/** The progress of a share group whose state the broker stores. An empty topic list means that the group was deleted. */
 export interface ShareGroupStats {
   readonly id: string;
-  /** The start offset plus the number of records after it that are finished. */
+  /** Each offset is the start offset plus the number of finished records after it. */
   readonly topics: GroupStats['topics'];
 }
 
-/** A partition that the broker leads, as a share group reads it. Counts are of records between start and end. */
+/** A share partition that the broker leads. The counts cover the records between its start and end offsets. */
 export interface SharePartitionStats {
   readonly topic: string;
   readonly partition: number;
   readonly startOffset: number;
   readonly endOffset: number;
   readonly acquired: number;
-  /** Released by a member, or not acknowledged in time: they are delivered again. */
+  /** The number of records awaiting redelivery after a release or a lock timeout. */
   readonly released: number;
-  /** On their way to the dead letters. */
+  /** The number of records being written to the dead-letter topic. */
   readonly archiving: number;
   readonly archived: number;
-  /** Up to a few hundred. */
+  /** The in-flight record ranges, limited to a few hundred. */
   readonly ranges: readonly {
     readonly firstOffset: number;
     readonly lastOffset: number;
     readonly state: string;
     readonly deliveryCount: number;
-    /** Empty but for acquired records. */
+    /** Empty unless the records are acquired. */
     readonly memberId: string;
-    /** Until the lock expires, or the records may be delivered again. */
+    /** The time until the lock expires or the records can be redelivered. */
     readonly leftMs: number;
   }[];
 }
 
-/** One step of the last 15 minutes; amounts are per second. */
+/** One sample of the last 15 minutes. Traffic values are per-second rates. */
 export interface HistoryStats {
   readonly at: number;
   readonly bytesIn: number;
   readonly bytesOut: number;
   readonly recordsIn: number;
   readonly requests: number;
-  /** −1 where too little happened to tell. */
+  /** The p99 latency, or −1 if there were too few samples. */
   readonly produceMs: number;
   readonly fetchMs: number;
 }

@@ -1,5 +1,5 @@
 /**
- * Sizes, rates and lag of all topics, put together from what each partition's leader and each group's coordinator say.
+ * The sizes, rates and lag of all topics, aggregated from the reports of partition leaders and group coordinators.
  */
 import type { Rates } from '../contract.ts';
 import type { GroupStats, TopicStats } from './stats.ts';
@@ -8,7 +8,7 @@ import { rates } from './history.ts';
 export interface TopicTotals {
   readonly records: number;
   readonly bytes: number;
-  /** Of the group that is furthest behind; null without a group. */
+  /** The lag of the slowest group, or null if no group consumes the topic. */
   readonly lag: number | null;
 }
 
@@ -18,10 +18,9 @@ export interface PartitionStats {
   readonly bytes: number;
 }
 
-/** How far a group is behind. */
 export interface Lag {
   readonly lag: number;
-  /** Partitions with records, all of which count: the group has committed nothing for them. */
+  /** The number of non-empty partitions with no committed offset. All their records count as lag. */
   readonly uncommitted: number;
 }
 
@@ -32,7 +31,7 @@ interface KnownPositions {
 }
 
 interface KnownTopic {
-  /** What each leader has last said, and how much went through it since the time before. */
+  /** Each leader's latest report, and the traffic rates since its previous one. */
   readonly leaders: Map<number, { readonly stats: TopicStats; readonly rates: Rates; readonly round: number }>;
   readonly groups: Map<string, KnownPositions>;
   partitions: ReadonlyMap<number, PartitionStats> | null;
@@ -44,10 +43,10 @@ const nothing: TopicTotals = { records: 0, bytes: 0, lag: null };
 export class TopicTable {
   readonly #topics = new Map<string, KnownTopic>();
   readonly #topicsOfGroup = new Map<string, readonly string[]>();
-  /** How often each broker has answered: a topic that was not in the last answer stands still. */
+  /** The number of reports from each broker. A topic that is missing from the latest report is idle. */
   readonly #rounds = new Map<number, number>();
 
-  /** Stops after each topic. */
+  /** Applies a leader's report. Yields after each topic, so that the caller can time-slice the work. */
   *takeLeader(
     brokerId: number,
     { topics, seconds }: { readonly topics: readonly TopicStats[]; readonly seconds: number },
@@ -96,7 +95,7 @@ export class TopicTable {
     }
   }
 
-  /** The broker does not answer: nothing goes through it. */
+  /** Marks a broker as unreachable, so that its traffic counts as zero. */
   silence(brokerId: number): void {
     this.#rounds.delete(brokerId);
   }
@@ -143,7 +142,7 @@ export class TopicTable {
     return this.#topics.get(name)?.groups.get(groupId)?.isWhole === true;
   }
 
-  /** Records of the topic that the group has not read. */
+  /** Returns the group's lag on the topic. */
   lagOf(groupId: string, name: string): Lag {
     const positions = this.#topics.get(name)?.groups.get(groupId);
     if (positions === undefined) return { lag: 0, uncommitted: 0 };
@@ -181,7 +180,7 @@ export class TopicTable {
 
 const standstill: Rates = { bytesIn: 0, bytesOut: 0, recordsIn: 0, requests: 0 };
 
-/** While a leadership moves, two brokers may claim a partition: the further end is the newer word. */
+/** Merges the leaders' reports. During a leader change, two brokers may report a partition, and the higher end offset wins. */
 function partitionsIn({ leaders }: KnownTopic): ReadonlyMap<number, PartitionStats> {
   const found = new Map<number, PartitionStats>();
   for (const { stats } of leaders.values()) {

@@ -1,22 +1,23 @@
 /**
- * What has happened, as brokers tell it each other: without the numbers of one timeline, which each broker makes by itself.
+ * A cluster event in the form that brokers exchange. It has no event id or incident number, because each broker assigns its
+ * own.
  */
 import type { TimelineKind } from '../contract.ts';
 
 export interface Happening {
   readonly kind: TimelineKind;
   readonly at: number;
-  /** Later than `at` when it went on for a while: a leader was elected for one partition after the other. */
+  /** Later than `at` if the event spans some time, such as a series of leader elections. */
   readonly lastAt: number;
-  /** What belongs together has the same cause, such as `broker 2`; the empty one has nothing else to it. */
+  /** Groups related events, for example `broker 2`. Empty for a standalone event. */
   readonly cause: string;
-  /** When its cause was first noticed, where that was earlier. */
+  /** When the cause was first detected, if that was before the event. */
   readonly firstSignAt: number | null;
-  /** Whether something was still missing then because of its cause. */
+  /** True if the cause was still unresolved at the time of the event. */
   readonly isBroken: boolean;
   readonly brokerId: number | null;
   readonly count: number | null;
   readonly text: string;
-  /** How much of the metadata log had been applied. */
+  /** The applied index of the metadata log at the time of the event. */
   readonly index: number;
 }

@@ -1,10 +1,13 @@
 /**
- * Which events are one incident: what one broker's end has caused, up to its return and the last of its replicas. Two brokers
- * that stop one after the other are two incidents, however close together.
+ * Groups events into incidents. An incident runs from a broker's failure until its last replica is back in sync. Failures of
+ * different brokers are separate incidents, however close in time.
  */
 import type { Happening } from './happening.ts';
 
-/** Nothing more has happened for so long: while something was still missing, and when nothing was. */
+/**
+ * An incident is closed after this long without events. The first timeout applies while its cause is unresolved, the second
+ * afterward.
+ */
 const brokenPatienceMs = 5 * 60_000;
 const wholePatienceMs = 10_000;
 
@@ -22,11 +25,11 @@ interface Incident {
 }
 
 export class Incidents {
-  /** The newest of each cause. */
+  /** The latest incident for each cause. */
   readonly #incidents = new Map<string, Incident>();
   #next = 1;
 
-  /** Events come in the order in which they happened; one that has grown comes again. */
+  /** Assigns an event to an incident. Events must be passed in chronological order, and an updated event is passed again. */
   place(event: Happening): PlaceInIncident {
     const known = event.cause === '' ? undefined : this.#incidents.get(event.cause);
     const open = known !== undefined && goesOn(known, event) ? known : null;

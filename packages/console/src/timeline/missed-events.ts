@@ -1,24 +1,24 @@
 /**
- * After a restart: takes over from another broker what happened while this one was not there, and before. The one that has seen
- * the most is asked for the rest of its words; brokers that began together have nothing to tell each other.
+ * After a restart, copies earlier timeline events from the broker that has the most. Brokers that started together have no
+ * events to exchange.
  */
 import { sleepUnlessAborted } from '@jackdaw/client';
 import type { ConsoleHost } from '../host.ts';
 import type { Happening } from './happening.ts';
 import type { Timeline } from './timeline.ts';
 
-/** What another broker's timeline holds. */
+/** Another broker's timeline events. */
 export interface SeenEvents {
-  /** How much of the metadata log it had applied. */
+  /** That broker's applied index in the metadata log. */
   readonly appliedIndex: number;
   readonly happenings: readonly Happening[];
 }
 
 const retryMs = 2_000;
-/** Others may be starting, too. */
+/** Several attempts are needed because the other brokers may be starting too. */
 const tries = 15;
 
-/** Resolves when the timeline has what it missed, or nobody could tell. */
+/** Resolves once the missed events have been imported, or all attempts have failed. */
 export async function takeOverMissed(
   timeline: Timeline,
   host: Pick<ConsoleHost, 'cluster' | 'nodeId' | 'statsOf' | 'scheduler'>,
@@ -35,7 +35,7 @@ export async function takeOverMissed(
       }
     });
     const answers = (await Promise.allSettled(asked)).flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
-    // One that is behind does not know yet what happened right before this broker came.
+    // Ignore lagging brokers, which have not yet seen the events just before this broker started.
     const current = answers.filter(({ appliedIndex }) => appliedIndex >= (timeline.beganIndex ?? 0));
     const [best] = current.toSorted((a, b) => b.happenings.length - a.happenings.length);
     if (best !== undefined && !signal.aborted) {

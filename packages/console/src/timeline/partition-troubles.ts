@@ -1,21 +1,21 @@
 /**
- * What is missing of partitions, and because of which broker: replicas that are not in sync, and leaders. A state machine from
- * changes of the metadata to what they mean for each broker.
+ * Tracks out-of-sync replicas and offline partitions through metadata changes, and attributes each to the broker that caused
+ * it.
  */
 import type { BrokerState, PartitionState } from '@jackdaw/http';
 import type { ClusterChange } from '../host.ts';
 
-/** Partitions by the broker that is the cause. */
+/** Partition counts, keyed by the id of the responsible broker. */
 type Counts = ReadonlyMap<number, number>;
 
 export interface PartitionUpdate {
-  /** Of leaders that went from one broker to another. */
+  /** The leader changes, grouped by previous leader and responsible broker. */
   readonly moved: readonly { readonly from: number; readonly cause: number; readonly count: number }[];
   readonly shrunk: Counts;
   readonly offline: Counts;
-  /** Brokers because of which partitions had no leader, and now all have one. */
+  /** The brokers whose offline partitions all have a leader again. */
   readonly online: ReadonlySet<number>;
-  /** Brokers that are up, and had replicas out of sync until now. */
+  /** The live brokers whose last out-of-sync replica has just rejoined the ISR. */
   readonly restored: ReadonlySet<number>;
 }
 
@@ -24,18 +24,18 @@ interface Change {
   readonly after: PartitionState;
 }
 
-/** Where a partition had no leader from the start. */
+/** The cause recorded for a partition that had no leader when it was first seen. */
 const unknownCause = -1;
 
 export class PartitionTroubles {
-  /** Replicas out of sync, by their broker. */
+  /** The number of out-of-sync replicas on each broker. */
   readonly #missing = new Map<number, number>();
-  /** Partitions without a leader, with the one that led them last. */
+  /** Maps each offline partition to its last leader. */
   readonly #leaderless = new Map<string, number>();
   readonly #leaderlessBy = new Map<number, number>();
   #moving = 0;
 
-  /** Partitions on the way to other brokers. */
+  /** The number of partitions being reassigned. */
   get moving(): number {
     return this.#moving;
   }
@@ -108,7 +108,8 @@ function lossesOf(
     const [from, to] = [before.leader, after.leader];
     if (from >= 0 && to < 0) add(offline, from, 1);
     if (from >= 0 && to >= 0 && from !== to) {
-      // One that is still in sync has not lost it: the new leader has taken it over, perhaps after its return.
+      // If the old leader is still in sync, it did not fail. Attribute the change to the new leader, which may have just
+      // returned.
       const cause = isGone(brokers, from) || !after.isr.includes(from) ? from : to;
       const known = moved.get(`${from}/${cause}`) ?? { from, cause, count: 0 };
       known.count++;
@@ -129,7 +130,7 @@ function isMoving({ addingReplicas, removingReplicas }: PartitionState): boolean
   return addingReplicas.length > 0 || removingReplicas.length > 0;
 }
 
-/** Numbers that fall to 0 are left out. */
+/** Adjusts a count, and removes the entry if it reaches 0. */
 function add(counts: Map<number, number>, id: number, change: number): void {
   const count = (counts.get(id) ?? 0) + change;
   if (count === 0) counts.delete(id);

@@ -1,5 +1,5 @@
 /**
- * Changes of configurations, rights, users and quotas as sentences. Who made them is not in the metadata.
+ * Describes changes to configs, ACLs, users and quotas for the timeline. The metadata does not record who made them.
  */
 import type { ClusterState } from '@jackdaw/http';
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
@@ -13,14 +13,14 @@ export interface SettingsChange {
 
 export type IsSecret = (type: 'topic' | 'broker', key: string) => boolean;
 
-/** Kafka's numbers of what has a configuration. */
+/** Kafka's config resource type codes. */
 const resources: ReadonlyMap<number, string> = new Map([
   [2, 'topic'],
   [4, 'broker'],
   [16, 'client metrics'],
   [32, 'group'],
 ]);
-/** Named in one sentence; of more there is the number. */
+/** The number of items listed in a long description. The rest are only counted. */
 const mostNamed = 3;
 
 export function settingsChanges(change: ClusterChange, cluster: ClusterState, isSecret: IsSecret): SettingsChange[] {
@@ -49,7 +49,7 @@ function configChanges(change: ClusterChange, cluster: ClusterState, isSecret: I
   const changes: SettingsChange[] = [];
   for (const [key, { resourceType, resourceName, names }] of change.changedConfigs) {
     const type = resources.get(resourceType);
-    // A topic comes and goes with its configuration.
+    // Do not report config changes that are part of creating or deleting a topic.
     if (type === undefined || (type === 'topic' && fresh.has(resourceName))) continue;
     const overrides = cluster.configs.get(key)?.overrides;
     const values = Array.from(names, (name) => {
@@ -79,7 +79,7 @@ function nameOf(values: Readonly<Record<string, number>>, value: number): string
   return name.toLowerCase().replaceAll('_', ' ');
 }
 
-/** `key` is the entity as a list of type and name; a missing name stands for everybody without a quota of his own. */
+/** `key` is the entity's JSON list of types and names. A null name means the default entity. */
 function quotaText(key: string, values: ReadonlyMap<string, number>): string {
   const parts = (JSON.parse(key) as [string, string | null][]).map(([type, name]) =>
     name === null ? `every ${type}` : `${type} ${name}`,

@@ -1,10 +1,9 @@
 /**
- * What has happened to the cluster, as a person would tell it: a state machine from changes of the metadata, and of the quorum's
- * leader, to events.
+ * A state machine that turns metadata changes and controller elections into human-readable events.
  *
- * A fail-over is one incident, whose events count the milliseconds since its first sign (`incidents.ts`). What happens in one
- * breath, such as a leader elected for each of a hundred partitions, is one event that grows: it is told again under the same
- * id. What happened while this broker was not there it takes over from another one.
+ * A failover is one incident, whose events are timed from the first sign of failure (`incidents.ts`). A burst of similar
+ * changes, such as a hundred leader elections, is coalesced into one event, which is published again under the same id as it
+ * grows. Events from before this broker started are imported from another broker.
  */
 import type { BrokerState, ClusterState } from '@jackdaw/http';
 import type { TimelineEvent } from '../contract.ts';
@@ -16,20 +15,20 @@ import { Incidents } from './incidents.ts';
 
 export interface TimelineOptions {
   readonly wallMs: () => number;
-  /** Since when a broker has not answered this one; null while it does, and where it is not known. */
+  /** Returns the time since which a broker has been unreachable from this one, or null if it is reachable or unknown. */
   readonly silentSince: (brokerId: number) => number | null;
   readonly isSecret: IsSecret;
-  /** Called for each event that is new or has grown. */
+  /** Called for each new or updated event. */
   readonly onEvent: (event: TimelineEvent) => void;
 }
 
-/** Events that are kept. */
+/** The maximum number of events retained. */
 export const maxEvents = 1_000;
-/** Changes of one kind this close together are one event. */
+/** Changes of the same kind within this interval are coalesced into one event. */
 const breathMs = 500;
-/** A link that broke longer ago has nothing to do with the end of its broker. */
+/** A connection loss older than this is considered unrelated to the broker's failure. */
 const maxDoubtMs = 30_000;
-/** Two brokers see a controller come and go at different moments. */
+/** The tolerance for matching controller events, which brokers observe at different times. */
 const quorumToleranceMs = 10_000;
 
 type ChangeFeed = Pick<Happening, 'kind'> & {
@@ -48,13 +47,13 @@ export class Timeline {
   readonly #options: TimelineOptions;
   readonly #troubles = new PartitionTroubles();
   #told: Told[] = [];
-  /** Those below are for what is taken over later, and happened before. */
+  /** Lower ids are reserved for earlier events that are imported later. */
   #nextId = maxEvents + 1;
   #incidents = new Incidents();
   #brokers: ReadonlyMap<number, BrokerState> = new Map();
   #appliedIndex = 0;
   #controllerId: number | null = null;
-  /** The one before, while there is none. */
+  /** The previous controller, while there is no active one. */
   #lostControllerId: number | null = null;
   #beganIndex: number | null = null;
 
@@ -67,24 +66,24 @@ export class Timeline {
     return this.#told.map(({ event }) => event).reverse();
   }
 
-  /** Oldest first, for another broker. */
+  /** The events to send to another broker, oldest first. */
   get happenings(): readonly Happening[] {
     return this.#told.map(({ happening }) => happening);
   }
 
-  /** Where its own events begin; null before `begin`. */
+  /** The metadata index at which this broker started recording events, or null before `begin`. */
   get beganIndex(): number | null {
     return this.#beganIndex;
   }
 
-  /** What happened before, such as in the log that a starting broker reads, is counted and not told. */
+  /** Starts recording events. Earlier changes, such as those replayed at startup, update the state but produce no events. */
   begin(quorum: QuorumState): void {
     if (this.#beganIndex !== null) return;
     this.#beganIndex = this.#appliedIndex;
     this.#controllerId = quorum.leaderId;
   }
 
-  /** What another broker has seen, oldest first: of that, what had happened when this one began. */
+  /** Imports another broker's events, given oldest first. Only those from before this timeline began are kept. */
   takeOver(seen: readonly Happening[]): void {
     const own = this.#told;
     const isKnown = (one: Happening): boolean =>
@@ -95,7 +94,7 @@ export class Timeline {
     const missed = seen.filter((one) => one.index <= (this.#beganIndex ?? 0) && !isKnown(one));
     const before = missed.slice(Math.max(0, missed.length + own.length - maxEvents));
     if (before.length === 0) return;
-    // What has been told since may go on with one of these incidents.
+    // Regroup all events, because local events may continue an imported incident.
     this.#incidents = new Incidents();
     const firstId = maxEvents + 1 - before.length;
     const taken = before.map((happening, i) => this.#place(happening, firstId + i));
@@ -218,7 +217,10 @@ export class Timeline {
     return this.#brokers.get(id)?.fenced !== false || this.#lostControllerId === id || this.#troubles.isMissingSome(id);
   }
 
-  /** The controller needs some time to be sure that a broker is gone; the incident began when it fell silent. */
+  /**
+   * Returns when contact with the broker was lost. The incident starts then, because the controller detects a failure only
+   * after a delay.
+   */
   #firstSignOf(brokerId: number | null): number | null {
     const since = brokerId === null ? null : this.#options.silentSince(brokerId);
     return since !== null && this.#options.wallMs() - since < maxDoubtMs ? since : null;
