@@ -37,7 +37,7 @@ function step(contains: string, signal: AbortSignal, owner = 'anna'): Step {
   };
 }
 
-test('four steps are taken at once, the others follow in turn, and none for whoever is gone', async () => {
+test('at most four steps run concurrently, the rest run in order, and cancelled steps are skipped', async () => {
   const begun: string[] = [];
   const ends: (() => void)[] = [];
   const scan = async ({ terms }: ScanRequest): Promise<[]> => {

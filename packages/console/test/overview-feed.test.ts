@@ -66,7 +66,7 @@ class Setting {
   }
 }
 
-test('ten pages are told the same text, and partitions that have not changed are counted once', async () => {
+test('ten pages receive the same overview, and unchanged partitions are counted only once', async () => {
   const setting = new Setting();
   const told: string[][] = Array.from({ length: 10 }, () => []);
   const stops = told.map((texts) => setting.feed.follow((_type, json) => void texts.push(json)));

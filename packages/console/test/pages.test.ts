@@ -36,19 +36,19 @@ async function get(path: string, headers: Record<string, string> = {}): Promise<
   return { answer, text: Buffer.concat(chunks).toString() };
 }
 
-test('a browser gets the smallest form that it takes', async () => {
+test('a file is served in the best encoding that the browser accepts', async () => {
   const formFor = async (accepted: string): Promise<string> => (await get('/app.js', { 'accept-encoding': accepted })).text;
   assert.deepEqual([await formFor('gzip, br;q=1'), await formFor('gzip'), await formFor('identity')], ['br', 'gz', 'plain']);
 });
 
-test('what has not changed is not sent again', async () => {
+test('an unchanged file gets status 304', async () => {
   const { answer } = await get('/app.js');
   const { etag = '' } = answer.headers;
   const again = await get('/app.js', { 'if-none-match': etag });
   assert.deepEqual([again.answer.statusCode, again.text], [304, '']);
 });
 
-test('an address within the console is its page, and nothing outside the directory is served', async () => {
+test('client-side routes get index.html, and files outside the directory are not served', async () => {
   const html = { accept: 'text/html,*/*' };
   assert.equal((await get('/')).text, '<p>');
   assert.equal((await get('/topics/orders', html)).text, '<p>');

@@ -15,7 +15,7 @@ function somePartition(prng: Prng): PartitionState {
   return { replicas, isr, leader, addingReplicas: prng.chance(0.2) ? replicas.slice(0, 1) : [], removingReplicas: [] };
 }
 
-test('after any changes of topics and settings the counts are those of all partitions', async () => {
+test('incremental counts match a full recount after random topic and config changes', async () => {
   const prng = new Prng(1);
   const topicsById = new Map<string, { id: string; name: string; partitions: Map<number, PartitionState> }>();
   const minIsrs = new Map<string, number>();

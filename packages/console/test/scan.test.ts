@@ -45,13 +45,13 @@ function scan(change: Partial<ScanRequest>, scanner = new Scanner(codecs)) {
   return { offsets: found.map(({ offset }) => offset), scanned, rest: [from, to], missingFrom, matched };
 }
 
-test('what matches is found from the start and from the end', () => {
+test('matches are found in forward and backward scans', () => {
   assert.deepEqual(scan({}), { offsets: [10, 12, 14, 17, 19], scanned: 10, rest: [20, 20], missingFrom: null, matched: 5 });
   const backward = scan({ isBackward: true });
   assert.deepEqual([backward.offsets, backward.scanned, backward.rest], [[19, 17, 14, 12, 10], 10, [10, 10]]);
 });
 
-test('beyond the limit it goes on at the next match, and no record is counted twice', () => {
+test('a scan that reaches its limit resumes at the next match and counts no record twice', () => {
   for (const isBackward of [false, true]) {
     const offsets: number[] = [];
     let scanned = 0;
@@ -67,7 +67,7 @@ test('beyond the limit it goes on at the next match, and no record is counted tw
   }
 });
 
-test('a batch is inflated once, however many pages are made of it', () => {
+test('a batch is decompressed once even if it spans many pages', () => {
   const scanner = new Scanner(codecs);
   const bytes = batch(
     0,
@@ -79,7 +79,7 @@ test('a batch is inflated once, however many pages are made of it', () => {
   assert.equal(codecs.inflated, 1);
 });
 
-test('from the end on nothing is looked at before the batches reach it', () => {
+test('a backward scan does nothing until the batches reach the end of the range', () => {
   codecs.inflated = 0;
   const bytes = Buffer.concat(log.slice(0, 2));
   assert.deepEqual(scan({ isBackward: true, parts: [part({ bytes })] }), {
@@ -88,25 +88,25 @@ test('from the end on nothing is looked at before the batches reach it', () => {
   assert.equal(codecs.inflated, 0);
 });
 
-test('where compaction has left nothing the search goes on behind it', () => {
+test('a scan skips offsets that compaction has removed', () => {
   const bytes = batch(30, ['a']);
   assert.deepEqual(scan({ parts: [part({ bytes })] }).rest, [20, 20]);
   assert.deepEqual(scan({ isBackward: true, parts: [part({ bytes, offset: 15 })] }).rest, [10, 15]);
 });
 
-test('text has a limit, but each part gives a record', () => {
+test('each partition returns one record even after the text limit is reached', () => {
   const parts = [part(), part({ partition: 1 })];
   const counts = new Scanner(codecs).scan(request({ parts, maxText: 1 })).map(({ found }) => found.length);
   assert.deepEqual(counts, [1, 1]);
 });
 
-test('a tail counts what it has no room for', () => {
+test('a tail counts the matches beyond its limit', () => {
   assert.deepEqual(scan({ limit: 1, isCounting: true }), {
     ...{ offsets: [10], scanned: 10, rest: [20, 20], missingFrom: null, matched: 5 },
   });
 });
 
-test('what was aborted is left out, and markers are no records', () => {
+test('aborted records and transaction markers are skipped', () => {
   const transaction = { producerId: 9, producerEpoch: 0, isTransactional: true, baseSequence: 0 };
   const marker = encodeEndTxnMarker({
     producerId: 9,
@@ -122,7 +122,7 @@ test('what was aborted is left out, and markers are no records', () => {
   assert.deepEqual(scan({ parts: [part({ bytes, to: 13 })], isBackward: true }).offsets, [12, 10]);
 });
 
-test('records come as a page shows them, and as the command line prints them', () => {
+test('records are formatted for the console or for the CLI', () => {
   const scanner = new Scanner(codecs);
   const one = (form: 'message' | 'line'): unknown =>
     JSON.parse(scanner.scan(request({ form, limit: 1 }))[0]?.found[0]?.json ?? '');
@@ -130,7 +130,7 @@ test('records come as a page shows them, and as the command line prints them', (
   assert.deepEqual((one('line') as { topic: string; value: string }).value, 'a');
 });
 
-test('damaged batches are an error that says where', () => {
+test('a corrupt batch causes an error with its partition and offset', () => {
   const bytes = batch(10, ['a']);
   bytes[bytes.length - 2] = (bytes[bytes.length - 2] as number) ^ 1;
   assert.throws(() => scan({ parts: [part({ bytes })] }), /t-0: a batch at offset 10 fails its checksum/);

@@ -26,7 +26,7 @@ function tell(table: TopicTable, brokerId: number, told: Parameters<TopicTable['
   Array.from(table.takeLeader(brokerId, told));
 }
 
-test('a topic is the sum of what its leaders tell, and the slowest group makes its lag', () => {
+test('the totals of a topic sum the reports of its leaders, and its lag is that of the slowest group', () => {
   const table = new TopicTable();
   tell(table, 1, { topics: [led({ 0: 110 })], seconds: 0 });
   tell(table, 2, { topics: [led({ 1: 60 })], seconds: 0 });
@@ -38,7 +38,7 @@ test('a topic is the sum of what its leaders tell, and the slowest group makes i
   assert.deepEqual(table.totalsOf('unknown'), { records: 0, bytes: 0, lag: null });
 });
 
-test('where a group reads a topic as a whole, all records of a partition without a commit count', () => {
+test('a subscribed partition with no committed offset counts entirely as lag', () => {
   const table = new TopicTable();
   tell(table, 1, { topics: [led({ 0: 110, 1: 60, 2: 10 })], seconds: 0 });
   table.takeGroup('some', [{ topic: 't', partitions: [0], offsets: [100], isWhole: true }]);
@@ -52,7 +52,7 @@ test('where a group reads a topic as a whole, all records of a partition without
   assert.equal(table.totalsOf('t').lag, 150);
 });
 
-test('how far a share group is comes from all brokers that keep a part of it', () => {
+test('share group progress is merged from all brokers that store its state', () => {
   const progress = new ShareProgress();
   const tell = (brokerId: number, offsets: Readonly<Record<number, number>>): void => {
     const partitions = Object.keys(offsets).map(Number);
@@ -67,7 +67,7 @@ test('how far a share group is comes from all brokers that keep a part of it', (
   assert.deepEqual([progress.forget(2), progress.topicsOf('g')], [['g'], []]);
 });
 
-test('a partition that has moved counts once, for its new leader', () => {
+test('a partition whose leader changed is counted once, for the new leader', () => {
   const table = new TopicTable();
   tell(table, 1, { topics: [led({ 0: 110 })], seconds: 0 });
   tell(table, 2, { topics: [led({ 0: 130 })], seconds: 0 });
@@ -76,7 +76,7 @@ test('a partition that has moved counts once, for its new leader', () => {
   assert.equal(table.totalsOf('t').records, 120);
 });
 
-test('a topic that is not in a broker`s next answer stands still', () => {
+test('a topic that is missing from the latest report has a rate of zero', () => {
   const table = new TopicTable();
   tell(table, 1, { topics: [led({ 0: 110 }, 1_000)], seconds: 0 });
   tell(table, 1, { topics: [led({ 0: 210 }, 5_000)], seconds: 2 });
@@ -85,7 +85,7 @@ test('a topic that is not in a broker`s next answer stands still', () => {
   assert.equal(table.ratesOf('t').bytesIn, 0);
 });
 
-test('the ring has the last 15 minutes in steps, of busy topics, too', () => {
+test('the history holds the last 15 minutes for the broker and for active topics', () => {
   const ring = new HistoryRing();
   for (let step = 0; step <= 200; step++) {
     const counters = { bytesIn: step * 500, bytesOut: 0, recordsIn: step * 10, requests: step };
@@ -96,7 +96,7 @@ test('the ring has the last 15 minutes in steps, of busy topics, too', () => {
   assert.deepEqual(ring.ofTopic('quiet'), []);
 });
 
-test('steps of several brokers are added up, but for the one that not all have told of', () => {
+test('the history samples of all brokers are summed, omitting the incomplete last step', () => {
   const point = { bytesIn: 1, bytesOut: 0, recordsIn: 0, requests: 0, produceMs: -1, fetchMs: -1 };
   const [one, two] = [
     [10_100, 15_100],

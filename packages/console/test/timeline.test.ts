@@ -83,11 +83,11 @@ const without =
     return { ...before, isr, leader: before.leader === id ? (isr[0] ?? -1) : before.leader };
   };
 
-test('what was true before the timeline began is no news', () => {
+test('changes before the timeline begins produce no events', () => {
   assert.deepEqual(new Cluster(9).lines, []);
 });
 
-test('the end of a broker is one incident, which begins when it fell silent and ends with the last replica', () => {
+test('a broker failure is one incident, from the last contact until its last replica is in sync', () => {
   const cluster = new Cluster(9);
   cluster.silent.set(2, cluster.now);
   cluster.now += 40;
@@ -109,7 +109,7 @@ test('the end of a broker is one incident, which begins when it fell silent and 
   ]);
 });
 
-test('the loss of the controller is the first sign of its broker`s end', () => {
+test('losing the controller starts the incident for its broker', () => {
   const cluster = new Cluster(3);
   cluster.timeline.onQuorum({ leaderId: null });
   cluster.now += 300;
@@ -123,7 +123,7 @@ test('the loss of the controller is the first sign of its broker`s end', () => {
   ]);
 });
 
-test('leaders that move one by one are one event, which is told again as it grows', () => {
+test('successive leader changes are coalesced into one event that is republished', () => {
   const cluster = new Cluster(6);
   cluster.fence(1, true);
   for (let moved = 0; moved < 2; moved++) {
@@ -144,7 +144,7 @@ test('leaders that move one by one are one event, which is told again as it grow
   assert.deepEqual(counts, ['1002: 1', '1002: 2']);
 });
 
-test('partitions without a leader are told of, and that they have one again', () => {
+test('offline partitions and their recovery are reported', () => {
   const alone = (before: PartitionState): PartitionState => ({ ...before, replicas: [1], isr: [1], leader: 1 });
   const cluster = new Cluster(3, { initial: alone });
   cluster.alter((before) => ({ ...before, isr: [], leader: -1 }));
@@ -158,7 +158,7 @@ test('partitions without a leader are told of, and that they have one again', ()
   ]);
 });
 
-test('a move is an incident of its own', () => {
+test('a reassignment is a separate incident', () => {
   const cluster = new Cluster(2);
   cluster.alter((before) => ({ ...before, replicas: [1, 2, 3, 4], addingReplicas: [4], removingReplicas: [3] }));
   cluster.now += 4_000;
@@ -173,7 +173,7 @@ test('no more than a thousand events are kept', () => {
   assert.equal(cluster.timeline.events[0]?.text, 'topic t1199 was created');
 });
 
-test('two brokers that stop one after the other are two incidents, each with its own times', () => {
+test('two successive broker failures are separate incidents with their own timings', () => {
   const cluster = new Cluster(3);
   cluster.fence(2, true);
   cluster.alter(without(2));
@@ -201,7 +201,7 @@ test('two brokers that stop one after the other are two incidents, each with its
   ]);
 });
 
-test('a broker that stops again begins a new story', () => {
+test('a second failure of the same broker starts a new incident', () => {
   const cluster = new Cluster(1);
   for (const isFenced of [true, false, true]) {
     cluster.fence(2, isFenced);
@@ -210,7 +210,7 @@ test('a broker that stops again begins a new story', () => {
   assert.deepEqual(cluster.lines, ['1 +0 broker 2 is gone', '1 +1000 broker 2 is back', '2 +0 broker 2 is gone']);
 });
 
-test('partitions without a leader belong to the broker that led them last', () => {
+test('offline partitions are attributed to their last leader', () => {
   const cluster = new Cluster(0);
   const alone = (leader: number): PartitionState => partition({ replicas: [leader], isr: [leader], leader });
   const gone = (leader: number): PartitionState => ({ ...alone(leader), leader: -1 });
@@ -239,7 +239,7 @@ test('partitions without a leader belong to the broker that led them last', () =
   ]);
 });
 
-test('leaders that move for a while are one event, which says how long it took', () => {
+test('a coalesced leader change event records its duration', () => {
   const cluster = new Cluster(9);
   cluster.fence(1, true);
   for (let moved = 0; moved < 3; moved++) {
@@ -257,7 +257,7 @@ test('leaders that move for a while are one event, which says how long it took',
   assert.deepEqual([sinceMs, lastMs, count], [400, 1_200, 3]);
 });
 
-test('changes of configurations, rights, users and quotas are told, and no secret', () => {
+test('config, ACL, user and quota changes are reported without sensitive values', () => {
   const cluster = new Cluster(0);
   const changedConfigs = new Map([
     ['2:orders', { resourceType: 2, resourceName: 'orders', names: new Set(['retention.ms', 'cleanup.policy']) }],
@@ -305,7 +305,7 @@ test('changes of configurations, rights, users and quotas are told, and no secre
   );
 });
 
-test('a broker that was away takes over what it missed, and goes on with the same incidents', () => {
+test('a restarted broker imports the events that it missed and continues their incidents', () => {
   const witness = new Cluster(3);
   witness.change({ createdTopics: new Map([['a', 'early']]) });
   witness.fence(2, true);
