@@ -1,13 +1,13 @@
 /**
- * Authorization checks of the registry. A denial is thrown as a `ForbiddenError`, and is audited once, when it ends the request.
- * Its message names only what the caller has sent, never the subject that a lookup has found.
+ * The registry's authorization checks. A denial is thrown as a `ForbiddenError` and is audited once, when it fails the request.
+ * Its message names only what the caller sent, never a subject found by a lookup.
  */
 import { ApiError } from '@jackdaw/http';
 import { referredSubject, usesOf, type RegistryState, type SchemaReference, type SchemaVersion } from '@jackdaw/schemas';
 import type { Caller, Right } from './host.ts';
 
 export class ForbiddenError extends ApiError {
-  /** What was denied, for the audit log. */
+  /** The denied permission, for the audit log. */
   readonly right: Right;
   readonly subject: string | null;
 
@@ -18,7 +18,7 @@ export class ForbiddenError extends ApiError {
   }
 }
 
-/** The schema of a request, or a stored one. */
+/** A schema that may have references, either from a request or from storage. */
 interface Referrer {
   readonly subject: string;
   readonly references: readonly SchemaReference[];
@@ -30,14 +30,14 @@ export function expectMay({ caller }: { readonly caller: Caller }, right: Right,
   throw new ForbiddenError(right, subject, `The user may not ${right} ${what}`);
 }
 
-/** All users share the schema ids, so only administrators may choose them. */
+/** Schema ids are shared by all users, so only administrators may choose them. */
 export function expectMayImport({ caller }: { readonly caller: Caller }): void {
   if (caller.may('import', null)) return;
   const needed = 'ALTER_CONFIGS on the cluster, or WRITE on the topic _schemas';
   throw new ForbiddenError('import', null, `The user may not import schemas: choosing schema ids needs ${needed}`);
 }
 
-/** A schema is readable if any of its subjects is. Returns its version under such a subject. */
+/** Returns a version of the schema under a subject that the caller may read. Throws if there is none. */
 export function readableVersion(state: RegistryState, found: SchemaVersion, caller: Caller): SchemaVersion {
   if (caller.may('read', found.subject)) return found;
   const readable = usesOf(state, found, 'with').find(({ subject }) => caller.may('read', subject));
@@ -45,14 +45,17 @@ export function readableVersion(state: RegistryState, found: SchemaVersion, call
   return readable;
 }
 
-/** Parse errors and decoded records reveal the schemas that a schema refers to, directly or transitively. */
+/**
+ * Throws unless the caller may read all direct and transitive references, because parse errors and decoded records reveal their
+ * contents.
+ */
 export function expectReadableReferences(state: RegistryState, referrer: Referrer, caller: Caller): void {
   const subject = unreadableReference(state, [referrer], caller);
   if (subject === null) return;
   throw new ForbiddenError('read', subject, 'The schema refers to a schema that the user may not read');
 }
 
-/** The first subject that the schemas refer to, directly or transitively, and that the caller may not read. */
+/** Returns the first directly or transitively referenced subject that the caller may not read, or null. */
 export function unreadableReference(state: RegistryState, referrers: readonly Referrer[], caller: Caller): string | null {
   const pending = [...referrers];
   const visited = new Set<SchemaVersion>();

@@ -1,5 +1,5 @@
 /**
- * What a route is, and the request that it answers.
+ * The types for registry routes and their requests, and helpers for reading request parameters.
  */
 import type { Decision, RegistryState, SchemaVersion, Steps } from '@jackdaw/schemas';
 import type { Caller, Right } from './host.ts';
@@ -9,37 +9,40 @@ export interface Call {
   readonly parameters: Parameters;
   readonly query: URLSearchParams;
   readonly body: unknown;
-  /** For names without a context. */
+  /** The schema context that applies to unqualified subject names. */
   readonly context: string;
   readonly caller: Caller;
 }
 
-/** Below, `:name` stands for one part of the path. */
+/** In a route's path, `:name` matches one segment. */
 export type Route = ReadRoute | WriteRoute;
 
 export interface ReadRoute {
   readonly method: 'GET' | 'POST';
   readonly path: string;
-  /** Gives the body of the answer. */
+  /** Returns the response body. */
   readonly read: (state: RegistryState, call: Call) => unknown;
-  /** An answer never changes. So the topic is read only if the known state has none. */
+  /** Set if the response never changes. The topic is then read only if the cached state has no result. */
   readonly isLasting?: true;
 }
 
 export interface WriteRoute {
   readonly method: 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
-  /** On the subject or context in the path. Checked before the request is queued, or creates the topic. */
+  /**
+   * The permission required on the subject or context in the path. It is checked before the request is queued or creates the
+   * topic.
+   */
   readonly needs: Right;
-  /** The answer is the body. */
+  /** Decides which records to append. The decision's result becomes the response body. */
   readonly write: (state: RegistryState, call: Call) => Decision<unknown> | Steps<Decision<unknown>>;
-  /** Whether it makes the registry larger, and is therefore subject to the size limit. */
+  /** Set if the route grows the registry and is therefore subject to the size limit. */
   readonly addsData?: true;
-  /** Only of the route that registers: the answer if the subject has the schema already, else null. */
+  /** Defined only for the register route. Returns the response if the subject already has the schema, and otherwise null. */
   readonly registered?: (state: RegistryState, call: Call) => object | null;
 }
 
-/** The text of a schema, which is not JSON in every format. */
+/** A schema sent as a raw response body, because not all schema formats are JSON. */
 export class PlainText {
   readonly text: string;
 
@@ -48,22 +51,22 @@ export class PlainText {
   }
 }
 
-/** The subject in the path, with its context. */
+/** Returns the subject in the path, qualified with its context. */
 export function subjectOf({ parameters, context }: Call): string {
   return nameIn(context, parameters['subject'] ?? '');
 }
 
-/** Clients write `true`, `True` and `false`. */
+/** Reads a boolean query parameter. It ignores case, because some clients send `True`. */
 export function isTrue({ query }: Call, name: string): boolean {
   return query.get(name)?.toLowerCase() === 'true';
 }
 
-/** As it is stored, or in the form that the request names. */
+/** Returns the schema as stored, or serialized if the request has `format=serialized`. */
 export function textOf(state: RegistryState, { query }: Call, version: SchemaVersion): string {
   return query.get('format') === 'serialized' ? state.schemas.serialized(version) : version.content.text;
 }
 
-/** The part of a list that `offset` and `limit` ask for; by default all, up to `most`. */
+/** Applies the `offset` and `limit` query parameters, returning at most `maxItems` items. */
 export function pageOf<Item>({ query }: Call, items: Iterable<Item>, most = Number.POSITIVE_INFINITY): Item[] {
   const offset = Math.max(0, Number.parseInt(query.get('offset') ?? '0', 10) || 0);
   const limit = Number.parseInt(query.get('limit') ?? '-1', 10);

@@ -1,7 +1,7 @@
 /**
- * Schema formats that leave long work to another thread, although decisions of the registry are synchronous. If a result is
- * missing, the decision ends with a {@link WorkNeededError}. The caller has the work done and starts the decision again. That is
- * safe as often as necessary, because a decision changes nothing before it is complete.
+ * Wraps schema formats so that expensive work runs on a worker thread, even though the registry's decisions are synchronous. If
+ * a result is not cached, the decision throws a {@link WorkNeededError}. The caller then runs the work and retries the
+ * decision. Retrying is always safe, because a decision has no side effects until it completes.
  */
 import { createHash } from 'node:crypto';
 import { InvalidSchemaError, type Formats, type Imports, type ParsedSchema, type SchemaFormat } from '@jackdaw/schemas';
@@ -19,18 +19,18 @@ export class WorkNeededError extends Error {
   }
 }
 
-/** Characters that are parsed on the event loop: this takes some milliseconds. */
+/** The largest schema, in characters, that is parsed on the event loop. That takes a few milliseconds. */
 const maxQuickCharacters = 4 * 1024;
-/** The same for comparisons. Those of JSON Schema try all combinations of subschemas. */
+/** Lower limits for comparing schemas on the event loop. A JSON Schema comparison tries all combinations of subschemas. */
 const maxQuickComparisons: ReadonlyMap<string, number> = new Map([['JSON', 1024]]);
-/** Characters of all results that are kept. */
+/** The size limit of the result cache, in characters. */
 const maxKeptCharacters = 16 * 1024 * 1024;
 
 export class DeferredSchemas {
   readonly #results = new Map<string, WorkResult>();
   #keptCharacters = 0;
 
-  /** The same formats, with long work in the other thread. */
+  /** Wraps the formats so that they offload expensive work to the worker thread. */
   formats({ formats, storedFormats = [] }: Formats): Formats {
     return {
       formats: formats.map((format) => this.#deferred(format, { isStored: false })),
@@ -48,7 +48,7 @@ export class DeferredSchemas {
     }
   }
 
-  /** Throws {@link WorkNeededError} when it is not there yet. */
+  /** Returns a cached result, or throws {@link WorkNeededError} if there is none. */
   resultOf(key: string, work: SchemaWork): string | readonly string[] {
     const result = this.#results.get(key);
     if (result === undefined) throw new WorkNeededError(key, work);
@@ -73,7 +73,7 @@ type OwnSchema = ParsedSchema & { readonly serialized?: () => string };
 class DeferredSchema implements ParsedSchema {
   readonly text: string;
   readonly #source: SchemaSource;
-  /** Null: it is parsed in the other thread only. */
+  /** The locally parsed schema, or null if it is parsed only on the worker thread. */
   readonly #own: OwnSchema | null;
   readonly #work: DeferredSchemas;
   #digest: string | null = null;
@@ -112,7 +112,10 @@ class DeferredSchema implements ParsedSchema {
   }
 }
 
-/** Comparing `patternProperties` compiles patterns, which can take seconds. An escape could hide the keyword. */
+/**
+ * Whether the schema might use `patternProperties`, whose patterns can take seconds to compile. A Unicode escape could hide the
+ * keyword.
+ */
 function mayHavePatterns({ type, text, imports }: SchemaSource): boolean {
   return type === 'JSON' && (imports.length > 0 || /patternProperties|\\u/.test(text));
 }

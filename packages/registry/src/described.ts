@@ -1,5 +1,5 @@
 /**
- * Schemas in the form of the API. Empty fields are left out.
+ * Converts schemas to the REST API's format, omitting empty fields.
  */
 import type { Registered, SchemaContent, SchemaVersion } from '@jackdaw/schemas';
 

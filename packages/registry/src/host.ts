@@ -1,6 +1,6 @@
 /**
- * What the registry needs of the broker that serves it: the topic `_schemas`, its leader, and the rights of callers. The broker
- * implements this; nothing here knows how.
+ * The interface through which the registry accesses its broker: the `_schemas` topic, its leader, and authorization. The broker
+ * package implements it.
  */
 import type { EventLoop } from '@jackdaw/base';
 import type { RegistryRecord } from '@jackdaw/schemas';
@@ -8,57 +8,64 @@ import type { SchemaWork, WorkResult } from './schema-work.ts';
 
 export interface RegistryHost extends EventLoop {
   /**
-   * The committed records of `_schemas` from an offset on. The leader first waits until its log is committed as it was at the
-   * time of the call; `isEnd` when that point is reached. Null: the topic is shorter than `from`, or was created again, and has
-   * to be read from its start. Without the topic there are no records. Rejects when the leader cannot be reached.
+   * Reads committed records of `_schemas`, starting at an offset. The leader first waits until everything that was in its log
+   * at the time of the call is committed, and `isEnd` is set once that point is reached.
+   *
+   * Returns null if the topic ends before `from` or was recreated, in which case the caller must reread it from the start.
+   * Returns no records if the topic does not exist. Rejects if the leader is unreachable.
    */
   read(from: number): Promise<ReadRecords | null>;
-  /** Whether this broker leads `_schemas`; null: nobody does. */
+  /** Whether this broker or another one leads `_schemas`. Null if it has no leader. */
   leadership(): 'here' | 'elsewhere' | null;
   /**
-   * Appends one batch, and resolves when it is committed. Null, and nothing is written: the log does not end at `at`, or this
-   * broker does not lead it.
+   * Appends one batch and resolves when it is committed. Returns null without writing if the log end offset is not `at` or this
+   * broker is not the leader.
    */
   append(records: readonly RegistryRecord[], at: number): Promise<void> | null;
   /**
-   * Creates the topic if necessary. Resolves when the topic has a leader and it is known whether another registry writes to it,
-   * or after some seconds without that.
+   * Creates the topic if necessary. Resolves once it has a leader and the check for another registry writing to it has
+   * finished, or after a timeout of a few seconds.
    */
   prepareWrite(): Promise<void>;
-  /** Hands a request on to `answerForwarded` at the leader, for the same caller. */
+  /** Forwards a request to the registry on the topic's leader, on behalf of the same caller. */
   forward(request: RegistryRequest, caller: Caller): Promise<RegistryAnswer>;
-  /** The reason, as a sentence, if nothing can be registered here, for example because another registry writes to the topic. */
+  /**
+   * Returns the reason why the registry is read-only, such as another registry writing to the topic, or null if it is writable.
+   */
   whyReadOnly(): string | null;
-  /** The limit of `RegistryState.sizeBytes`. If left out, there is none. */
+  /** The limit on `RegistryState.sizeBytes`. If omitted, there is no limit. */
   readonly maxSizeBytes?: number;
-  /** Does long work in another thread. If left out, the work is done on the event loop. */
+  /** Runs expensive work on a worker thread. If omitted, the work runs on the event loop. */
   work?(work: SchemaWork, caller: Caller): Promise<WorkResult>;
   onError(error: unknown): void;
 }
 
 export interface ReadRecords {
-  /** To be walked once. */
+  /** Can be iterated only once. */
   readonly records: Iterable<RegistryRecord>;
-  /** The offset after the last of them. */
+  /** The offset after the last record. */
   readonly next: number;
   readonly isEnd: boolean;
 }
 
-/** `configure`: compatibility levels and modes. `import`: choosing schema ids, which applies to all subjects. */
+/**
+ * A registry permission. `configure` covers compatibility levels and modes. `import` allows choosing schema ids, which affects
+ * all subjects.
+ */
 export type Right = 'read' | 'write' | 'delete' | 'configure' | 'import';
 
 export interface Caller {
-  /** On a subject with its context; a context by its prefix (`:.sales:`); null: what applies to all. */
+  /** Checks a permission on a qualified subject, on a context prefix such as `:.sales:`, or globally if `subject` is null. */
   may(right: Right, subject: string | null): boolean;
-  /** Called once for a request that fails for lack of this right. Filtering a list is not a denial. */
+  /** Called once for a request that fails for lack of this permission. Filtering a list does not count as a denial. */
   onDenied?(right: Right, subject: string | null): void;
 }
 
 export interface RegistryRequest {
   readonly method: string;
-  /** Path and query. */
+  /** The path and query string. */
   readonly url: string;
-  /** Parsed JSON; undefined without a body. */
+  /** The parsed JSON body, or undefined if there is none. */
   readonly body: unknown;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The schema registry over HTTP. What it needs of its broker is in `host.ts`.
+ * The schema registry's REST API. `host.ts` defines its interface to the broker.
  */
 export type { Caller, ReadRecords, RegistryAnswer, RegistryHost, RegistryRequest, Right } from './host.ts';
 export { SchemaRegistry, type NewSchema, type RegistryStats } from './schema-registry.ts';

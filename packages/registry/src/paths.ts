@@ -1,12 +1,12 @@
 /**
- * Splits a path into its parts. Any path may begin with a context, as in `/contexts/.sales/subjects/…`, in which names without a
- * context are then looked up. A slash at the end is ignored.
+ * Parses request paths. Any path may start with a context, as in `/contexts/.sales/subjects/…`, which then applies to
+ * unqualified names. A trailing slash is ignored.
  */
 import { badRequest, decodedPart } from '@jackdaw/http';
 import { anyContext, contextPrefix, defaultContext, normalSubject } from '@jackdaw/schemas';
 
 export interface RequestPath {
-  /** Decoded. */
+  /** The percent-decoded path segments. */
   readonly parts: readonly string[];
   readonly context: string;
 }
@@ -23,12 +23,12 @@ export function parsePath(pathname: string): RequestPath {
   return { parts: rest.length === 0 ? [''] : rest, context: contextNamed(context) };
 }
 
-/** The full name of a subject, or of a prefix, that a request names in a context. */
+/** Qualifies a subject or subject prefix with the context, unless it already has one. */
 export function nameIn(context: string, name: string): string {
   return name.startsWith(anyContext) ? name : normalSubject(name.startsWith(':.') ? name : `${contextPrefix(context)}${name}`);
 }
 
-/** `sales`, `.sales` and `:.sales:` are the same. */
+/** Normalizes a context name. `sales`, `.sales` and `:.sales:` are equivalent. */
 function contextNamed(text: string): string {
   const name = text.replaceAll(/^:|:$/g, '');
   if (name.includes(':')) throw badRequest(`Context name '${text.slice(0, 200)}' cannot contain a colon`);

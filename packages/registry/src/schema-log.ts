@@ -1,15 +1,15 @@
 /**
- * Keeps the state of the registry up to date with its topic. A read sees everything that was committed before it. Writes are
- * decided one after another, each on the state after the one before, and are committed together.
+ * Keeps the registry's state in sync with its topic. A read sees everything committed before it. Writes are decided
+ * sequentially, each on the state left by the previous one, and are committed as a group.
  *
- * One loop does both, so the state cannot change during a decision: read the rest of the topic → answer the reads → decide,
- * append and replay each write → wait until they are committed → answer the writes.
+ * A single loop handles both, so the state cannot change during a decision: catch up with the topic → serve the reads → decide,
+ * append and replay each write → wait for the commit → complete the writes.
  */
 import { Slices } from '@jackdaw/base';
 import { errorCodes, RegistryError, registryErrors, type Decision, type RegistryState, type Steps } from '@jackdaw/schemas';
 import type { RegistryHost } from './host.ts';
 
-/** This broker does not lead the topic, so the write has to go to another one. */
+/** Thrown if this broker does not lead the topic, so that the write must be forwarded. */
 export class NotLeaderError extends Error {
   override readonly name = 'NotLeaderError';
 }
@@ -39,18 +39,18 @@ interface Sizes {
   readonly schemas: number;
 }
 
-/** Requests that wait for the loop. */
+/** The maximum number of queued requests. */
 const maxWaiting = 10_000;
-/** At the clock, while the topic is read. */
+/** The number of records replayed between checks of the time slice. */
 const recordsBetweenLooks = 4;
 const maxWritesTogether = 100;
-/** After this time, the writes that are decided are committed and answered before the next one is decided. */
+/** After this long, the writes decided so far are committed and completed before any more are decided. */
 const maxTogetherMs = 20;
-/** Of all comparisons for one request. */
+/** The time limit for all schema comparisons of one request. */
 const maxDecisionMs = 5000;
-/** By default a topic accepts batches of 1 MiB. */
+/** Just below the 1 MiB batch size that a topic accepts by default. */
 const maxRecordBytes = 1_000_000;
-/** An attempt fails when somebody else has written to the topic since it was read. */
+/** An attempt fails if another writer has appended to the topic since it was read. */
 const maxAttempts = 5;
 
 export class SchemaLog {
@@ -59,7 +59,7 @@ export class SchemaLog {
   #state: RegistryState;
   #next = 0;
   #isRunning = false;
-  /** Whether the state has records that are not committed yet. */
+  /** Whether the state includes uncommitted records. */
   #isAhead = false;
   #sizes: Sizes | null = null;
   #reads: Read[] = [];
@@ -71,34 +71,36 @@ export class SchemaLog {
     this.#state = newState();
   }
 
-  /** The state as of the last read, for facts that never change, such as ids. Null while some of it is not committed. */
+  /** The state as of the last read, for looking up immutable data such as ids. Null while it includes uncommitted records. */
   get known(): RegistryState | null {
     return this.#isAhead ? null : this.#state;
   }
 
-  /** Of the last state that was whole and committed; null before the first one. */
+  /** The sizes of the last fully loaded and committed state, or null before the first load. */
   get sizes(): Sizes | null {
     return this.#sizes;
   }
 
-  /** Calls `question` with a state that has everything committed before this call. The state changes after it returns. */
+  /**
+   * Calls `query` with a state that includes everything committed before this call. The state may change once `query` returns.
+   */
   read<Answer>(question: (state: RegistryState) => Answer): Promise<Answer> {
     return new Promise<Answer>((resolve, reject) => {
-      // Asked at once; what it throws becomes the rejection.
+      // Run the query synchronously, and turn an exception into a rejection.
       const ask = (state: RegistryState): void => resolve((async () => question(state))());
       this.#add(this.#reads, { ask, reject });
     });
   }
 
   /**
-   * Resolves when the decision is committed. Rejects with a {@link NotLeaderError} when there is something to write and another
-   * broker leads.
+   * Resolves when the decision is committed. Rejects with a {@link NotLeaderError} if there are records to write and another
+   * broker is the leader.
    */
   write<Answer>(decide: Decide<Answer>): Promise<Decision<Answer>> {
     return new Promise<Decision<Answer>>((resolve, reject) => this.#add(this.#writes, { decide, resolve, reject, attempts: 0 }));
   }
 
-  /** Finishes the work of a request that changes nothing. Others have their turn between its steps. */
+  /** Runs a side-effect-free computation to completion, yielding to the event loop between time slices. */
   async finish<Result>(steps: Steps<Result>, owner?: string): Promise<Result> {
     const slices = new Slices('a comparison of schemas', this.#host, { owner });
     for (;;) {
@@ -151,7 +153,7 @@ export class SchemaLog {
         continue;
       }
       if (!read.isEnd) {
-        // The next records are on their way while these are replayed. That may fail before somebody waits for it.
+        // Prefetch the next records during the replay. The catch prevents an unhandled rejection before they are awaited.
         reading = this.#host.read(read.next);
         reading.catch(() => undefined);
       }
@@ -167,7 +169,7 @@ export class SchemaLog {
 
   async #writeWhenReady(writes: readonly Write[]): Promise<void> {
     try {
-      // This broker may have become the leader just now, and does not know yet whether another registry writes.
+      // A new leader must first find out whether another registry writes to the topic.
       await this.#host.prepareWrite();
     } catch (error) {
       for (const { reject } of writes) reject(error as Error);
@@ -191,13 +193,13 @@ export class SchemaLog {
       this.#noteSizes();
       for (const { write, decision } of appended) write.resolve(decision as never);
     } catch (error) {
-      // The state has records that may not have been committed, so it is read again from the topic.
+      // The state may include uncommitted records, so rebuild it from the topic.
       this.#startOver();
       for (const { write } of appended) write.reject(storeError(error));
     }
   }
 
-  /** False: somebody else has written to the topic since it was read, and the write has to be decided again. */
+  /** Returns false if another writer has appended since the topic was read, in which case the write must be decided again. */
   async #append(write: Write, appended: Appended[]): Promise<boolean> {
     try {
       const decision = await this.#decide(write.decide);
@@ -213,7 +215,7 @@ export class SchemaLog {
           `Other writers have changed the topic _schemas during ${maxAttempts} attempts; try again`,
         );
       }
-      // It may reject before somebody waits for it.
+      // Prevent an unhandled rejection before the promise is awaited.
       committed.catch(() => undefined);
       appended.push({ write, decision, committed });
       this.#isAhead ||= records.length > 0;

@@ -1,6 +1,6 @@
 /**
- * The schema registry of one broker: Confluent's REST API over the topic `_schemas`. Every broker answers; what changes something
- * goes to the leader of the topic.
+ * A broker's schema registry: Confluent's REST API, backed by the topic `_schemas`. Every broker serves reads, and writes are
+ * forwarded to the topic's leader.
  */
 import { hash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -43,7 +43,7 @@ import { NotLeaderError, SchemaLog } from './schema-log.ts';
 import { withinSizeLimit } from './size-limit.ts';
 import { storedSchemaOf } from './stored-schema.ts';
 
-/** As the REST API takes it. */
+/** A schema to register. */
 export interface NewSchema {
   readonly type: SchemaType;
   readonly text: string;
@@ -51,9 +51,9 @@ export interface NewSchema {
 }
 
 export interface RegistryStats {
-  /** New versions that this broker has committed since it started. */
+  /** The number of new versions that this broker has committed since it started. */
   readonly registrations: number;
-  /** With what is deleted softly. */
+  /** Includes soft-deleted subjects. */
   readonly subjects: number;
   readonly schemas: number;
 }
@@ -68,12 +68,14 @@ const routes: readonly Route[] = [
 
 const patterns = routes.map((route) => ({ route, pattern: route.path.slice(1).split('/') }));
 
-/** For all work in the other thread that one request needs. */
+/** The time limit for all worker thread tasks of one request. */
 const maxWorkMs = 10_000;
-/** A page of 1,000 schemas could have a gigabyte. */
+/** The size limit for list responses. Without it, a page of 1,000 schemas could reach a gigabyte. */
 const maxListLength = 24 * 1024 * 1024;
 const registryJson = 'application/vnd.schemaregistry.v1+json';
-/** Of a request. Other types are refused, because a page of another site may send them without a preflight request. */
+/**
+ * The accepted request content types. Others are rejected, because a cross-site page could send them without a CORS preflight.
+ */
 const jsonTypes = /^(application\/(vnd\.schemaregistry(\.v1)?\+json|json|octet-stream))?\s*(;|$)/i;
 
 export class SchemaRegistry {
@@ -110,7 +112,7 @@ export class SchemaRegistry {
     }
   }
 
-  /** Answers a request that another broker has forwarded to this one, the leader of the topic. */
+  /** Handles a request that another broker has forwarded to this one as the topic's leader. */
   async answerForwarded(request: RegistryRequest, caller: Caller): Promise<RegistryAnswer> {
     try {
       return await this.#answer(request, caller, { mayForward: false });
@@ -119,7 +121,7 @@ export class SchemaRegistry {
     }
   }
 
-  /** For other parts of this broker. */
+  /** Handles an in-process request from another component of this broker. */
   async answer(request: RegistryRequest, caller: Caller): Promise<RegistryAnswer> {
     try {
       return await this.#answer(request, caller, { mayForward: true });
@@ -128,12 +130,12 @@ export class SchemaRegistry {
     }
   }
 
-  /** Resolves when everything in the topic is known. */
+  /** Resolves once the state has caught up with the topic. */
   readAll(): Promise<void> {
     return this.#log.read(() => undefined);
   }
 
-  /** Begins to read what is new in the topic. If it cannot be reached, what is known remains. */
+  /** Starts catching up with the topic in the background. If the topic is unavailable, the cached state is kept. */
   refresh(): void {
     if (this.#isRefreshing) return;
     this.#isRefreshing = true;
@@ -141,19 +143,22 @@ export class SchemaRegistry {
     this.readAll().then(end, end);
   }
 
-  /** As of the last read or write. Null until the topic has been read to its end. */
+  /** Returns statistics as of the last read or write, or null until the topic has been fully read. */
   stats(): RegistryStats | null {
     const { sizes } = this.#log;
     return sizes === null ? null : { registrations: this.#registrations, ...sizes };
   }
 
-  /** Null: nobody has registered it. Rejects with status 403 if the caller may not read it. */
+  /** Looks up a schema by id, and returns null if it is not registered. Rejects with status 403 if the caller may not read it. */
   schemaOf(id: number, caller: Caller): Promise<StoredSchema | null> {
     const find = (state: RegistryState): StoredSchema | null => storedSchemaOf(state, versionWithId(state, id, ''), caller);
     return audited(caller, async () => this.#fromKnownState(find) ?? this.#log.read(find));
   }
 
-  /** Null: the subject has no version that is not deleted. Rejects with status 403 if the caller may not read it. */
+  /**
+   * Returns the subject's latest undeleted version, or null if there is none. Rejects with status 403 if the caller may not
+   * read it.
+   */
   latestOf(subject: string, caller: Caller): Promise<StoredSchema | null> {
     return audited(caller, async () => {
       expectMay({ caller }, 'read', subject);
@@ -161,7 +166,7 @@ export class SchemaRegistry {
     });
   }
 
-  /** Whether a schema, by its id or its guid, is registered under a subject that `isMeant`; also one that is deleted softly. */
+  /** Whether the schema with this id or GUID is registered under a matching subject. Soft-deleted versions count. */
   async isRegistered(schema: number | string, isMeant: (subject: string) => boolean): Promise<boolean> {
     const isThere = (state: RegistryState): boolean => {
       const ids = typeof schema === 'number' ? [{ context: defaultContext, id: schema }] : idsOfGuid(state, schema).ids;
@@ -171,7 +176,9 @@ export class SchemaRegistry {
     return (known !== null && isThere(known)) || this.#log.read(isThere);
   }
 
-  /** Registers the schema when it is new. Throws an `ApiError` with the registry's reason. */
+  /**
+   * Returns the schema's id, registering the schema if it is new. Throws an `ApiError` with the registry's message on failure.
+   */
   async idFor(subject: string, schema: NewSchema, caller: Caller): Promise<number> {
     const { type: schemaType, text, references } = schema;
     const url = `/subjects/${encodeURIComponent(subject)}/versions`;
@@ -207,7 +214,7 @@ export class SchemaRegistry {
     });
   }
 
-  /** Tries again after each piece of work that another thread has done for it. */
+  /** Runs `attempt`. Whenever it needs a result from the worker thread, computes that result and retries. */
   async #withWork<Answer>(caller: Caller, attempt: () => Promise<Answer>): Promise<Answer> {
     const endMs = this.#host.clock.monotonicMs() + maxWorkMs;
     for (;;) {
@@ -231,16 +238,19 @@ export class SchemaRegistry {
     return isSteps(body) ? this.#log.finish(body, scope?.owner) : body;
   }
 
-  /** The reads that waited for the topic all resume together, so each then waits for its user's turn. */
+  /** Reads that were waiting for the topic all resume at once, so each then waits for its user's turn. */
   async #readInTurn(scope: RequestScope, ask: (state: RegistryState) => unknown): Promise<unknown> {
     const caughtUp = await scope.resumeAfter(this.#log.read((state) => state));
     scope.signal.throwIfAborted();
     if (this.#log.known === caughtUp) return ask(caughtUp);
-    // A write is not committed yet, or the topic is being read from its start again.
+    // A write is still uncommitted, or the state is being rebuilt.
     return scope.resumeAfter(this.#log.read(ask));
   }
 
-  /** Null if the topic has to be read: the schema may have been registered since, perhaps under a subject of the caller. */
+  /**
+   * Queries the cached state. Returns null if the topic must be read first, because the schema may have been registered since,
+   * possibly under a subject that the caller can read.
+   */
   #fromKnownState<Answer>(ask: (state: RegistryState) => Answer): Answer | null {
     const { known } = this.#log;
     try {
@@ -254,7 +264,7 @@ export class SchemaRegistry {
   async #write(route: WriteRoute, call: Call, forward: () => Promise<RegistryAnswer>): Promise<RegistryAnswer> {
     const { registered } = route;
     if (registered !== undefined && this.#host.leadership() === 'elsewhere' && this.#host.whyReadOnly() === null) {
-      // The leader compares a new schema with the older ones in any case, so that is not done here as well.
+      // Only look for an existing version. The leader checks a new schema's compatibility anyway.
       const known = await this.#log.read((state) => during(workOf(route), () => registered(state, call)));
       if (known !== null) return answerOf(known);
       if (this.#host.leadership() === 'elsewhere') return forward();
@@ -279,7 +289,7 @@ export class SchemaRegistry {
   #refusal(error: unknown): RegistryAnswer {
     if (error instanceof RegistryError) return refusal(Math.floor(error.code / 100), error.code, error.message);
     const problem = problemOf(error);
-    // Only a body with a schema can be so large.
+    // Only a request that contains a schema can be this large.
     if (problem?.status === 413)
       return refusal(422, errorCodes.schemaTooLarge, `The schema is too large: ${problem.body.error.message.split(';', 1)[0]}`);
     if (problem !== null) return refusal(problem.status, problem.status, problem.body.error.message);
@@ -302,7 +312,7 @@ function findRoute(method: string, parts: readonly string[]): { readonly route: 
     const parameters = parametersIn(pattern, parts);
     return parameters === null ? [] : [{ route, parameters }];
   });
-  // Newer clients first ask for associations between topics and subjects. After this answer they use the topic's name.
+  // Newer clients first query topic-subject associations. This 404 makes them fall back to the topic's name.
   if (found.length === 0) throw notFound('HTTP 404 Not Found');
   const served = found.find(({ route }) => route.method === method);
   if (served !== undefined) return served;
@@ -310,7 +320,7 @@ function findRoute(method: string, parts: readonly string[]): { readonly route: 
   throw methodNotAllowed('HTTP 405 Method Not Allowed', methods);
 }
 
-/** For the log of what has held up the event loop. */
+/** The label under which event-loop stalls caused by this route are logged. */
 function workOf({ method, path }: Route): string {
   return `${method} ${path} of the schema registry`;
 }
@@ -321,21 +331,21 @@ function expectJson({ headers }: IncomingMessage): void {
   throw new ApiError(415, 'BAD_REQUEST', `The content type is ${type.slice(0, 100)}; send ${registryJson} or application/json`);
 }
 
-/** Plain JSON only for clients that accept nothing else of ours. */
+/** Chooses plain JSON only if the client does not accept the registry's media type. */
 function answerType({ headers }: IncomingMessage): string {
   const accepted = headers.accept ?? '';
   return accepted.includes('application/json') && !accepted.includes('schemaregistry') ? 'application/json' : registryJson;
 }
 
 function writeAnswer(request: IncomingMessage, response: ServerResponse, { status, text }: RegistryAnswer): void {
-  // The rest of an unread body is not waited for.
+  // Close the connection instead of waiting for the rest of the body.
   if (!request.complete) response.shouldKeepAlive = false;
   const bytes = Buffer.from(text);
   response.writeHead(status, { 'content-type': answerType(request), 'content-length': bytes.length });
   response.end(request.method === 'HEAD' ? undefined : bytes);
 }
 
-/** A lower bound for the length as JSON, found without building the text. */
+/** Returns a lower bound for the value's length as JSON, without serializing it. */
 function lengthOf(value: unknown): number {
   if (typeof value === 'string') return value.length + 2;
   if (typeof value !== 'object' || value === null) return 1;
@@ -360,7 +370,7 @@ function isSteps(body: unknown): body is Steps<unknown> {
   return typeof body === 'object' && body !== null && 'next' in body && typeof body.next === 'function';
 }
 
-/** Most schemas have only their text to hash, and one call is much cheaper than a hash object. */
+/** Uses the one-shot `hash`, which is much cheaper than a hash object. Most schemas have only one part, their text. */
 const md5: Md5 = (parts) => {
   const only = parts.length === 1 ? parts[0] : undefined;
   return hash('md5', only ?? Buffer.concat(parts.map((part) => Buffer.from(part))));

@@ -1,12 +1,12 @@
 /**
- * Long work with schemas, as tasks for another thread: parsing large ones, and comparing those whose rules are complex. The
- * thread keeps the schemas that it has parsed last.
+ * The worker thread's tasks: parsing large schemas and running expensive compatibility checks. The worker caches recently
+ * parsed schemas.
  */
 import { InvalidSchemaError, shortened, type Formats, type ParsedSchema, type SchemaFormat } from '@jackdaw/schemas';
 
 export interface SchemaSource {
   readonly type: string;
-  /** Whether it comes from the topic, which may have schemas that are no longer accepted. */
+  /** True if the schema was read from the topic, which may hold schemas that would no longer be accepted. */
   readonly isStored: boolean;
   readonly text: string;
   readonly imports: readonly (readonly [name: string, text: string])[];
@@ -18,15 +18,18 @@ export type SchemaWork =
 
 export interface WorkResult {
   readonly value: string | readonly string[];
-  /** Why the schema is not valid; null: it is. */
+  /** The validation error, or null if the schema is valid. */
   readonly invalid: string | null;
 }
 
-/** Normalizing spells out names, so a schema's text can grow far beyond the size at which it can be stored. */
+/** Normalization expands names, so a result can be far larger than a storable schema. */
 const maxResultLength = 8 * 1024 * 1024;
 const maxMessageLength = 4_000;
 const maxKept = 20;
-/** Characters of the cached schemas, beyond the two that a comparison needs. A parsed schema takes about 20 times as much. */
+/**
+ * The cache's size limit in characters, although the two schemas of a comparison are always kept. A parsed schema takes about
+ * 20 times its text's size.
+ */
 const maxKeptLength = 512 * 1024;
 
 export class SchemaWorker {
@@ -83,7 +86,7 @@ export class SchemaWorker {
   }
 }
 
-/** The result is copied to the event loop, and cached there. */
+/** Limits the size of a result, because it is copied to the main thread and cached there. */
 function bounded(value: WorkResult['value']): WorkResult['value'] {
   if (typeof value !== 'string') return value.map((problem) => shortened(problem, maxMessageLength));
   if (value.length <= maxResultLength) return value;

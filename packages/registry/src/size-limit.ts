@@ -1,8 +1,8 @@
 /**
- * Limits the memory of the registry, which every broker holds in full.
+ * Limits the size of the registry, which every broker holds in memory.
  *
- * Stored schemas cannot be taken back from a user, so the last quarter of the limit is reserved for users who have little. The
- * topic does not record who registered a schema: a user's share is the subjects that the user may change.
+ * Stored schemas cannot be evicted, so the last quarter of the limit is reserved for users with low usage. The topic does not
+ * record who registered a schema, so a user's usage is the size of the subjects that the user may change.
  */
 import { registryErrors, type Decision, type RegistryState, type Steps } from '@jackdaw/schemas';
 import type { Caller } from './host.ts';
@@ -13,15 +13,15 @@ interface SizeLimit {
 }
 
 const reservedFraction = 1 / 4;
-/** A user with less than this fraction of the limit may use the reserve. */
+/** A user whose usage is below this fraction of the limit may use the reserve. */
 const userFraction = 1 / 32;
-/** Contexts remain when their subjects are deleted, so they are in no user's share. */
+/** Contexts outlive their subjects and count toward no user's usage, so they have a separate limit. */
 const maxContexts = 1_000;
 const maxContextLength = 255;
 const subjectsPerStep = 500;
 const remedy = 'delete unused subjects permanently, or raise schema.registry.max.bytes';
 
-/** Passes the decision on, or throws if it writes to a registry that is full. Reaching the limit exceeds it by one write. */
+/** Returns the decision, or throws if it would write to a full registry. The limit can be exceeded by one write. */
 export function* withinSizeLimit<Answer>(
   state: RegistryState,
   deciding: Decision<Answer> | Steps<Decision<Answer>>,

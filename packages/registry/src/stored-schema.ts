@@ -1,11 +1,11 @@
 /**
- * A schema with those that it refers to, as needed to read and write records.
+ * Resolves a schema and its references, for serializing and deserializing records.
  */
 import type { RegistryState, SchemaType, SchemaVersion, StoredSchema } from '@jackdaw/schemas';
 import { expectReadableReferences, readableVersion } from './authorization.ts';
 import type { Caller } from './host.ts';
 
-/** Null for null. Throws a `ForbiddenError` unless the caller may read the schema and all of its references. */
+/** Returns null if `version` is null. Throws a `ForbiddenError` unless the caller may read the schema and all its references. */
 export function storedSchemaOf(state: RegistryState, version: SchemaVersion | null, caller: Caller): StoredSchema | null {
   if (version === null) return null;
   const { id, subject, content } = readableVersion(state, version, caller);

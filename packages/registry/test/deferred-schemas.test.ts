@@ -1,4 +1,4 @@
-/** Long work with schemas is done elsewhere, and the answers are the same. */
+/** Tests that offloading schema work to a worker does not change the responses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SchemaWorker } from '../src/schema-work.ts';

@@ -1,6 +1,6 @@
 /**
- * Brokers whose topic `_schemas` is a list in memory, each with a registry. One leads; what it appends is committed at once, or
- * when the test says so.
+ * Fake brokers, each with a registry, that share an in-memory `_schemas` topic. The leader's appends are committed immediately,
+ * unless the test delays them.
  */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -28,14 +28,14 @@ const user = { principal: { type: 'User', name: 'anna', isTokenAuthenticated: fa
 
 export class MemoryBrokers {
   records: RegistryRecord[] = [];
-  /** Index of the broker; −1: none. */
+  /** The index of the leader, or −1 if there is none. */
   leader = 0;
-  /** What is appended waits until it is called for. */
+  /** If set, each append is committed only when the promise returned by this function resolves. */
   commit: (() => Promise<void>) | null = null;
   readOnlyReason: string | null = null;
-  /** Reads, forwarded requests, and errors. */
+  /** Call counts and reported errors. */
   readonly calls = { read: 0, forward: 0, work: 0, errors: [] as unknown[] };
-  /** Each look at the clock takes so long. */
+  /** How far the clock advances each time that it is read. */
   clockStepMs = 0;
   caller: Caller = { may: () => true };
   maxSizeBytes = Infinity;
@@ -44,7 +44,7 @@ export class MemoryBrokers {
   readonly #registries: SchemaRegistry[] = [];
   readonly #servers: Server[] = [];
 
-  /** Stands for the thread to which brokers give long work; null: they do it at once. */
+  /** Stands in for the worker thread. If null, the work runs inline. */
   readonly #worker: SchemaWorker | null;
 
   private constructor(worker: SchemaWorker | null) {
@@ -70,7 +70,7 @@ export class MemoryBrokers {
     return { status: response.status, type: response.headers.get('content-type'), body: parsed(text) };
   }
 
-  /** The answer's body, or the code of the error. */
+  /** Sends a GET and returns the response body or the error code. */
   async get(path: string, asked: Asked = {}): Promise<unknown> {
     return bodyOrCode(await this.ask('GET', path, asked));
   }
@@ -79,18 +79,18 @@ export class MemoryBrokers {
     return bodyOrCode(await this.ask(method, path, { body }));
   }
 
-  /** The body of the answer to a POST at the first broker. Without HTTP, so requests arrive in the order of the calls. */
+  /** Sends a POST to the first broker and returns the response body. It bypasses HTTP, so requests arrive in call order. */
   async answer(url: string, body: unknown): Promise<unknown> {
     return parsed((await this.#registries[0]!.answer({ method: 'POST', url, body }, this.caller)).text);
   }
 
-  /** By somebody else. */
+  /** Appends committed records, as another writer would. */
   append(...records: readonly RegistryRecord[]): void {
     this.records.push(...records);
     this.#committed = this.records.length;
   }
 
-  /** What a new leader does not have. */
+  /** Truncates the topic, as if a new leader lacked the later records. */
   truncate(length: number): void {
     this.records.length = length;
     this.#committed = Math.min(this.#committed, length);
@@ -154,7 +154,7 @@ export class MemoryBrokers {
   #read(from: number): ReturnType<RegistryHost['read']> {
     this.calls.read++;
     if (from > this.records.length) return Promise.resolve(null);
-    // Few at a time, as a log gives them.
+    // Return only a few records per read, as a real log would.
     const next = Math.min(from + 7, Math.max(from, this.#committed));
     return Promise.resolve({ records: this.records.slice(from, next), next, isEnd: next >= this.#committed });
   }

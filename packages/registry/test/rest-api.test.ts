@@ -1,4 +1,4 @@
-/** The REST API as clients call it: every path with its answers, codes and content types. */
+/** Tests each REST endpoint's responses, error codes and content types. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryBrokers } from './memory-brokers.ts';

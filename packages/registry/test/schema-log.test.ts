@@ -1,4 +1,4 @@
-/** The registry and its topic: several brokers, others who write, and commits that are late or fail. */
+/** Tests the registry's use of its topic with several brokers, concurrent writers, and delayed or failed commits. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryBrokers } from './memory-brokers.ts';
@@ -89,7 +89,7 @@ test('schemas that come at once get different ids, and each its own answer', asy
 test('somebody else who writes to the topic meanwhile is read first', async () => {
   await withBrokers(1, async (brokers) => {
     await brokers.send('POST', '/subjects/s/versions', { schema: 'a' });
-    // Between the commit of a batch and the next one, others come first.
+    // Let another writer append between one commit and the next.
     let left = 3;
     brokers.commit = () => {
       if (left-- > 0) queueMicrotask(() => brokers.append(schemaRecord(`other${left}`, 100 + left)));
@@ -117,7 +117,7 @@ test('nobody sees what is not committed, and a failed commit leaves nothing behi
     const write = brokers.send('POST', '/subjects/s/versions', { schema: 'a [b]' });
     await begun;
     const reads = [brokers.get('/schemas/ids/2'), brokers.get('/subjects/s/versions')];
-    // Another request is answered meanwhile, so these have arrived.
+    // Complete another round trip, to be sure that these reads have arrived.
     await brokers.ask('GET', '/nothing');
     brokers.truncate(1);
     fail(new Error('another broker leads'));

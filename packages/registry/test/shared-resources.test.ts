@@ -1,4 +1,4 @@
-/** What the users of a registry share: the range of schema ids, and its memory. */
+/** Tests the limits on resources that all registry users share: schema ids and memory. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import type { Caller } from '../src/index.ts';
@@ -17,7 +17,7 @@ async function start(context: TestContext, count = 1): Promise<MemoryBrokers> {
   return broker;
 }
 
-/** The id of the schema, or the error code. */
+/** Registers a schema and returns its id or the error code. */
 async function register(broker: MemoryBrokers, subject: string, body: object): Promise<unknown> {
   const answer = await broker.send('POST', `/subjects/${subject}/versions`, body);
   return typeof answer === 'object' ? (answer as { id: number }).id : answer;

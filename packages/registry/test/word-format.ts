@@ -1,4 +1,7 @@
-/** A format for tests: a schema is a list of words, and reads data of one that has all its words but those in brackets. */
+/**
+ * A schema format for tests. A schema is a list of words, and words in brackets are optional. A reader is compatible with a
+ * writer that has all its required words.
+ */
 import { InvalidSchemaError, type ParsedSchema, type SchemaFormat } from '@jackdaw/schemas';
 
 export const wordFormat: SchemaFormat = {

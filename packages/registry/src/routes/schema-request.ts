@@ -1,5 +1,5 @@
 /**
- * Reads a schema from a request. Clients also send fields that are unknown here, and empty values for those that they do not use.
+ * Parses the schema in a request body. It tolerates unknown fields and empty values for unused ones, because clients send both.
  */
 import { fieldsOf } from '@jackdaw/http';
 import {
@@ -34,13 +34,13 @@ export function schemaRequestOf(state: RegistryState, call: Call): SchemaRequest
     id: requested('id', id),
     isNormalized: isTrue(call, 'normalize'),
   };
-  // Answers about the schema show the schemas that it refers to.
+  // Responses can reveal referenced schemas, so the caller must be allowed to read them.
   for (const reference of request.references) expectMay(call, 'read', referredSubject(subject, reference.subject));
   expectReadableReferences(state, request, call.caller);
   return request;
 }
 
-/** −1 is the latest. */
+/** Parses a version number. `latest` and −1 select the latest version. */
 export function versionIn(text: string): number {
   const trimmed = text.trim().toLowerCase();
   if (trimmed === 'latest' || trimmed === String(latestVersion)) return latestVersion;
@@ -49,7 +49,7 @@ export function versionIn(text: string): number {
   throw registryErrors.invalidVersion(text.slice(0, 100));
 }
 
-/** An id or a version that does not fit 32 bits is rejected, not ignored. */
+/** Parses an optional id or version. A value that overflows int32 is rejected, not ignored. */
 function requested(field: 'id' | 'version', value: unknown): number | null {
   if (typeof value === 'number' && value > maxVersion) {
     throw registryErrors.invalidSchema(`The ${field} is ${value}; it must be between 1 and ${maxVersion}`);
@@ -57,7 +57,7 @@ function requested(field: 'id' | 'version', value: unknown): number | null {
   return positive(value);
 }
 
-/** 0 and −1 say that nothing is asked for. */
+/** Returns null unless the value is a positive int32. Clients send 0 or −1 for "not set". */
 function positive(value: unknown): number | null {
   return typeof value === 'number' && Number.isSafeInteger(value) && value > 0 && value <= maxVersion ? value : null;
 }

@@ -1,5 +1,5 @@
 /**
- * `/schemas`: schemas by the ids in records, and lists of them. Also `/contexts`.
+ * The `/schemas` routes, which look up schemas by id and list them, and `/contexts`.
  */
 import {
   defaultContext,
@@ -18,7 +18,7 @@ import { isTrue, pageOf, PlainText, textOf, type Call, type Route } from '../cal
 import { describeContent, describeVersion } from '../described.ts';
 import { nameIn } from '../paths.ts';
 
-/** Schemas in one answer. */
+/** The maximum number of schemas per response. */
 const maxListed = 1000;
 
 export const schemaRoutes: readonly Route[] = [
@@ -50,7 +50,7 @@ function listSchemas(state: RegistryState, call: Call): readonly object[] {
   return pageOf(call, listedVersions(state, call), maxListed).map(describeVersion);
 }
 
-/** A generator: a page needs only the first thousand of what may be a million. */
+/** Lists versions lazily, because a page needs at most a thousand out of possibly a million. */
 function* listedVersions(state: RegistryState, call: Call): Iterable<SchemaVersion> {
   const deleted = isTrue(call, 'deleted') ? 'with' : 'without';
   const isLatestOnly = isTrue(call, 'latestOnly');
@@ -63,7 +63,7 @@ function readById(state: RegistryState, call: Call): object {
   const found = withId(state, call);
   const { subject, version, content } = found;
   return {
-    // A schema can have many subjects, so one is returned only if the request names it.
+    // A schema can belong to many subjects, so return one only if the request names it.
     ...(call.query.has('subject') && { subject, version }),
     ...describeContent(content),
     schema: textOf(state, call, found),
@@ -71,7 +71,7 @@ function readById(state: RegistryState, call: Call): object {
   };
 }
 
-/** Whoever may read one of its subjects may read a schema. */
+/** Looks up the schema id in the path. The caller must be allowed to read at least one of its subjects. */
 function withId(state: RegistryState, call: Call): SchemaVersion {
   const text = call.parameters['id'] ?? '';
   const id = /^\d+$/.test(text) ? Number(text) : -1;
@@ -104,7 +104,7 @@ function listIdsOfGuid(state: RegistryState, { parameters, caller }: Call): read
   return ids.filter(({ context, id }) => state.withId(context, id).some(({ subject }) => caller.may('read', subject)));
 }
 
-/** The default context, and those in which the caller may read a subject. Administrators see all, including empty ones. */
+/** Lists the default context and those in which the caller may read a subject. Administrators see all, including empty ones. */
 function listContexts(state: RegistryState, call: Call): readonly string[] {
   const { caller } = call;
   const visible = new Set(caller.may('configure', null) ? state.contexts : []);

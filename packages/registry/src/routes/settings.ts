@@ -1,5 +1,5 @@
 /**
- * `/config` and `/mode`, for all subjects, for one, or for a context.
+ * The `/config` and `/mode` routes, at global, subject and context scope.
  */
 import { fieldsOf } from '@jackdaw/http';
 import {
@@ -37,7 +37,7 @@ export const settingRoutes: readonly Route[] = ['', '/:subject'].flatMap((scope)
   { method: 'DELETE', path: `/mode${scope}`, needs: 'configure', write: removeMode },
 ]);
 
-/** Null: all of the default context. */
+/** Returns the request's scope after authorizing it. Null is the default context's global scope. */
 function scopeIn(call: Call, right: Right): Scope {
   const scope = scopeOf(subjectOf(call));
   expectMay(call, right, scope);
@@ -55,7 +55,7 @@ function readConfig(state: RegistryState, call: Call): Config {
 /** Unknown settings are ignored. */
 function changeConfig(state: RegistryState, call: Call): Decision<object> {
   const { compatibility, normalize } = fieldsOf(call.body);
-  // Other values than strings are refused as unknown levels.
+  // Stringify other types, so that they are rejected as unknown compatibility levels.
   const level = typeof compatibility === 'string' || compatibility === null ? compatibility : JSON.stringify(compatibility);
   const { records, answer } = setConfig(state, scopeIn(call, 'configure'), {
     ...(compatibility !== undefined && { compatibility: level }),

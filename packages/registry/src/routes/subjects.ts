@@ -1,6 +1,5 @@
 /**
- * `/subjects` and `/compatibility`: registers schemas under subjects, finds and deletes them there, and says what would be
- * compatible.
+ * The `/subjects` and `/compatibility` routes, which register, look up and delete schemas and check their compatibility.
  */
 import {
   deleteSubject,
@@ -66,7 +65,7 @@ export function deletedIn(call: Call): Deleted {
 function listSubjects(state: RegistryState, call: Call): readonly string[] {
   const { query, context, caller } = call;
   const prefix = query.get('subjectPrefix');
-  // Without a context or a prefix, the list has the subjects of all contexts.
+  // Without a context or prefix, list the subjects of all contexts.
   const all = prefix === null && context === '.' ? ':*:' : nameIn(context, prefix ?? '');
   return pageOf(
     call,
@@ -146,7 +145,7 @@ function readVersion(state: RegistryState, call: Call): SchemaVersion {
   const place = { subject: subjectOf(call), version: versionIn(call.parameters['version'] ?? '') };
   expectMay(call, 'read', place.subject);
   const found = versionOf(state, place, { withDeleted: isTrue(call, 'deleted') });
-  // It may have been found in another context.
+  // Authorize again, because the version may have been found in another context.
   expectMay(call, 'read', found.subject);
   return found;
 }
@@ -156,7 +155,7 @@ function describeOne(state: RegistryState, call: Call): object {
   return { ...describeVersion(found), schema: textOf(state, call, found) };
 }
 
-/** Ids of the schemas that refer to a version. */
+/** Lists the ids of the schemas that reference a version. */
 function listReferrers(state: RegistryState, call: Call): readonly number[] {
   const withDeleted = isTrue(call, 'deleted');
   const place = { subject: subjectOf(call), version: versionIn(call.parameters['version'] ?? '') };
@@ -202,7 +201,7 @@ function* checked(state: RegistryState, call: Call, versions: readonly SchemaVer
   return { is_compatible: messages.length === 0, ...(isVerbose && { messages }) };
 }
 
-/** The reasons for an incompatibility name fields of the earlier versions, including those of their references. */
+/** Whether the caller may see incompatibility details, which name fields of earlier versions and their references. */
 function mayCompare(state: RegistryState, { caller }: Call, versions: readonly SchemaVersion[]): boolean {
   const referrers = versions.map(({ subject, content }) => ({ subject, references: content.references }));
   return unreadableReference(state, referrers, caller) === null;
