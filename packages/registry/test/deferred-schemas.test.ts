@@ -28,7 +28,7 @@ async function answersWith(worker: SchemaWorker | null): Promise<{ readonly answ
   }
 }
 
-test('long schemas are parsed and compared by the thread, with the same answers', async () => {
+test('large schemas are parsed and compared by the worker, with identical responses', async () => {
   const direct = await answersWith(null);
   const deferred = await answersWith(new SchemaWorker({ formats: [wordFormat] }));
   assert.deepEqual(deferred.answers, direct.answers);
@@ -37,7 +37,7 @@ test('long schemas are parsed and compared by the thread, with the same answers'
   assert.ok(deferred.work > 5, `${deferred.work} pieces of work`);
 });
 
-test('short ones are not worth the way', async () => {
+test('small schemas are not sent to the worker', async () => {
   const brokers = await MemoryBrokers.start(1, new SchemaWorker({ formats: [wordFormat] }));
   for (const schema of ['a', 'a [b]', 'a [b] [c]']) await brokers.send('POST', '/subjects/s/versions', { schema });
   assert.equal(brokers.calls.work, 0);

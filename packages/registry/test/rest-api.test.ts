@@ -16,7 +16,7 @@ async function withBroker(use: (broker: MemoryBrokers) => Promise<void>): Promis
 const guid = '0cc175b9-c0f1-b6a8-31c3-99e269772661';
 const a = { guid, schemaType: 'AVRO', schema: 'a' };
 
-test('a schema is registered, found under its subject, by its id and by its GUID', async () => {
+test('a registered schema can be looked up by subject, id and GUID', async () => {
   await withBroker(async (broker) => {
     assert.deepEqual(await broker.get('/subjects'), []);
     assert.deepEqual(await broker.send('POST', '/subjects/s/versions', { schema: 'a' }), {
@@ -48,7 +48,7 @@ test('a schema is registered, found under its subject, by its id and by its GUID
   });
 });
 
-test('what is not there has the codes that clients know', async () => {
+test('missing resources return the Confluent error codes', async () => {
   await withBroker(async (broker) => {
     await broker.send('POST', '/subjects/s/versions', { schema: 'a' });
     const codes = {
@@ -76,7 +76,7 @@ test('what is not there has the codes that clients know', async () => {
   });
 });
 
-test('who asks for associations gets 404 and no other error, whatever the method', async () => {
+test('association requests return a plain 404 for every method', async () => {
   await withBroker(async (broker) => {
     const path = '/associations/resources/-/orders?resourceType=topic&associationType=value';
     for (const method of ['GET', 'POST', 'DELETE']) {
@@ -86,7 +86,7 @@ test('who asks for associations gets 404 and no other error, whatever the method
   });
 });
 
-test('compatibility is checked with one version or all, and told with reasons to who wants them', async () => {
+test('compatibility is checked against one or all versions, with reasons in verbose mode', async () => {
   await withBroker(async (broker) => {
     const check = (path: string, schema: string): Promise<unknown> =>
       broker.send('POST', `/compatibility/subjects/s/versions${path}`, { schema });
@@ -109,7 +109,7 @@ test('compatibility is checked with one version or all, and told with reasons to
   });
 });
 
-test('levels and modes are set, read and taken back, for all, a subject or a context', async () => {
+test('compatibility levels and modes can be set, read and deleted globally, per subject and per context', async () => {
   await withBroker(async (broker) => {
     assert.deepEqual(await broker.get('/config'), { compatibilityLevel: 'BACKWARD' });
     assert.deepEqual(await broker.send('PUT', '/config', { compatibility: 'full' }), { compatibility: 'FULL' });
@@ -131,7 +131,7 @@ test('levels and modes are set, read and taken back, for all, a subject or a con
   });
 });
 
-test('subjects and versions are deleted in two steps, and listed with what is deleted for who asks', async () => {
+test('subjects and versions are soft-deleted and then hard-deleted, and can be listed while soft-deleted', async () => {
   await withBroker(async (broker) => {
     for (const schema of ['a', 'a [b]', 'a [c]']) await broker.send('POST', '/subjects/s/versions', { schema });
     await broker.send('POST', '/subjects/t/versions', { schema: 'a' });
@@ -155,7 +155,7 @@ async function guidOf(broker: MemoryBrokers, id: number): Promise<string> {
   return ((await broker.get(`/schemas/ids/${id}`)) as { readonly guid: string }).guid;
 }
 
-test('what others refer to is told, and stays', async () => {
+test('a referenced schema lists its referrers and cannot be deleted', async () => {
   await withBroker(async (broker) => {
     await broker.send('POST', '/subjects/part/versions', { schema: 'p' });
     const references = [{ name: 'part', subject: 'part', version: 1 }];
@@ -167,7 +167,7 @@ test('what others refer to is told, and stays', async () => {
   });
 });
 
-test('a context may stand before any path', async () => {
+test('any path can be prefixed with a context', async () => {
   await withBroker(async (broker) => {
     await broker.send('POST', '/subjects/s/versions', { schema: 'a' });
     await broker.send('POST', '/contexts/.c/subjects/s/versions', { schema: 'b' });
@@ -184,7 +184,7 @@ test('a context may stand before any path', async () => {
   });
 });
 
-test('content types, slashes at the end and fields that are not known do not matter; sizes and forms of pages do', async () => {
+test('JSON content types, trailing slashes and unknown fields are accepted; forms and bad bodies are rejected', async () => {
   await withBroker(async (broker) => {
     const body = { schema: 'a', schemaType: '', references: null, metadata: null, ruleSet: null, schemaTagsToAdd: [], new: {} };
     for (const type of ['application/json', 'application/vnd.schemaregistry+json', 'application/json; charset=utf-8']) {
@@ -209,7 +209,7 @@ test('content types, slashes at the end and fields that are not known do not mat
   });
 });
 
-test('callers see and change only what they may', async () => {
+test('callers can read and change only the subjects that they are authorized for', async () => {
   await withBroker(async (broker) => {
     await broker.send('POST', '/subjects/mine/versions', { schema: 'a' });
     await broker.send('POST', '/subjects/theirs/versions', { schema: 'a' });

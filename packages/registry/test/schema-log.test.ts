@@ -22,7 +22,7 @@ function schemaRecord(subject: string, id: number): { key: string; value: string
   return { key, value: JSON.stringify({ subject, version: 1, id, schema: `x${id}`, deleted: false }) };
 }
 
-test('any broker answers; a write goes to the leader, and what is registered already does not', async () => {
+test('any broker serves reads, and only new registrations are forwarded to the leader', async () => {
   await withBrokers(2, async (brokers) => {
     const body = { schema: 'a' };
     const first = await brokers.ask('POST', '/subjects/s/versions', { body, broker: 1 });
@@ -37,7 +37,7 @@ test('any broker answers; a write goes to the leader, and what is registered alr
   });
 });
 
-test('writes that come during a commit share the next one, see each other, and are not answered before it', async () => {
+test('writes that arrive during a commit are batched, see each other, and complete only after their commit', async () => {
   await withBrokers(1, async (brokers) => {
     const commits: (() => void)[] = [];
     brokers.commit = () => new Promise((resolve) => void commits.push(resolve));
@@ -61,7 +61,7 @@ test('writes that come during a commit share the next one, see each other, and a
   });
 });
 
-test('an id that a broker does not know is looked for in the topic; a known one is not', async () => {
+test('an unknown schema id triggers a topic read, and a cached id does not', async () => {
   await withBrokers(2, async (brokers) => {
     assert.equal(await brokers.get('/schemas/ids/7'), 40403);
     brokers.append(schemaRecord('s', 7));
@@ -72,7 +72,7 @@ test('an id that a broker does not know is looked for in the topic; a known one 
   });
 });
 
-test('schemas that come at once get different ids, and each its own answer', async () => {
+test('concurrent registrations get one id per distinct schema', async () => {
   await withBrokers(2, async (brokers) => {
     const register = async (i: number): Promise<number> => {
       const body = { schema: `a${i % 50}` };
@@ -86,7 +86,7 @@ test('schemas that come at once get different ids, and each its own answer', asy
   });
 });
 
-test('somebody else who writes to the topic meanwhile is read first', async () => {
+test('records from a concurrent writer are replayed before the next write', async () => {
   await withBrokers(1, async (brokers) => {
     await brokers.send('POST', '/subjects/s/versions', { schema: 'a' });
     // Let another writer append between one commit and the next.
@@ -104,7 +104,7 @@ test('somebody else who writes to the topic meanwhile is read first', async () =
   });
 });
 
-test('nobody sees what is not committed, and a failed commit leaves nothing behind', async () => {
+test('uncommitted writes are invisible, and a failed commit leaves no state behind', async () => {
   await withBrokers(1, async (brokers) => {
     await brokers.send('POST', '/subjects/s/versions', { schema: 'a' });
     let fail: (error: Error) => void = () => undefined;
@@ -128,7 +128,7 @@ test('nobody sees what is not committed, and a failed commit leaves nothing behi
   });
 });
 
-test('while another registry writes, this one only reads, and finds what is registered', async () => {
+test('the registry is read-only while another registry writes, but still finds existing schemas', async () => {
   await withBrokers(1, async (brokers) => {
     await brokers.send('POST', '/subjects/s/versions', { schema: 'a' });
     brokers.readOnlyReason = 'another registry writes to _schemas';
@@ -138,7 +138,7 @@ test('while another registry writes, this one only reads, and finds what is regi
   });
 });
 
-test('a comparison with very many versions ends after its time', async () => {
+test('a compatibility check against very many versions times out', async () => {
   await withBrokers(1, async (brokers) => {
     await brokers.send('PUT', '/config', { compatibility: 'NONE' });
     for (let i = 0; i < 60; i++) await brokers.send('POST', '/subjects/s/versions', { schema: `a [b${i}]` });
@@ -151,7 +151,7 @@ test('a comparison with very many versions ends after its time', async () => {
   });
 });
 
-test('a topic that was made anew is read anew', async () => {
+test('a recreated topic is reread from the start', async () => {
   await withBrokers(1, async (brokers) => {
     for (const name of ['s', 't']) await brokers.send('POST', `/subjects/${name}/versions`, { schema: name });
     brokers.truncate(0);

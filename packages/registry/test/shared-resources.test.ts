@@ -34,7 +34,7 @@ test('after an import of the highest id, new schemas get low ids that were never
   assert.deepEqual([await register(broker, 'd', { schema: 'd' }), await register(broker, 'e', { schema: 'e' })], [3, 4]);
 });
 
-test('an overflowed id that an earlier release has stored is not given out again', async (context) => {
+test('an overflowed id stored by an earlier release is not reused', async (context) => {
   const broker = await start(context);
   broker.append({
     key: '{"keytype":"SCHEMA","subject":"old","version":1,"magic":1}',
@@ -91,7 +91,7 @@ test('references and context names are limited', async (context) => {
   assert.equal(await register(broker, ':.c:red.s', { schema: 'b' }), 1);
 });
 
-test('a schema is readable at once on every broker after the user has registered it too', async (context) => {
+test('a schema is immediately readable on every broker once the user has registered it too', async (context) => {
   const broker = await start(context, 2);
   const denied: (string | null)[] = [];
   await register(broker, 'blue.s', { schema: 'a' });
