@@ -1,5 +1,5 @@
 /**
- * The order in which results of appends become state and replies.
+ * Tests the order in which append results are applied and reported.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,10 +1,9 @@
 /**
- * Random lives of the members of a consumer group (KIP-848), against a log that stalls and refuses, a coordinator that crashes
- * with what is not committed, and topics that come, grow and go.
+ * A randomized model test of consumer groups (KIP-848), with a log that stalls and rejects appends, coordinator crashes, and
+ * topics that are created, extended and deleted.
  *
- * Clients take their time to do what they are told, and lose answers. After every step no partition may have two owners, and no
- * member may be told to give up what it shall keep. In the end the faults stop, and the group must settle: every partition has
- * its owner, among exactly the clients that are alive.
+ * Clients reconcile slowly and lose responses. After every step, no partition may have two owners, and no member may be told to
+ * revoke a partition in its target. Once the faults stop, the group must converge, with every partition owned by a live client.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -22,7 +21,7 @@ class Model {
   readonly world = new World();
   readonly consumers = new Map<string, Consumer>();
   classics: readonly ClassicConsumer[];
-  /** The request that each waits for; older ones were given up. */
+  /** Each consumer's outstanding request. Responses to abandoned requests are ignored. */
   readonly #waiting = new Map<Consumer, unknown>();
   #processes = 0;
   requests = 0;
@@ -42,7 +41,7 @@ class Model {
     return this.consumers.get(name) as Consumer;
   }
 
-  /** A new process, with an id of its own; whoever has an instance id keeps it. */
+  /** Starts a new client process with a new member id. A static member keeps its instance id. */
   startProcess(name: string): void {
     const before = this.consumers.get(name);
     const consumer = newConsumer(`${name}${++this.#processes}`, name >= 's' ? `i-${name}` : null);
@@ -68,7 +67,7 @@ class Model {
   beat(name: string, isLost = false): void {
     const consumer = this.consumers.get(name);
     if (consumer === undefined) return;
-    // One heartbeat at a time, until its answer is given up.
+    // A client has at most one heartbeat in flight.
     if (this.#waiting.has(consumer)) return;
     const request = heartbeatOf(consumer, groupId);
     this.#waiting.set(consumer, request);
@@ -86,13 +85,13 @@ class Model {
     });
   }
 
-  /** The client waits no longer for an answer that is late. */
+  /** Times out the client's outstanding request. */
   giveUp(name: string): void {
     const consumer = this.consumers.get(name);
     if (consumer !== undefined && this.#waiting.delete(consumer)) consumer.tellsAll = true;
   }
 
-  /** A member that stops says so, or dies without a word. Then another process starts. */
+  /** Restarts a client. It leaves with `epoch` first, or crashes if that is null. */
   stop(name: string, epoch: number | null): void {
     const { memberId, instanceId } = this.consumer(name);
     if (epoch !== null && (epoch === -1 || instanceId !== null)) {
@@ -103,7 +102,7 @@ class Model {
     this.startProcess(name);
   }
 
-  /** The coordinator dies with all that is not committed, and another one loads the log. */
+  /** Crashes the coordinator, losing uncommitted appends, and loads a new one from the log. */
   crash(): void {
     const { world } = this;
     world.shard.onResigned();
@@ -112,13 +111,13 @@ class Model {
     world.start();
   }
 
-  /** The log takes everything, in its order. */
+  /** Commits all held appends in order. */
   release(): void {
     this.world.isHolding = false;
     this.world.settle(this.world.held.length, 0);
   }
 
-  /** Who is no member any more may not know it yet. */
+  /** Asserts that no partition has two owners. Removed members are ignored, because they may not know it yet. */
   expectOneOwner(): void {
     const [group] = this.world.shard.groups();
     const owners = new Map<string, string>();
@@ -129,7 +128,7 @@ class Model {
     }
   }
 
-  /** Who works on which partition of a topic that exists. */
+  /** Yields each member id with each partition of an existing topic that it owns. */
   *owned(): Generator<readonly [string, string]> {
     const nameOf = new Map(Array.from(this.world.topicIds, ([name, topicId]) => [topicId, name]));
     for (const { memberId, owned } of this.consumers.values()) {
@@ -146,7 +145,7 @@ class Model {
     onHeartbeat(consumer, response);
   }
 
-  /** What is taken from a member is not in its target. */
+  /** Asserts that no revoked partition is in the member's target assignment. */
   #expectKept({ memberId, owned }: Consumer, { assignment }: ConsumerGroupHeartbeatResponse): void {
     const [group] = this.world.shard.describeConsumerGroups([groupId], this.world.context('admin', 1));
     const target = group?.members.find((member) => member.memberId === memberId)?.targetAssignment.topicPartitions ?? [];
@@ -161,7 +160,7 @@ class Model {
   }
 }
 
-/** A counterexample is read by its labels. */
+/** A model action. Its label makes counterexamples readable. */
 interface Action {
   readonly label: string;
   readonly act: (model: Model) => void;
@@ -226,7 +225,7 @@ function heal(model: Model): void {
   }
 }
 
-/** Of the group, whichever kind it is. */
+/** Describes the group, whether it is currently a consumer group or a classic one. */
 function stateOf({ world }: Model): { readonly state: string; readonly memberIds: readonly string[]; readonly all: unknown } {
   const context = world.context('admin', 6);
   const [consumer] = world.shard.describeConsumerGroups([groupId], context);
@@ -250,7 +249,7 @@ function expectSettled(model: Model): void {
   assert.deepEqual(owned.toSorted(), expected.toSorted(), 'every partition has its owner');
 }
 
-/** The log, and the snapshot, say what the coordinator says. */
+/** Asserts that replaying the log, or a snapshot, reproduces the coordinator's state. */
 function expectReplayed(model: Model): void {
   const before = stateOf(model).all;
   const snapshot = model.world.shard.snapshotRecords();
@@ -291,12 +290,12 @@ const mixedAction = fc.oneof(
   { weight: 2, arbitrary: ofClassic('step', (model, classic) => classic.step(model.world, groupId)) },
   { weight: 1, arbitrary: ofClassic('restart', (_, classic) => classic.restart()) },
   { weight: 1, arbitrary: always('change protocol of s', changeProtocol) },
-  // All that speak the new protocol leave, and may come again.
+  // Members of the new protocol leave and rejoin, which downgrades and upgrades the group.
   { weight: 1, arbitrary: fc.constantFrom('a', 's').map((name) => ({ label: `leave ${name}`, act: leaveForGood(name) })) },
   { weight: 1, arbitrary: fc.constantFrom('a', 's').map((name) => ({ label: `start ${name}`, act: startAgain(name) })) },
 );
 
-/** The process of s is replaced by one of the other protocol, which takes its instance id. */
+/** Replaces static member s with a process that uses the other protocol and the same instance id. */
 function changeProtocol(model: Model): void {
   const classic = model.classics.find(({ name }) => name === 'sc');
   if (classic !== undefined) {

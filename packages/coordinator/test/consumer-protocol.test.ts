@@ -1,5 +1,5 @@
 /**
- * What of a subscription is understood, and that nothing else is mistaken for one.
+ * Tests decoding of consumer protocol subscriptions, including malformed ones.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * Consumer groups of KIP-848 in short stories, most of them about a bug that a real system had.
+ * Scenario tests of consumer groups (KIP-848), most of them based on bugs in real systems.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -18,7 +18,7 @@ function newWorld(): World {
   return world;
 }
 
-/** Runs commands of the golden scripts; returns what they print, without the log's lines. */
+/** Runs script commands and returns their output, without the lines about log appends. */
 function run(world: World, ...commands: string[]): string[] {
   world.output = [];
   for (const line of commands) {
@@ -31,14 +31,14 @@ function run(world: World, ...commands: string[]): string[] {
   return world.output.filter((line) => !line.startsWith('  log'));
 }
 
-/** a has orders 0 and 1, b 2 and 3, in epoch 3. */
+/** Returns a stable group in epoch 3, in which a owns orders 0 and 1, and b owns 2 and 3. */
 function stableGroup(): World {
   const world = newWorld();
   run(world, 'beat a', 'beat b', 'beat a', 'beat a', 'beat b', 'beat b');
   return world;
 }
 
-/** A classic group of a, who has orders 0 and 1, and b, who has 2 and 3. */
+/** Returns a classic group in which a owns orders 0 and 1, and b owns 2 and 3. */
 function classicGroup(): World {
   const world = newWorld();
   run(world, 'join a', 'join a', 'join b', 'join b', 'join a', 'sync a assign=a:@orders/0+1,b:@orders/2+3', 'sync b');
@@ -60,7 +60,7 @@ test("D5: a partition is nobody else's before its owner has given it up", () => 
 test('D5: a partition that comes back to whoever was giving it up is still his', () => {
   const world = newWorld();
   run(world, 'beat a', 'beat b', 'beat a slow', 'beat b epoch=-1');
-  // a gives nothing up: all is its own again.
+  // Member a revokes nothing, because it has been assigned all partitions again.
   assert.deepEqual(run(world, 'beat a slow'), ['a: epoch=4 [orders:0,1,2,3]']);
   assert.deepEqual(run(world, 'beat c', 'beat c'), ['c: epoch=5 [] in 1000 ms', 'c: epoch=5 in 1000 ms']);
 });
@@ -101,7 +101,7 @@ test('D11: the assignment is computed anew when most members ask for another ass
 test('D3: tombstones whose group is gone from the log make none', () => {
   const world = stableGroup();
   run(world, 'beat a epoch=-1', 'beat b epoch=-1', 'delete g');
-  // The one of the group itself comes last.
+  // The group's own tombstone is the last one.
   const tombstones = world.log.filter(({ value }) => value === null).slice(0, 3);
   world.log.splice(0, world.log.length, ...tombstones);
   assert.deepEqual(run(world, 'move', 'list'), ['groups:']);
@@ -173,7 +173,7 @@ test('a classic group whose members assign in a way of their own stays one', () 
 
 test('D5: a classic member keeps what it claims when its group changes in the middle of a rebalance', () => {
   const world = classicGroup();
-  // Both have joined again, and wait for the leader's assignment; the one before is forgotten.
+  // Both members have rejoined and are waiting for the leader's assignment. The previous one has been discarded.
   run(world, 'join a own=orders:0,1', 'join b own=orders:2,3', 'join b own=orders:2,3 protocols=range:orders,payments');
   const answer = run(world, 'beat n').find((line) => line.startsWith('n:'));
   assert.equal(answer, 'n: epoch=5 [] in 1000 ms');

@@ -1,5 +1,5 @@
 /**
- * The timer heap, and the clock that leaves stalls out.
+ * Tests the timer heap and the stall-adjusted clock.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

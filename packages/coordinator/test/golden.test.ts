@@ -1,5 +1,5 @@
 /**
- * Runs every script in testdata and compares what it prints. `REWRITE=1` rewrites the scripts: read the difference.
+ * Runs every golden script in testdata and compares its output. `REWRITE=1` updates the scripts; review the diff.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

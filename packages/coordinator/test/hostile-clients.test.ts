@@ -1,6 +1,6 @@
 /**
- * Requests that are valid and mean harm: no field that a client chooses may stop the coordinator, or make an answer that is
- * many times as long as its question. Found by the fuzzer (test/fuzz).
+ * Tests valid but malicious requests, found by the fuzzer (test/fuzz). No client-chosen field may hang or crash the
+ * coordinator, or amplify a response.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -23,7 +23,7 @@ test('F10: a rebalance timeout of 0 does not make the wait for static members a 
   const world = new World();
   world.config = { ...world.config, initialRebalanceDelayMs: 0 };
   run(world, 'join a instance=i1 rebalance=0', 'sync a instance=i1 assign=a:A');
-  // Another one joins and leaves before the static member has joined again: nobody is left who has.
+  // Another member joins and leaves before the static member rejoins, so no member has rejoined.
   run(world, 'join b rebalance=0', 'join b rebalance=0', 'leave b');
   for (let i = 0; i < 50; i++) {
     world.nowMs += 100;

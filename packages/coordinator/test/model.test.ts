@@ -1,8 +1,8 @@
 /**
- * Random lives of a group's members, against a log that stalls and refuses, and a coordinator that moves.
+ * A randomized model test of classic groups, with a log that stalls and rejects appends, and coordinator moves.
  *
- * Clients behave as Kafka's consumers do; what they are told is checked against D2, D4 and D5 after every answer. In the end
- * the faults stop, and the group must settle with exactly the clients that are alive.
+ * Clients behave like Kafka consumers, and every response is checked against D2, D4 and D5. Once the faults stop, the group
+ * must converge to exactly the live clients.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -21,11 +21,11 @@ interface ModelClient {
   readonly instanceId: string | null;
   memberId: string;
   generationId: number;
-  /** What the client would do next. */
+  /** The client's next step. */
   phase: 'join' | 'waiting' | 'sync' | 'stable';
   members: string[];
   assignment: string | null;
-  /** Answers to requests of a process that has died are dropped. */
+  /** Incremented on restart, so that responses to the previous process are dropped. */
   life: number;
 }
 
@@ -169,7 +169,7 @@ class Model {
     );
   }
 
-  /** D2: never older than the last acknowledged commit, and with the metadata that belongs to it. */
+  /** Asserts that the fetched offset is no older than the last acknowledged commit and has the matching metadata (D2). */
   fetch(): void {
     const topics = [{ name: 'orders', topicId: zeroUuid, partitionIndexes: [0] }];
     const group = { groupId, memberId: null, memberEpoch: -1, topics };
@@ -191,7 +191,7 @@ class Model {
     this.crash(client);
   }
 
-  /** The process dies without a word, and another one starts. */
+  /** Restarts the client without leaving the group. */
   crash(client: ModelClient): void {
     Object.assign(client, {
       memberId: '',
@@ -227,11 +227,11 @@ class Model {
   #onError(client: ModelClient, errorCode: number): void {
     client.phase = 'join';
     if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID) client.memberId = '';
-    // A newer process has this instance id; here that can only be a request of an earlier life.
+    // A newer process holds this instance id. Here, that can only result from a request sent before a restart.
     if (errorCode === ErrorCode.FENCED_INSTANCE_ID) this.crash(client);
   }
 
-  /** D4 and D5. */
+  /** Asserts that assignments are stable within a generation and do not overlap (D4, D5). */
   #onAssigned(client: ModelClient, generationId: number, assignment: string): void {
     client.assignment = assignment;
     const owner = client.instanceId ?? client.memberId;
@@ -262,7 +262,7 @@ const action: fc.Arbitrary<Action> = fc.oneof(
   { weight: 3, arbitrary: onClient((model, one) => model.commit(one)) },
   { weight: 1, arbitrary: onClient((model, one) => model.leave(one)) },
   { weight: 1, arbitrary: onClient((model, one) => model.crash(one)) },
-  // The answer was lost with its connection, and the client repeats its request.
+  // The connection dropped before the response, so the client retries.
   { weight: 2, arbitrary: onClient((model, one) => (one.phase === 'waiting' ? model.join(one) : undefined)) },
   { weight: 6, arbitrary: fc.integer({ min: 1, max: 6_000 }).map((ms) => (model: Model) => model.world.advance(ms)) },
   { weight: 1, arbitrary: fc.constant((model: Model) => model.world.stall(5_000)) },
@@ -301,7 +301,7 @@ test('D2, D4, D5: whatever fails, no partition has two owners and no acknowledge
       const alive = model.clients.map(({ memberId }) => memberId).toSorted();
       assert.deepEqual(group.members.map(({ memberId }) => memberId).toSorted(), alive, 'no ghost members');
       for (const one of model.clients) assert.equal(one.phase, 'stable');
-      // The snapshot says what the whole log says.
+      // The snapshot must be equivalent to the full log.
       const before = stateOf(model);
       const snapshot = model.world.shard.snapshotRecords();
       model.move();

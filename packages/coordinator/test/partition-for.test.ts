@@ -1,5 +1,5 @@
 /**
- * Every client and broker must place a group in the same partition.
+ * Tests that group ids map to the same partitions as in Kafka.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -16,7 +16,7 @@ test('a group lives in the partition that Java computes', () => {
 });
 
 test('the hash whose absolute value does not fit is partition 0', () => {
-  // Known in the Java world for hashing to Integer.MIN_VALUE.
+  // This string's Java hash code is Integer.MIN_VALUE.
   assert.equal(partitionFor('polygenelubricants', 50), 0);
 });
 

@@ -1,4 +1,4 @@
-/** Subscription patterns are matched a bounded amount at a time, and only against topics that the client may describe. */
+/** Tests that pattern matching is incremental and covers only topics that the client may describe. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PatternMatcher } from '../src/consumer/pattern-matcher.ts';

@@ -1,5 +1,5 @@
 /**
- * Records byte by byte: Kafka's tools and brokers read them.
+ * Tests the exact bytes of coordinator records, which Kafka's tools and brokers must be able to read.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

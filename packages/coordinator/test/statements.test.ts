@@ -1,5 +1,5 @@
 /**
- * The statements of group D (consumer groups), each as one short story. Error codes are the contract with clients.
+ * Scenario tests for the D invariants (consumer groups). The error codes are part of the contract with clients.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -16,7 +16,7 @@ function newWorld(): World {
   return world;
 }
 
-/** Runs commands of the golden scripts; returns what they print, without the log's lines. */
+/** Runs script commands and returns their output, without the lines about log appends. */
 function run(world: World, ...commands: string[]): string[] {
   world.output = [];
   for (const line of commands) {
@@ -26,7 +26,7 @@ function run(world: World, ...commands: string[]): string[] {
   return world.output.filter((line) => !line.startsWith('  log'));
 }
 
-/** A stable group of a and b in generation 2; a leads. */
+/** Returns a stable group of a and b in generation 2, with a as the leader. */
 function stableGroup(): World {
   const world = newWorld();
   run(world, 'join a', 'join a', 'join b', 'join b', 'join a', 'sync a assign=a:A,b:B', 'sync b');
@@ -85,7 +85,7 @@ test('D4: a JoinGroup that is repeated before its answer makes no second member'
   assert.equal(world.shard.counts().members, 0);
   run(world, 'join a', 'join a');
   assert.equal(world.shard.counts().members, 1);
-  // The two ids that nobody came back with are gone after a session, and never were in anybody's way.
+  // The two unused member ids expire after a session timeout and never block the group.
   run(world, 'sync a assign=a:A');
   world.advance(6_000);
   run(world, 'heartbeat a');
@@ -143,7 +143,7 @@ test('D7: a stall of the broker expels nobody, and a jump of the wall clock chan
   const world = stableGroup();
   world.advance(3_000);
   run(world, 'heartbeat a', 'heartbeat b');
-  // Members send a heartbeat every third of a session; here none is read for a third more, and longer.
+  // Members heartbeat every third of a session. Stall the broker for another third, and then for much longer.
   for (const stallMs of [3_333, 3_333, 60_000]) {
     world.advance(3_000);
     world.stall(stallMs);

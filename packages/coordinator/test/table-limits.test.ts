@@ -1,4 +1,4 @@
-/** Full tables: one more group or transactional id is refused, and those that are there go on. */
+/** Tests the limits on groups and transactional ids: new ones are rejected, and existing ones keep working. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { groupCommands } from './script/group-commands.ts';

@@ -1,6 +1,6 @@
 /**
- * What several tests of this package need: readable uuids, request bodies with everything filled in, and a controller
- * with a log beside it, whose entries are applied to the committed image when the test says so.
+ * Shared test fixtures: readable UUIDs, complete request bodies, and a controller with an in-memory log whose commits the test
+ * controls.
  */
 
 import { Prng } from '@jackdaw/base';
@@ -14,7 +14,7 @@ import {
 import { ActiveController, supportedFeatures, type ControllerDecision, type ControllerReply } from '../src/index.ts';
 import { decodeRecordBatch, encodeRecordBatch, jackdawVersionFeature, MetadataDelta, MetadataImage } from '../src/index.ts';
 
-/** A valid uuid that a person can tell from others: a letter and a number. */
+/** Returns a valid, readable UUID made from a letter and a number. */
 export function testUuid(letter: string, number: number): string {
   return `${letter}${String(number).padStart(20, '0')}A`;
 }
@@ -58,7 +58,7 @@ export function heartbeatBody(
   };
 }
 
-/** The secret that tests give a delegation token: its id as a person writes it, `T1`. */
+/** Returns the fake HMAC of a delegation token, given its short id, such as `T1`. */
 export function testHmac(shortId: string): Uint8Array {
   return Uint8Array.from(`secret of ${shortId}`, (letter) => letter.charCodeAt(0));
 }
@@ -69,7 +69,7 @@ export function creatableTopic(name: string, fields: Partial<CreatableTopic> = {
   return { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [], ...fields };
 }
 
-/** Everything in an image, as a value that `deepEqual` can compare: its fields are private. */
+/** Returns an image's contents in a form that `deepEqual` can compare, because its fields are private. */
 export function contentsOf(image: MetadataImage): unknown {
   const { appliedIndex, appliedTerm } = image;
   return { appliedIndex, appliedTerm, records: image.toRecords() };
@@ -83,7 +83,7 @@ export interface TestControllerOptions {
   readonly memoryLimitBytes?: number;
 }
 
-/** An active controller, its clock, and a log whose entries are committed one after the other, or kept back. */
+/** An active controller with a fake clock, and a log whose entries are committed immediately or held back. */
 export class TestController {
   readonly committed = new MetadataImage();
   nowMs = 0;
@@ -93,7 +93,7 @@ export class TestController {
   lastDelta = new MetadataDelta();
   controller: ActiveController;
   localIncarnationId: string | null = null;
-  /** On whose behalf the controller is asked. */
+  /** The principal on whose behalf requests are sent. */
   principal = '';
   readonly #log: { index: number; term: number; payload: Uint8Array }[] = [];
   readonly #options: TestControllerOptions;
@@ -106,7 +106,7 @@ export class TestController {
     this.controller = this.#newController();
   }
 
-  /** With the cluster's first records, and these brokers registered and unfenced. */
+  /** Creates a bootstrapped cluster with these brokers registered and unfenced. */
   static withBrokers(brokerIds: readonly number[], options: TestControllerOptions = {}): TestController {
     const test = new TestController(options);
     test.bootstrap();
@@ -176,7 +176,7 @@ export class TestController {
     return this.image.brokers.get(brokerId)?.brokerEpoch ?? -1;
   }
 
-  /** An AlterPartition that asks for `isr` with the epochs that the partition and the brokers have now. */
+  /** Sends an AlterPartition for `isr`, with the current partition and broker epochs. */
   alterIsr(topicName: string, isr: readonly number[], fields: Partial<AlteredPartition> = {}): ControllerReply {
     const topic = this.image.topicByName(topicName);
     const before = topic?.partitions.get(0);
@@ -194,14 +194,14 @@ export class TestController {
     return this.handle(ApiKey.AlterPartition, { brokerId, brokerEpoch: this.epochOf(brokerId), topics }, 3);
   }
 
-  /** Another term, in which a new controller starts from the committed image; what was not committed is lost. */
+  /** Starts a new controller in the next term from the committed image. Uncommitted entries are lost. */
   failOver(): void {
     this.#log.splice(0, this.#log.length, ...this.#log.filter(({ index }) => index <= this.committed.appliedIndex));
     this.term++;
     this.controller = this.#newController();
   }
 
-  /** A cluster with a level of `jackdaw.version` that an older release has, and a controller that finds it so. */
+  /** Sets the `jackdaw.version` level to simulate an older cluster, and fails over. */
   useLevel(featureLevel: number): void {
     const entries = [encodeRecordBatch([{ type: 'featureLevel', name: jackdawVersionFeature, featureLevel }])];
     this.append({ entries, records: [], events: [] });

@@ -1,4 +1,4 @@
-/** The image of the metadata and its deltas: replayed entries, snapshots, epochs, and topics that go and come. */
+/** Tests the metadata image and its deltas: replay, snapshots, epochs, and topic deletion and recreation. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InvariantError } from '@jackdaw/base';

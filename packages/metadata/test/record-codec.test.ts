@@ -1,4 +1,4 @@
-/** Records of the metadata log as bytes: the form is Kafka's, and foreign or cut ones are refused. */
+/** Tests that metadata records use Kafka's encoding, and that unknown or truncated ones are rejected. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -136,7 +136,7 @@ test('F15: an entry that was cut short is refused, never read in part', () => {
     fc.property(fc.integer({ min: 0, max: whole.length - 1 }), (length) => {
       try {
         const records = decodeRecordBatch(whole.subarray(0, length));
-        // A cut between two records cannot be told from a shorter entry; Raft checks the length of entries.
+        // Truncation between two records looks like a shorter entry. Raft verifies entry lengths.
         assert.deepEqual(records, everyType.slice(0, records.length));
       } catch (error) {
         assert.ok(error instanceof MetadataFormatError);

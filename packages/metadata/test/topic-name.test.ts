@@ -1,4 +1,4 @@
-/** Which names a topic may have, which of them collide, and which are Kafka's own. */
+/** Tests topic name validation, name collisions and internal topics. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hasCollisionChars, invalidTopicName, isInternalTopic, unifyCollisionChars } from '../src/index.ts';

@@ -1,5 +1,5 @@
 /**
- * What the assignors promise. That they give the partitions that Kafka gives is the matter of test/peer/assignors.
+ * Tests the assignors' guarantees. test/peer/assignors compares their results with Kafka's.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * Subscriptions by regular expression: the language of RE2, whole names, and limits.
+ * Tests subscription patterns: RE2 syntax, whole-name matching and size limits.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,14 +1,13 @@
 /**
- * A cooperative consumer of the classic protocol, for groups that change between the two (KIP-848): it keeps what it owns while
- * it joins again, and joins again once more when something was taken from it. As a leader it leaves every partition with its
- * owner.
+ * A cooperative classic-protocol consumer, for testing group migration (KIP-848). It keeps its partitions while rejoining, and
+ * rejoins again after a revocation. As leader, it leaves every partition with its current owner.
  */
 import { consumerProtocolSubscription, encodeBody, ErrorCode } from '@jackdaw/protocol';
 import { assignmentBytes, assignmentOf, subscriptionOf } from '../../src/consumer-protocol.ts';
 import type { JoinGroupResponseMember } from '../../src/messages.ts';
 import type { World } from './world.ts';
 
-/** `topic-partition` of each. */
+/** A set of `topic-partition` names. */
 export type Names = ReadonlySet<string>;
 
 export class ClassicConsumer {
@@ -19,9 +18,9 @@ export class ClassicConsumer {
   generationId = -1;
   owned: Names = new Set();
   phase: 'join' | 'sync' | 'stable' | 'waiting' = 'join';
-  /** Those that it has to assign to; empty unless it leads. */
+  /** The members to compute an assignment for. Empty unless this consumer is the leader. */
   #members: readonly JoinGroupResponseMember[] = [];
-  /** Counts the processes and the answers that were given up: older ones are for nobody. */
+  /** Incremented on each restart or abandoned request, so that stale responses are ignored. */
   #life = 0;
 
   constructor(name: string, topicNames: readonly string[], instanceId: string | null = null) {
@@ -30,13 +29,13 @@ export class ClassicConsumer {
     this.instanceId = instanceId;
   }
 
-  /** The process dies, and another one starts. */
+  /** Simulates a crash and restart of the client. */
   restart(): void {
     this.#life++;
     Object.assign(this, { memberId: '', generationId: -1, owned: new Set(), phase: 'join' });
   }
 
-  /** The client gives up its connection and what it waits for. */
+  /** Abandons the outstanding request, as after a disconnect. */
   giveUp(): void {
     if (this.phase !== 'waiting') return;
     this.#life++;
@@ -120,7 +119,7 @@ export class ClassicConsumer {
   }
 }
 
-/** What nobody owns goes to whoever has least. */
+/** Assigns each unowned partition to the least loaded subscriber. */
 function assign(world: World, members: readonly JoinGroupResponseMember[]): { memberId: string; assignment: Uint8Array }[] {
   const shares = members.map(({ memberId, metadata }) => {
     const subscription = subscriptionOf(metadata)?.subscription;

@@ -1,6 +1,6 @@
 /**
- * Script commands of consumer groups of KIP-848: `beat a` is the heartbeat that client a would send; options put something else
- * in it. Partitions are written `orders:0,1`, several topics with `+` between them, and `-` for none.
+ * Script commands for consumer groups (KIP-848). `beat a` sends client a's next heartbeat, and options override its fields.
+ * Partitions are written as `orders:0,1`, with `+` between topics and `-` for none.
  */
 import type { ConsumerGroupHeartbeatRequest } from '../../src/messages.ts';
 import { heartbeatOf, newConsumer, onHeartbeat, reconcile } from './consumer.ts';
@@ -24,7 +24,7 @@ function beat(world: World, { words, options }: Command): void {
   const hidden = options.get('hidden');
   const context = {
     ...world.context(name, Number(options.get('version') ?? 1)),
-    // A topic that the client may not know of.
+    // Simulates a topic that the client is not authorized to describe.
     ...(hidden !== undefined && { mayRead: (topic: string) => topic !== hidden }),
   };
   world.shard.consumerGroupHeartbeat(request, context, (response) => {

@@ -1,6 +1,6 @@
 /**
- * A client of a consumer group (KIP-848) that does as it is told: it gives up what is no longer assigned to it, and says so with
- * its next heartbeat. The scripts and the model share it.
+ * A well-behaved KIP-848 consumer, shared by the scripts and the model test. It revokes unassigned partitions and confirms this
+ * in its next heartbeat.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse } from '../../src/messages.ts';
@@ -16,11 +16,11 @@ export interface Consumer {
   assignor: string | null;
   rebalanceTimeoutMs: number;
   owned: Owned;
-  /** What it was told last, and has not done yet; null for nothing. */
+  /** The last assignment received, or null if it has been applied. */
   wanted: Owned | null;
-  /** It has to tell all: it joins, or does not know what the coordinator has heard. */
+  /** Whether the next heartbeat must carry all fields, because the client is joining or a request failed. */
   tellsAll: boolean;
-  /** It owns something else than it last said. */
+  /** Whether the owned partitions have changed since they were last reported. */
   tellsOwned: boolean;
 }
 
@@ -31,15 +31,15 @@ export function newConsumer(memberId: string, instanceId: string | null = null):
   };
 }
 
-/** The next heartbeat. If no answer comes, the one after it has to tell all. */
+/** Builds the next heartbeat. If it gets no response, the following one must carry all fields. */
 export function heartbeatOf(consumer: Consumer, groupId: string): ConsumerGroupHeartbeatRequest {
   const { memberId, instanceId, epoch, tellsAll, tellsOwned } = consumer;
   const owned = Array.from(consumer.owned, ([topicId, partitions]) => ({ topicId, partitions: [...partitions] }));
   const isWhole = tellsAll || epoch === 0 || (tellsOwned && consumer.wanted !== null);
-  // Whoever says what it owns must not begin with more: the protocol has no word for "not yet", and the coordinator may give
-  // that to others. The answer tells all again.
+  // After reporting its owned partitions, the client must not adopt an older assignment, because the coordinator may give those
+  // partitions to others. The response carries the full assignment again.
   if (isWhole) consumer.wanted = null;
-  // What changes from now on is for the next one.
+  // Later changes go into the next heartbeat.
   consumer.tellsAll = false;
   consumer.tellsOwned = false;
   return {
@@ -52,7 +52,7 @@ export function heartbeatOf(consumer: Consumer, groupId: string): ConsumerGroupH
   };
 }
 
-/** What the client does with its answer. */
+/** Applies a heartbeat response. */
 export function onHeartbeat(consumer: Consumer, response: ConsumerGroupHeartbeatResponse): void {
   const { errorCode, memberEpoch, assignment } = response;
   switch (errorCode) {
@@ -73,7 +73,7 @@ export function onHeartbeat(consumer: Consumer, response: ConsumerGroupHeartbeat
   }
 }
 
-/** The client has stopped reading what was taken from it, and begun with what it was given. */
+/** Applies the pending assignment. */
 export function reconcile(consumer: Consumer): void {
   if (consumer.wanted === null) return;
   consumer.owned = consumer.wanted;

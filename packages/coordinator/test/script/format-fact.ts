@@ -1,4 +1,4 @@
-/** Records of consumer groups as lines. */
+/** Formats consumer group records as lines of script output. */
 import type { Fact } from '../../src/consumer/fact.ts';
 import type { OwnedPartitions } from '../../src/consumer/member.ts';
 
@@ -40,7 +40,7 @@ function owned(all: OwnedPartitions): string {
   return Array.from(all, ([topicId, ofTopic]) => `${nameIn(topicId)}:${text(ofTopic)}`).join(' ');
 }
 
-/** The world makes ids of names. */
+/** Recovers a topic's name from its test id, which is the padded name. */
 function nameIn(topicId: string): string {
   return topicId.replace(/-+A$/, '');
 }

@@ -1,5 +1,5 @@
 /**
- * One line of text for each thing that a script can show.
+ * Formats records, events and errors as lines of script output.
  */
 import { utf8Decode } from '@jackdaw/base';
 import { errorName } from '@jackdaw/protocol';
@@ -42,19 +42,19 @@ export function formatEvent({ kind, ...rest }: GroupEvent): string {
   return [kind, ...pairs].join(' ');
 }
 
-/** '' instead of NONE, so that only errors stand out. */
+/** Formats an error code. NONE is omitted, so that only errors stand out. */
 export function formatError(errorCode: number): string {
   return errorCode === 0 ? '' : ` ${errorName(errorCode)}`;
 }
 
-/** Plain words where a script assigns; those of the coordinator are in the form of consumers. */
+/** Formats an assignment, which is either plain text from a script or in the consumer protocol's format. */
 export function assignmentText(bytes: Uint8Array): string {
   const assignment = bytes[0] === 0 ? assignmentOf(bytes) : null;
   if (assignment === null) return text(bytes);
   return assignment.assignedPartitions.map(({ topic, partitions }) => `${topic}:${partitions.join(',')}`).join(' ');
 }
 
-/** Assignments are plain words in scripts; subscriptions are shown as their topics. */
+/** Formats a subscription as its topics, and any other bytes as text. */
 export function text(bytes: Uint8Array): string {
   const topics = bytes.length >= 6 ? subscribedTopicsOf(bytes) : null;
   return topics === null ? utf8Decode(bytes) : `<${topics.join(',')}>`;

@@ -1,5 +1,5 @@
 /**
- * Script commands of members: join, sync, heartbeat, leave; and of administrators of groups: describe, list, delete.
+ * Script commands for group members (join, sync, heartbeat, leave) and administrators (describe, list, delete).
  */
 import { utf8Encode } from '@jackdaw/base';
 import { consumerProtocolSubscription, encodeBody } from '@jackdaw/protocol';
@@ -10,7 +10,7 @@ import type { World } from './world.ts';
 
 type Run = (world: World, command: Command) => void;
 
-/** `range:orders,payments;roundrobin:orders` → protocols with subscriptions; metadata of other types is the text itself. */
+/** Parses protocols such as `range:orders,payments;roundrobin:orders`. Non-consumer types use the text as their metadata. */
 export function protocolsOf(description: string, type = 'consumer', own = ''): { name: string; metadata: Uint8Array }[] {
   if (description === '') return [];
   return description.split(';').map((protocol) => {
@@ -19,7 +19,7 @@ export function protocolsOf(description: string, type = 'consumer', own = ''): {
   });
 }
 
-/** What a cooperative consumer owns is written `orders:0,1`. */
+/** Encodes a subscription. `own` lists a cooperative consumer's owned partitions, such as `orders:0,1`. */
 function subscription(topics: string[], own: string): Uint8Array {
   const [topic = '', partitions = ''] = own.split(':');
   const ownedPartitions = own === '' ? [] : [{ topic, partitions: partitions.split(',').map(Number) }];
@@ -75,7 +75,7 @@ function sync(world: World, { words, options }: Command): void {
   });
 }
 
-/** Plain words, or `@orders/0+1` in the form of consumers. */
+/** Encodes `@orders/0+1` in the consumer protocol's format, and anything else as plain text. */
 function assignmentOfText(text: string): Uint8Array {
   const [topic = '', partitions = ''] = text.slice(1).split('/');
   return text.startsWith('@') ? assignmentBytes(1, [{ topic, partitions: partitions.split('+').map(Number) }]) : utf8Encode(text);

@@ -1,5 +1,6 @@
 /**
- * Script commands about offsets: commit, fetch, delete-offsets. Partitions are written `orders-0`, commits `orders-0=42`.
+ * Script commands for offsets: commit, fetch and delete-offsets. A partition is written as `orders-0`, and a commit as
+ * `orders-0=42`.
  */
 import { zeroUuid } from '@jackdaw/protocol';
 import { offsetFetchGroupsOf, offsetFetchResponseOf } from '../../src/index.ts';
@@ -21,7 +22,7 @@ function byTopic(names: Iterable<string>): Map<string, number[]> {
   return topics;
 }
 
-/** A topic is named, or from version 10 on given by its id; `?` before the name means an id that nobody knows. */
+/** Returns a topic's id, or an unknown id if the topic does not exist. */
 function idOf(world: World, topic: string): string {
   return world.topicIds.get(topic) ?? 'unknownUnknownUnknownA';
 }

@@ -1,5 +1,5 @@
 /**
- * Golden scripts in the manner of etcd's testdata: a command, a line of dashes, what it is expected to print, a blank line.
+ * Parses golden scripts in the style of etcd's testdata: commands, a line of dashes, the expected output and a blank line.
  */
 
 export interface Step {
@@ -38,7 +38,7 @@ export function printScript(steps: readonly Step[]): string {
 
 export interface Command {
   readonly verb: string;
-  /** Words without '='. */
+  /** The positional arguments, which contain no '='. */
   readonly words: readonly string[];
   readonly options: ReadonlyMap<string, string>;
 }

@@ -1,5 +1,5 @@
 /**
- * Script commands about the world around a shard: its settings, topics, time, the log, and moves of the coordinator.
+ * Script commands for a shard's environment: configs, topics, time, the log and coordinator moves.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { formatRecord } from './format.ts';
@@ -13,7 +13,7 @@ function config(world: World, { options }: Command): void {
   world.config = { ...world.config, ...changes };
 }
 
-/** Numbers but for `assignors` and `migrationPolicy`. */
+/** Sets consumer group configs. All are numeric except `assignors` and `migrationPolicy`. */
 function consumerConfig(world: World, { options }: Command): void {
   const valueOf = (name: string, value: string): unknown =>
     name === 'assignors' ? value.split(',') : name === 'migrationPolicy' ? value : Number(value);
@@ -54,7 +54,7 @@ function log(world: World, { words }: Command): void {
   } else for (const record of compacted(world.log)) world.say(`  ${formatRecord(record)}`);
 }
 
-/** The shard resigns; another one loads the log. What was held back never made it. */
+/** Moves the coordinator: the shard resigns, held appends are lost, and a new shard loads the log. */
 function move(world: World): void {
   world.shard.onResigned();
   world.held.splice(0);

@@ -1,8 +1,8 @@
 /**
- * A shard with everything around it made of memory: the log, the cluster's topics, time, ids and named clients.
+ * A group shard in an in-memory environment: the log, topics, clock, ids and named clients.
  *
- * The log can hold appends back, commit or refuse them, and outlives the shard, so that a move of the coordinator is to make
- * a new shard and replay what is committed. Whatever happens is a line of `output`.
+ * The log can hold, commit or reject appends. It outlives the shard, so a coordinator move creates a new shard and replays the
+ * committed records. Every event adds a line to `output`.
  */
 import { utf8Decode } from '@jackdaw/base';
 import { errorName } from '@jackdaw/protocol';
@@ -29,7 +29,7 @@ interface HeldAppend {
   readonly onResult: (errorCode: number) => void;
 }
 
-/** A client as the scripts name it: what it knows of its membership. */
+/** A named script client and its view of its membership. */
 export interface Client {
   readonly name: string;
   memberId: string;
@@ -43,18 +43,18 @@ export class World {
   readonly topicIds = new Map<string, string>();
   readonly partitionCounts = new Map<string, number>();
   readonly clients = new Map<string, Client>();
-  /** Those of KIP-848. */
+  /** The KIP-848 clients, by name. */
   readonly consumers = new Map<string, Consumer>();
   consumerConfig: ConsumerGroupConfig = { ...defaultConsumerGroupConfig, assignmentIntervalMs: 0 };
   shareConfig: ShareGroupConfig = { ...defaultShareGroupConfig, assignmentIntervalMs: 0 };
-  /** Share coordinators that never answer, unless a test has others. */
+  /** By default, the share coordinators never respond. */
   shareStates: ShareStatePort = { initialize: () => undefined, delete: () => undefined };
   topicsVersion = 1;
   /** Committed records in log order. */
   readonly log: CoordinatorRecord[] = [];
   readonly held: HeldAppend[] = [];
   isHolding = false;
-  /** The error with which the log refuses everything at once. */
+  /** If set, every append is rejected immediately with this error. */
   refusesWith: number | null = null;
   showsEvents = false;
   nowMs = 0;
@@ -112,7 +112,7 @@ export class World {
     return client;
   }
 
-  /** Lets time pass as a broker does, with a tick wherever the shard asked for one. */
+  /** Advances time, calling `tick` at each deadline as a broker would. */
   advance(deltaMs: number): void {
     const endMs = this.nowMs + deltaMs;
     while (this.nowMs < endMs) {
@@ -121,20 +121,20 @@ export class World {
     }
   }
 
-  /** The broker's event loop stands still, and then runs its timers. */
+  /** Simulates a broker stall: time jumps, and then one tick runs. */
   stall(deltaMs: number): void {
     this.nowMs += deltaMs;
     this.shard.tick(this.now());
   }
 
-  /** Gives the oldest held appends their result. */
+  /** Completes the oldest `count` held appends with this error code. */
   settle(count: number, errorCode: number): void {
     this.shard.passTime(this.now());
     this.#settleHeld(count, errorCode);
     if (!this.isHolding) this.#settleHeld(Infinity, 0);
   }
 
-  /** Behind those that are held: a log commits in the order in which it was written. */
+  /** Queues an append behind the held ones, because a log commits in order. */
   #append(append: HeldAppend): void {
     if (this.refusesWith !== null) {
       this.#settle(append, this.refusesWith);
@@ -144,7 +144,7 @@ export class World {
     if (!this.isHolding && !this.#isSettling) this.#settleHeld(Infinity, 0);
   }
 
-  /** What the results bring about is appended behind the rest, and counts among it. */
+  /** Completes held appends. Appends that their callbacks submit join the queue and count toward `count`. */
   #settleHeld(count: number, errorCode: number): void {
     const wasSettling = this.#isSettling;
     this.#isSettling = true;
@@ -192,7 +192,7 @@ export class World {
   }
 }
 
-/** What is live in a log: the last value of each key, tombstones dropped. */
+/** Compacts a log to the last value of each key, dropping tombstones. */
 export function compacted(log: readonly CoordinatorRecord[]): CoordinatorRecord[] {
   const byKey = new Map<string, CoordinatorRecord>();
   for (const record of log) {

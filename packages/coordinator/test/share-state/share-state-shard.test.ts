@@ -1,4 +1,4 @@
-/** How far a share group is in a partition: who may write it, what a write changes, and what the next coordinator knows. */
+/** Tests the share coordinator: fencing, state updates and failover. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode, errorName, uuidOf } from '@jackdaw/protocol';
@@ -41,13 +41,13 @@ class World {
     return { nowMs: this.nowMs, wallMs: 1_000 + this.nowMs, trustedWallMs: 1_000 + this.nowMs };
   }
 
-  /** Another broker takes over, and knows what is committed. */
+  /** Replaces the coordinator with one that loads the committed log. */
   failOver(): void {
     this.shard.onResigned();
     this.shard = this.#load();
   }
 
-  /** The log is written anew from what the coordinator knows. */
+  /** Replaces the log with a snapshot, and fails over. */
   rewrite(): void {
     const records = this.shard.snapshotRecords();
     this.log.splice(0, this.log.length, ...records);
@@ -67,7 +67,7 @@ class World {
     return said((reply) => this.shard.read({ key, asked: { partition: 0, leaderEpoch }, now: this.now, reply }));
   }
 
-  /** Batches as `first-last:state x count`. */
+  /** Writes state. Each batch is `[firstOffset, lastOffset, deliveryState, deliveryCount]`. */
   write(
     epochs: readonly [leaderEpoch: number, stateEpoch: number],
     startOffset: number,
@@ -89,7 +89,7 @@ class World {
     return said((reply) => this.shard.summarize({ key, asked: null, now: this.now, reply }));
   }
 
-  /** What was written, in one word for each record. */
+  /** Returns the kind of each record in the log. */
   kinds(): string {
     return this.log
       .map((record) => (record.value === null ? 'tombstone' : decodeShareState(record.key, record.value).kind))
@@ -120,7 +120,7 @@ class World {
   }
 }
 
-/** The answer in short: an error's name, or what is not as in every other answer. */
+/** Runs a request and summarizes its result: the error name, or the result's other fields. */
 function said(ask: (reply: (result: ShareStateResult) => void) => void): string {
   let answer = 'nothing yet';
   ask((result) => {
@@ -265,7 +265,7 @@ test('the next coordinator, too, knows where records wait for their dead letters
   assert.equal(owing(), 0);
 });
 
-/** Every other record is acknowledged. */
+/** Returns batches in which every other record is acknowledged. */
 function scattered(firstOffset: number, count: number): number[][] {
   return Array.from({ length: count }, (_, i) => [firstOffset + 2 * i, firstOffset + 2 * i, 2, 1]);
 }

@@ -1,4 +1,4 @@
-/** Batches of records in one state each, put together. */
+/** Tests merging of share state batches. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';

@@ -1,6 +1,5 @@
 /**
- * Share groups in short stories: who may join, what members shall read, when partitions are kept by share coordinators, and what
- * the next group coordinator knows of it.
+ * Scenario tests of share groups: membership, assignment, share state initialization and coordinator failover.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -9,11 +8,11 @@ import { defaultShareGroupConfig, type NewSharePartition, type SharePartition, t
 import type { ShareGroupHeartbeatResponse } from '../../src/messages.ts';
 import { World } from '../script/world.ts';
 
-/** A coordinator, members that come with what they were told, and share coordinators that answer when they are let. */
+/** A group coordinator with well-behaved members, and share coordinators whose responses can be delayed. */
 class ShareWorld {
   readonly world = new World();
   readonly epochs = new Map<string, number>();
-  /** What share coordinators were asked: `+0@2` begins partition 0 in epoch 2, `-0` ends it. */
+  /** The requests to the share coordinators: `+0@2` initializes partition 0 in epoch 2, and `-0` deletes it. */
   readonly asked: string[] = [];
   readonly waiting: (() => void)[] = [];
   isHolding = false;
@@ -35,7 +34,7 @@ class ShareWorld {
     this.world.topicsVersion++;
   }
 
-  /** `a: 2 [0,1]`: its epoch, and its partitions when it is told. */
+  /** Sends a heartbeat and returns the member epoch and any assignment, such as `2 [0,1]`. */
   beat(memberId: string, options: { readonly epoch?: number; readonly topics?: readonly string[] | null } = {}): string {
     const memberEpoch = options.epoch ?? this.epochs.get(memberId) ?? 0;
     const subscribedTopicNames = options.topics === undefined && memberEpoch === 0 ? ['orders'] : [...(options.topics ?? [])];

@@ -1,4 +1,4 @@
-/** The assignor `simple` of share groups: everything is read, and everybody has about as much to do. */
+/** Tests that the `simple` share group assignor assigns every partition and balances the members. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -11,7 +11,7 @@ function partitionsOf(counts: Counts): Partitions {
   return new Map(Object.entries(counts).map(([topic, count]) => [topic, new Set(Array.from({ length: count }, (_, i) => i))]));
 }
 
-/** Members a, b, … with the topics of each, and what they have. */
+/** Runs the assignor for members a, b, … with the given subscriptions and previous assignment. */
 function assign(
   counts: Counts,
   subscriptions: readonly string[],

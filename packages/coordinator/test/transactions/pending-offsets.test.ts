@@ -1,6 +1,6 @@
 /**
- * Offsets that are part of a transaction: nobody is told a stable offset while it is open, they count from its marker on, and a
- * log that is written anew in between keeps them. And the epoch that a transaction leaves behind which was too old.
+ * Tests transactional offsets: they are unstable while the transaction is open, take effect with its marker, and survive a
+ * snapshot. Also tests the epoch bump after a transaction times out.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -12,7 +12,7 @@ import { World } from '../script/world.ts';
 const producer = { producerId: 7, producerEpoch: 0 };
 const marker = { ...producer, coordinatorEpoch: 0, transactionVersion: 0 };
 
-/** The group has the offset 5 for orders-0, and a transaction that would make it 9. */
+/** Returns a world with committed offset 5 for orders-0, and offset 9 pending in an open transaction. */
 function worldWithPending(): World {
   const world = new World();
   world.topicIds.set('orders', 'orders---------------A');

@@ -1,4 +1,4 @@
-/** The transaction coordinator by itself: what it answers, what it remembers, and what a successor makes of its log. */
+/** Tests the transaction coordinator in isolation: its responses, state and failover. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { identityOf, TransactionWorld } from './world.ts';
@@ -71,7 +71,7 @@ test('C6: a request of one transaction that comes during the next one is refused
 test('C10: whichever step a coordinator fails at, its successor completes the same outcome', () => {
   for (const isCommit of [true, false]) {
     const [prepared, completed] = isCommit ? ['PrepareCommit', 'CompleteCommit'] : ['PrepareAbort', 'CompleteAbort'];
-    // Before the decision is committed nothing is decided.
+    // Until the Prepare record is committed, the transaction is still open.
     const undecided = new TransactionWorld();
     const identity = identityOf(undecided.init('id'));
     undecided.add('id', identity);
@@ -203,7 +203,7 @@ test('C15: a producer that finds a transaction open aborts it, and begins with a
   assert.equal(world.stateOf('id'), 'PrepareAbort');
   world.writeMarkers();
   assert.deepEqual(identityOf(after), { producerId: before.producerId, producerEpoch: 2 });
-  // When the markers take long, the client is told to ask again.
+  // If the markers are slow, the client is told to retry.
   world.add('id', identityOf(after));
   const patient = world.init('id');
   world.pass(300);
@@ -213,7 +213,7 @@ test('C15: a producer that finds a transaction open aborts it, and begins with a
 test('C4: a producer id whose epochs are used up is replaced, and a retry of the last request is still known', () => {
   const world = new TransactionWorld();
   let identity = identityOf(world.init('id'));
-  // As far as clients ever get.
+  // Advance to the highest epoch that a client can get.
   for (let i = 0; i < 0x7ffe; i++) identity = identityOf(world.init('id'));
   assert.deepEqual(identity, { producerId: 1_000, producerEpoch: 0x7ffe });
   world.add('id', identity);
@@ -233,7 +233,7 @@ test('a producer that is quicker than the markers of its last transaction waits 
     world.add('id', identity);
     const next = identityOf(world.end('id', identity, { isCommit: true }));
     assert.equal(next.producerId !== identity.producerId, isReplaced);
-    // Its batches are still on their way: it tries again behind them.
+    // The producer's batches are still in flight, so it will retry the commit after them.
     assert.equal(world.end('id', next, { isCommit: true }).answer?.error, 'CONCURRENT_TRANSACTIONS');
     const added = world.addLater('id', next);
     assert.equal(added.answer, null);
@@ -243,7 +243,7 @@ test('a producer that is quicker than the markers of its last transaction waits 
     const aborted = world.end('id', afterwards, { isCommit: false });
     assert.equal(aborted.answer, null);
     world.writeMarkers();
-    // Once for the commit, once for the abort of nothing.
+    // The markers are written once for the commit, and once for the empty abort.
     world.writeMarkers();
     assert.equal(world.init('id', { expected: identityOf(aborted) }).answer?.error, 'NONE');
   }

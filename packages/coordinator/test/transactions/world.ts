@@ -1,6 +1,6 @@
 /**
- * A world around transaction coordinators: a log that takes or refuses records when the test says so, producer ids, and markers
- * that are written by hand. A coordinator can be replaced by a successor that knows no more than the log.
+ * A test environment for transaction coordinators, in which the test controls append results and marker writes. A failover
+ * creates a new coordinator from the log.
  */
 import {
   defaultTransactionConfig,
@@ -28,12 +28,12 @@ export interface Answer extends Partial<ProducerIdentity> {
 export class TransactionWorld {
   readonly log: CoordinatorRecord[] = [];
   readonly events: TransactionEvent[] = [];
-  /** Markers that a coordinator has asked for and that are not written. */
+  /** The marker requests that have not been written yet. */
   markers: MarkerOrder[] = [];
-  /** False holds records back until `commit` or `refuse`. */
+  /** If false, appends are held until `commit` or `reject` is called. */
   isCommitting = true;
   transactionVersion = 2;
-  /** By how much the wall clock is wrong. */
+  /** The wall clock's offset from the true time. */
   wallAheadMs = 0;
   shard: TransactionShard;
   readonly #config: TransactionConfig;
@@ -52,7 +52,7 @@ export class TransactionWorld {
     return { nowMs: this.#nowMs, wallMs, trustedWallMs: wallMs };
   }
 
-  /** Lets time pass in steps, as a broker's ticks do. */
+  /** Advances time in small steps, ticking as a broker would. */
   pass(ms: number): void {
     for (let left = ms; left > 0; left -= 100) {
       this.#nowMs += Math.min(100, left);
@@ -60,7 +60,7 @@ export class TransactionWorld {
     }
   }
 
-  /** Another broker takes over. What was not committed is gone, and so are the markers under way. */
+  /** Replaces the coordinator. Uncommitted appends and pending markers are lost. */
   failOver(): void {
     const before = this.shard;
     this.#open = [];
@@ -106,14 +106,14 @@ export class TransactionWorld {
     for (const { onResult } of open) onResult(errorCode);
   }
 
-  /** All partitions have their markers. */
+  /** Completes all pending marker requests. */
   writeMarkers(): void {
     const orders = this.markers;
     this.markers = [];
     for (const order of orders) if (order.isWanted()) order.onWritten();
   }
 
-  // What clients ask. An answer that has not come is `null`. ------------------------------------------------------
+  // Client requests. The response is `null` until it arrives.
 
   init(transactionalId: string, options: { timeoutMs?: number; expected?: ProducerIdentity } = {}): { answer: Answer | null } {
     const asked: { answer: Answer | null } = { answer: null };
@@ -164,7 +164,7 @@ export class TransactionWorld {
   }
 }
 
-/** The identity in an answer; fails when it is an error. */
+/** Returns the producer id and epoch from a response. Throws if it is an error. */
 export function identityOf({ answer }: { answer: Answer | null }): ProducerIdentity {
   if (answer?.producerId === undefined || answer.producerEpoch === undefined) throw new Error(`no identity: ${answer?.error}`);
   return { producerId: answer.producerId, producerEpoch: answer.producerEpoch };

@@ -1,6 +1,6 @@
 /**
- * The authorizer beside a plain model, which reads all entries for each question as Kafka's documentation says it: for random
- * lists that change and random questions, both must decide the same.
+ * Compares the authorizer with a simple model that scans every ACL as Kafka's documentation describes, for random ACL changes
+ * and requests.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -13,7 +13,7 @@ const { TOPIC, GROUP } = AclResource;
 const { LITERAL, PREFIXED } = AclPattern;
 const { ALLOW, DENY } = AclPermission;
 
-/** Few letters, so that names and prefixes meet often. */
+/** Uses a small alphabet, so that names and prefixes often match. */
 const name = fc.string({ unit: fc.constantFrom('a', 'b', '*'), minLength: 1, maxLength: 4 });
 const user = fc.constantFrom('User:alice', 'User:bob', 'User:*');
 const hosts = ['10.0.0.1', '10.1.0.1', '::1'];
@@ -117,7 +117,7 @@ test('whoever is allowed one resource of a type is allowed it somewhere, and who
   assert.equal(may(literal('a', ALLOW), literal('a', DENY)), false);
   assert.equal(may(literal('a', ALLOW), literal('*', DENY)), false);
   assert.equal(may(literal('abc', ALLOW), literal('ab', DENY, PREFIXED)), false);
-  // A denied name leaves others below the prefix.
+  // Denying one name leaves other names with the allowed prefix.
   assert.equal(may(literal('a', ALLOW, PREFIXED), literal('a', DENY)), true);
   assert.equal(may(literal('a', ALLOW, PREFIXED), literal('ab', DENY, PREFIXED)), true);
   assert.equal(may({ ...literal('a', ALLOW), host: '10.9.0.0/16' }), false);

@@ -1,4 +1,4 @@
-/** What a snapshot that replaces an image changes about users. */
+/** Tests which users are reported as changed when a snapshot replaces an image. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AccessDelta, AccessImage, noteAccessDifference } from '../../src/access/access-image.ts';

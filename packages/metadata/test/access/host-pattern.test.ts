@@ -1,4 +1,4 @@
-/** Hosts of access control entries: addresses in all their spellings, and ranges. */
+/** Tests ACL host patterns: address notations and CIDR ranges. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clientHost, hostPattern, invalidHostPattern, matchesHost, parseAddress } from '../../src/access/host-pattern.ts';

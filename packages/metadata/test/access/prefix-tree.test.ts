@@ -1,4 +1,4 @@
-/** The tree of prefixes beside a Map that is searched whole. */
+/** Compares the prefix tree with a linear scan. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';

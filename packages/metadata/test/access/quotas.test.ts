@@ -1,9 +1,9 @@
-/** Which quota counts for a client, with whom it is shared, and how long a client must pause. */
+/** Tests quota precedence, quota sharing and throttle times. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connectionRates, limitsOf, MetadataImage, RateMeter, TokenBucket, type QuotaEntityPart } from '../../src/index.ts';
 
-/** `user/alice client-id/app`; a type alone is its default. */
+/** Parses an entity such as `user/alice client-id/app`. A type without a name means its default. */
 function entityOf(text: string): QuotaEntityPart[] {
   return text.split(' ').map((part) => {
     const [entityType = '', entityName = null] = part.split('/');
@@ -66,7 +66,7 @@ test('a client that pauses as it is told keeps to its rate, however it sends', (
       nowMs += 5 + meter.pauseMs(1_000, nowMs);
     }
     const perSecond = (sent * 1_000) / (nowMs - startMs);
-    // What is larger than all windows together is forgotten before it is paid for, as in Kafka.
+    // As in Kafka, a request larger than the quota of all windows expires before it has been fully throttled.
     const most = bytes > 11_000 ? 1_250 : 1_150;
     assert.ok(perSecond > 900 && perSecond < most, `${bytes} bytes at a time: ${perSecond} a second`);
   }

@@ -1,5 +1,5 @@
 /**
- * Layouts for the tests of the planner: drawn at random, and as they are when a plan was carried out.
+ * Helpers for planner tests: random layouts, and applying a plan to a layout.
  */
 
 import fc from 'fast-check';
@@ -19,7 +19,7 @@ export interface DrawnLayout extends Layout {
   readonly topics: readonly LayoutTopic[];
 }
 
-/** Any distribution of any topics, good or bad, over up to eight brokers. */
+/** Generates a random layout of topics on up to eight brokers. */
 export function anyLayout(shape: DrawnShape): fc.Arbitrary<DrawnLayout> {
   const { parts, racks = [null], diskSizes = [1000 * gib], sizes = [gib], freedoms = ['free'] } = shape;
   const anyBroker = fc.record({
@@ -53,7 +53,7 @@ export function anyLayout(shape: DrawnShape): fc.Arbitrary<DrawnLayout> {
   });
 }
 
-/** The layout in which all moves are done. */
+/** Returns the layout after all moves have completed. */
 export function carriedOut(layout: DrawnLayout, moves: readonly PlannedMove[]): DrawnLayout {
   const byPartition = new Map(moves.map((move) => [`${move.topicId}-${move.partitionId}`, move]));
   const freeBytes = new Map(layout.brokers.map(({ id, disk }) => [id, disk?.freeBytes ?? 0]));
@@ -88,7 +88,7 @@ export function totals(layout: DrawnLayout, valueOf: (partition: LayoutPartition
   );
 }
 
-/** How far apart the largest and the smallest are. */
+/** Returns the difference between the largest and smallest values. */
 export function gap(values: readonly number[]): number {
   return Math.max(...values) - Math.min(...values);
 }

@@ -1,5 +1,5 @@
 /**
- * What every plan of moves keeps to, on any layout, and what it reaches where nothing stands in its way.
+ * Tests the reassignment planner's invariants on random layouts, and the balance that it achieves without constraints.
  */
 
 import assert from 'node:assert/strict';
@@ -116,7 +116,7 @@ test('a broker that leaves has nothing in the end, when there are others for all
         const left = replicas.filter((id) => leaving.has(id)).length;
         assert.equal(left, Math.max(0, (partitionsOf(layout)[at]?.replicas.length ?? 0) - open));
       }
-      // Nothing else is moved, and each replica once.
+      // Only replicas on leaving brokers are copied, each at most once.
       const copies = moves.flatMap(({ targets }) => targets).length;
       const before = partitionsOf(layout).flatMap(({ replicas }) => replicas.filter((id) => leaving.has(id))).length;
       assert.ok(copies <= before);
@@ -138,7 +138,7 @@ test('leaders are spread as evenly as the replicas allow', () => {
   );
 });
 
-/** The smallest sum of squares of all ways to choose leaders. */
+/** Returns the minimum sum of squared leader counts over all possible leader choices. */
 function evenestLeaders(partitions: readonly (readonly number[])[]): number {
   const leads = new Map<number, number>();
   const search = (at: number): number => {
@@ -193,7 +193,7 @@ test('nothing goes to a disk that it would fill', () => {
   });
   const disks = [50, 100].map((freeBytes) => ({ totalBytes: 200 * gib, freeBytes: freeBytes * gib }));
   const brokers = (['leaving', 'open'] as const).map((part, id) => ({ id, rack: null, part, disk: disks[id] ?? null }));
-  // A tenth of the disk stays free: 80 GiB are left, which is just enough, and with less it would be three.
+  // With 10% of the disk reserved, 80 GiB are available: exactly enough for four partitions.
   assert.equal(planMoves({ brokers, topics: [{ id: 'T', name: 't', partitions }] }).length, 4);
   const fuller = brokers.map((broker) => ({ ...broker, disk: { totalBytes: 200 * gib, freeBytes: 90 * gib } }));
   assert.equal(planMoves({ brokers: fuller, topics: [{ id: 'T', name: 't', partitions }] }).length, 3);

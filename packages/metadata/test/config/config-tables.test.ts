@@ -1,4 +1,4 @@
-/** The tables of keys and what follows from them: parsing, validation, effective values, DescribeConfigs entries. */
+/** Tests the config tables: parsing, validation, effective values and DescribeConfigs entries. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,6 +1,6 @@
 /**
- * What DescribeConfigs lists, beside the answers of an idle Apache Kafka 4.4.0 (`testdata/kafka-4.4.0-configs.txt`: resource,
- * name, type, whether it changes at run time, default). Consoles and Terraform providers compare these.
+ * Compares DescribeConfigs with the output of an idle Apache Kafka 4.4.0 (`testdata/kafka-4.4.0-configs.txt`: resource, name,
+ * type, update mode, default). Consoles and Terraform providers depend on these.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import {
 
 const types = ['unknown', 'boolean', 'string', 'int', 'short', 'long', 'double', 'list', 'class', 'password'];
 
-/** Where another default suits a newcomer better, or where what Kafka changes at run time needs a restart here. */
+/** Deliberate differences from Kafka: other defaults, and dynamic configs that require a restart here. */
 const deliberate = new Map([
   ['controller.listener.names', 'list restart CONTROLLER'],
   [

@@ -1,6 +1,5 @@
 /**
- * The commands of controller scripts that are about users, access control lists, delegation tokens and quotas: each makes one
- * request of its words.
+ * Controller script commands for users, ACLs, delegation tokens and quotas. Each builds one request from its arguments.
  */
 import { AclOperation, AclPattern, AclPermission, AclResource, ApiKey } from '@jackdaw/protocol';
 import { testHmac } from '../fixtures.ts';

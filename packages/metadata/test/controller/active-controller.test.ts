@@ -1,4 +1,4 @@
-/** The active controller as a state machine: decisions before and after commit, registrations, fencing, limits of entries. */
+/** Tests the active controller: speculative and committed state, registration, fencing and entry size limits. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InvariantError } from '@jackdaw/base';

@@ -1,5 +1,5 @@
 /**
- * The balancer in the active controller: what sets it going, how much it does at a time, and that another controller goes on.
+ * Tests the balancer in the active controller: its triggers, concurrency limits and failover.
  */
 
 import assert from 'node:assert/strict';
@@ -8,7 +8,7 @@ import { ApiKey } from '@jackdaw/protocol';
 import { isReassigning } from '../../src/index.ts';
 import { gib, BalancingCluster } from './balancing-cluster.ts';
 
-/** Partition i of each topic is led by broker i mod 3 and has all three. */
+/** Returns assignments in which every partition is on all three brokers and the leader rotates. */
 function spread(count: number): number[][] {
   return Array.from({ length: count }, (_, i) => [1 + (i % 3), 1 + ((i + 1) % 3), 1 + ((i + 2) % 3)]);
 }
@@ -119,7 +119,7 @@ test('switched off, a new broker gets nothing until it is asked for', () => {
   assert.equal(cluster.countOf(4, 'replicas'), 0);
   cluster.configure('jackdaw.balance.fill', '1,2,3,4');
   cluster.settle();
-  // 12 partitions with three replicas, and 2 of the internal topic, which have three now.
+  // There are 12 user partitions and 2 internal ones, all of which now have three replicas.
   assert.ok([10, 11].includes(cluster.countOf(4, 'replicas')));
 });
 

@@ -1,5 +1,5 @@
 /**
- * A controller whose brokers report as real ones do and copy what is moved: time passes, and moves come to their end.
+ * A controller with simulated brokers that send load reports and complete reassignments as time passes.
  */
 
 import assert from 'node:assert/strict';
@@ -12,14 +12,14 @@ const stepMs = 500;
 
 export class BalancingCluster {
   readonly test: TestController;
-  /** Brokers that report and copy; take one away and it is silent. */
+  /** The brokers that send heartbeats and replicate. Remove one to simulate a failure. */
   readonly alive: Set<number>;
-  /** Bytes of every partition. */
+  /** The size of every partition. */
   sizeBytes = gib;
   produceP99Ms = -1;
-  /** Whether moves come to an end. */
+  /** Whether new replicas catch up, so that reassignments complete. */
   isCopying = true;
-  /** Most partitions that were moved at the same time. */
+  /** The highest number of concurrent reassignments seen. */
   mostMoving = 0;
   readonly records: MetadataRecord[] = [];
   readonly events: ControllerEvent[] = [];
@@ -35,7 +35,7 @@ export class BalancingCluster {
     this.alive.add(brokerId);
   }
 
-  /** `key=value` for the whole cluster, as the command does it; null deletes. */
+  /** Sets a cluster-wide config, or deletes it if the value is null. */
   configure(name: string, value: string | null): void {
     const configs = [{ name, value, configOperation: value === null ? 1 : 0 }];
     const request = { resources: [{ resourceType: 4, resourceName: '', configs }], validateOnly: false };
@@ -44,12 +44,12 @@ export class BalancingCluster {
     assert.equal(responses[0]?.errorCode, 0, String(responses[0]?.errorMessage));
   }
 
-  /** Lets so much time pass; heartbeats, ticks and copies come in between. */
+  /** Advances time, running heartbeats, ticks and replication. */
   pass(durationMs: number): void {
     for (let passed = 0; passed < durationMs; passed += stepMs) this.#step();
   }
 
-  /** Lets time pass until nothing is moved or planned any more. */
+  /** Advances time until the balancer is idle. */
   settle(): void {
     let quietMs = 0;
     for (let steps = 0; quietMs < 15_000; steps++) {
@@ -70,7 +70,7 @@ export class BalancingCluster {
     ).length;
   }
 
-  /** Whether anything but heartbeats happened. */
+  /** Runs one simulation step. Returns whether the controller's tick wrote any records. */
   #step(): boolean {
     const { test } = this;
     test.nowMs += stepMs;
@@ -105,7 +105,7 @@ export class BalancingCluster {
     }));
   }
 
-  /** Leaders take new replicas on live brokers into the ISR. */
+  /** Simulates leaders adding caught-up replicas to the ISR. */
   #copy(): void {
     for (const topic of this.test.image.topicsById.values()) {
       for (const [partitionIndex, before] of topic.partitions) {

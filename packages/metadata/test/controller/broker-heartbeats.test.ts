@@ -1,4 +1,4 @@
-/** Sessions of brokers on the controller, in a time that the test sets. */
+/** Tests the controller's broker sessions with a fake clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BrokerHeartbeats } from '../../src/index.ts';

@@ -1,6 +1,6 @@
 /**
- * The users of brokers' configurations become users of the cluster once. A password that was changed or taken away since opens
- * nothing, whichever broker brings it, and whenever.
+ * Tests the one-time import of bootstrap users from broker configs. A password that was changed or deleted afterward must never
+ * be restored.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -10,7 +10,7 @@ import { testUuid, TestController } from '../fixtures.ts';
 
 const saslListener = [{ name: 'SASL_SSL', host: 'host', port: 9092, securityProtocol: 3 }];
 
-/** What a broker brings: for each name a text that stands for the password. */
+/** Sends a broker's bootstrap users, as a map from name to a stand-in for the password. */
 function bring(cluster: TestController, brokerId: number, users: Readonly<Record<string, string>>): number {
   const body = {
     brokerId,
@@ -36,14 +36,14 @@ function remove(cluster: TestController, name: string): void {
   cluster.handle(ApiKey.AlterUserScramCredentials, { deletions: [{ name, mechanism: 2 }], upsertions: [] });
 }
 
-/** The broker's process ends, and another one registers. */
+/** Restarts the broker as a new incarnation. */
 function restart(cluster: TestController, brokerId: number): void {
   cluster.nowMs += 60_000;
   cluster.tick();
   cluster.startBroker(brokerId, { incarnationId: testUuid('J', cluster.nowMs), listeners: saslListener });
 }
 
-/** As release 0.2.0 formed it, with brokers that let in users of their own. */
+/** Returns a cluster created by release 0.2.0, whose brokers have SASL listeners. */
 function clusterOf020(brokerIds: readonly number[]): TestController {
   const cluster = TestController.withBrokers([]);
   cluster.committed.replay({ type: 'featureLevel', name: jackdawVersionFeature, featureLevel: 1 });

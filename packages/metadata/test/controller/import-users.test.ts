@@ -1,4 +1,4 @@
-/** Users of another cluster are taken whole, with the keys that they have there, and replace nobody unless that is asked for. */
+/** Tests ImportUsers: each user is imported atomically with its stored keys, and existing users are replaced only on request. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey, errorName, userImportOutcomes, type ImportUsersRequest, type ImportUsersResponse } from '@jackdaw/protocol';
@@ -7,7 +7,7 @@ import { TestController } from '../fixtures.ts';
 
 type User = ImportUsersRequest['users'][number];
 
-/** The number stands for the password. */
+/** Builds a credential whose keys are filled with the number `password`. */
 function credential(mechanism: number, password: number): User['credentials'][number] {
   const key = new Uint8Array(mechanism === 1 ? 32 : 64).fill(password);
   return { mechanism, salt: Uint8Array.of(7), storedKey: key, serverKey: key, iterations: 4_096 };

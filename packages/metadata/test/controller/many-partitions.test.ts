@@ -1,4 +1,4 @@
-/** Changes of thousands of partitions, and requests that name thousands of topics: decided on and committed in parts. */
+/** Tests that changes to many partitions, and requests for many topics, are committed in batches. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -14,7 +14,7 @@ import { creatableTopic, TestController, testUuid } from '../fixtures.ts';
 
 const many = 2 * maxChangesAtOnce + 10;
 
-/** All with brokers 1 and 2 as replicas, led by 1. */
+/** Returns a cluster with many partitions, all replicated on brokers 1 and 2 and led by 1. */
 function withManyPartitions(): TestController {
   const cluster = TestController.withBrokers([1, 2]);
   cluster.createTopic(

@@ -1,4 +1,4 @@
-/** The totals of replicas, configs and delegation tokens are bounded, and a full cluster stays usable. */
+/** Tests the limits on replicas, configs and delegation tokens, and that a full cluster stays usable. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey, errorName } from '@jackdaw/protocol';

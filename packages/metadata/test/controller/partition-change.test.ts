@@ -1,4 +1,4 @@
-/** The model of elections and ISR changes, case by case; the cases follow KIP-966 and Kafka's PartitionChangeBuilder. */
+/** Tests leader elections and ISR changes. The cases follow KIP-966 and Kafka's PartitionChangeBuilder. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -27,7 +27,7 @@ function registration(fields: Partial<PartitionRegistration> = {}): PartitionReg
   };
 }
 
-/** The registration after the change, or null; by default everybody is alive, min ISR is 2 and ELR on. */
+/** Returns the registration after the change, or null. By default all brokers are alive, min ISR is 2 and ELR is enabled. */
 function changed(
   before: PartitionRegistration,
   wanted: Partial<PartitionChangeInput> & { alive?: readonly number[] } = {},

@@ -1,6 +1,6 @@
 /**
- * Any sequence of operations keeps what replicas rely on: the leader is in the ISR, the ISR and the ELR are disjoint
- * parts of the replicas, epochs never go back, and speculative, committed and restored images agree.
+ * Tests that random operations preserve the partition invariants: the leader is in the ISR, the ISR and ELR are disjoint
+ * subsets of the replicas, epochs never decrease, and the speculative, committed and restored images agree.
  */
 
 import assert from 'node:assert/strict';
@@ -108,7 +108,7 @@ function createSome(test: TestController, prng: Prng): void {
   test.handle(ApiKey.CreateTopics, { topics: [topic], timeoutMs: 0, validateOnly: false });
 }
 
-/** What an honest leader proposes: itself and any of the replicas that are alive. */
+/** Proposes a valid ISR: the leader and a random subset of the live replicas. */
 function alterToLive(test: TestController, prng: Prng): void {
   const name = pick(topicNames, prng);
   const partition = test.image.topicByName(name)?.partitions.get(0);
@@ -132,7 +132,7 @@ function expectInvariants(image: MetadataImage): void {
       assert.ok(leader === -1 || isr.includes(leader));
       assert.ok(leader === -1 || image.isActiveBroker(leader), 'a leader is alive');
       for (const id of isr) assert.ok(image.isActiveBroker(id), 'members of the ISR are alive');
-      // While somebody leads, only those who were eligible until they crashed.
+      // The last known ELR has no duplicates and excludes the current leader.
       assert.ok(new Set(lastKnownElr).size === lastKnownElr.length && !lastKnownElr.includes(leader));
       for (const id of lastKnownElr) assert.ok(replicas.includes(id) && !isr.includes(id));
       assert.equal(directories.length, replicas.length);
@@ -148,14 +148,14 @@ function expectMonotone(before: MetadataImage, after: MetadataImage): void {
       const now = after.partition(topicId, partitionId);
       if (now === null) continue;
       assert.ok(now.leaderEpoch >= old.leaderEpoch && now.partitionEpoch >= old.partitionEpoch);
-      // A9: whoever leads after a change of leader does so in an epoch of its own.
+      // A9: every leader change bumps the leader epoch.
       if (now.leader !== old.leader) assert.ok(now.leaderEpoch > old.leaderEpoch);
       if (now !== old) assert.ok(now.partitionEpoch > old.partitionEpoch);
     }
   }
 }
 
-/** A removed and renewed key changes its place in a Map; a snapshot does not keep places. */
+/** Returns the image's records sorted, because Map order can differ after a snapshot. */
 function sorted(image: MetadataImage): string[] {
   return image
     .toRecords()

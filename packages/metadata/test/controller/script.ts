@@ -1,9 +1,8 @@
 /**
- * Golden text scripts for the controller, in the manner of etcd's testdata: a command, `----`, what came of it.
+ * Runs golden controller scripts in the style of etcd's testdata: commands, `----`, and the expected output.
  *
- * `runScript` gives the script with the outputs that the code produces now; a test compares it with the file, and
- * REWRITE=1 writes it there. Commands are the words at the start of a line; `key=value` gives what differs from the
- * usual. See `commands` for what there is.
+ * `runScript` returns the script with the current output. A test compares that with the file, and REWRITE=1 updates it. Each
+ * line starts with a command name, and `key=value` arguments override defaults. `commands` lists all commands.
  */
 
 import { ApiKey, errorName } from '@jackdaw/protocol';
@@ -24,7 +23,7 @@ interface ScriptState {
   test: TestController;
 }
 
-/** Repeats the script with present outputs in place of the recorded ones. */
+/** Runs a script and returns it with the current output in place of the recorded output. */
 export function runScript(script: string): string {
   const state: ScriptState = { test: new TestController() };
   const blocks = script.trimEnd().split(/\n\n+/);
@@ -90,7 +89,7 @@ const commands: ReadonlyMap<string, Command> = new Map<string, Command>([
   ]),
 ]);
 
-/** `as alice`: the next requests are made on her behalf. */
+/** `as alice`: sends the following requests as this user. */
 function speakAs({ test }: ScriptState, { words: [user = ''] }: Arguments): string {
   test.principal = `User:${user}`;
   return '';
@@ -211,7 +210,7 @@ function configure({ test }: ScriptState, { words, named }: Arguments): string {
   return replyText(test.handle(ApiKey.IncrementalAlterConfigs, { resources, validateOnly: false }, 1));
 }
 
-/** `directory 1 lost t`: broker 1 says where its replica of partition 0 is: `lost`, `gone`, `own` or the directory's number. */
+/** `directory 1 lost t`: broker 1 reports the directory of its replica of partition 0: `lost`, `gone`, `own` or a number. */
 function assignDirectory({ test }: ScriptState, { words: [broker, kind, name] }: Arguments): string {
   const brokerId = Number(broker);
   const directory = { own: brokerId, gone: 99 }[kind ?? ''] ?? Number(kind);
@@ -243,8 +242,7 @@ function failOver({ test }: ScriptState): string {
   return '';
 }
 
-/** `show brokers` or `show topic …`, from the committed image */
-/** `level 1`: of `jackdaw.version`, as a cluster has it that is being upgraded. */
+/** `level 1`: sets the `jackdaw.version` level, to simulate a cluster during an upgrade. */
 function useLevel({ test }: ScriptState, { words: [level = ''] }: Arguments): string {
   test.useLevel(Number(level));
   return '';
@@ -295,7 +293,7 @@ function recordText({ type, ...fields }: MetadataRecord): string {
   return `${type} ${valueText(Object.fromEntries(shown))}`;
 }
 
-/** What a record says when it says nothing, and is not worth a reader's time. */
+/** Whether a record field has its default value and can be omitted from the output. */
 function isUsual(type: MetadataRecord['type'], name: string, value: unknown): boolean {
   const isEmpty = Array.isArray(value) && value.length === 0;
   if (value === null) return true;
@@ -304,7 +302,7 @@ function isUsual(type: MetadataRecord['type'], name: string, value: unknown): bo
   return type === 'partitionChange' && ((name === 'leader' && value === -2) || (name === 'leaderRecoveryState' && value === -1));
 }
 
-/** Values without quotes, uuids as letter and number, error codes by name, nothing for null and throttle time. */
+/** Formats a value compactly: no quotes, short UUIDs, error names, and no nulls or throttle times. */
 function valueText(value: unknown): string {
   if (value instanceof Uint8Array) return String.fromCharCode(...value).replaceAll(/[^ -~]/g, '.');
   if (Array.isArray(value)) return `[${value.map(valueText).join(typeof value[0] === 'object' ? ' ' : ',')}]`;

@@ -1,6 +1,6 @@
 /**
- * The golden scripts in `test/testdata`: each must come out as it is recorded. `REWRITE=1 node --test …` records anew;
- * read the difference before you commit it.
+ * Runs the golden scripts in `test/testdata` and compares their output. `REWRITE=1 node --test …` updates them; review the diff
+ * before committing.
  */
 
 import assert from 'node:assert/strict';
@@ -13,7 +13,7 @@ const directory = new URL('../../../test/testdata/', import.meta.url);
 for (const name of readdirSync(directory).filter((file) => file.endsWith('.txt'))) {
   const file = new URL(name, directory);
   const recorded = readFileSync(file, 'utf8');
-  // The first line of a script says what it shows, and of which statements of correctness.
+  // A script's first line is its title, including the invariants that it covers.
   const title = recorded.slice(2, recorded.indexOf('\n'));
   test(`${title} (${name})`, () => {
     const present = runScript(recorded);

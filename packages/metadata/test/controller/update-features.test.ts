@@ -1,4 +1,4 @@
-/** UpdateFeatures: when a level may change, and what an operator is told when it may not. */
+/** Tests UpdateFeatures: which level changes are allowed, and the errors for those that are not. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey, ErrorCode, type UpdateFeaturesResponse } from '@jackdaw/protocol';
@@ -10,7 +10,7 @@ const featuresOf010 = [
   { name: 'eligible.leader.replicas.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
 ];
 
-/** A cluster that 0.1.0 formed, whose brokers 2 and 3 run this release. */
+/** Returns a cluster created by 0.1.0, in which brokers 2 and 3 have been upgraded. */
 function upgradedCluster(): TestController {
   const cluster = TestController.withBrokers([]);
   cluster.committed.replay({ type: 'featureLevel', name: 'jackdaw.version', featureLevel: 0 });

@@ -1,11 +1,11 @@
-/** The levels of features in clusters of brokers of one release, and of two. */
+/** Tests finalized feature levels in new clusters and in those created by an older release. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode, type BrokerRegistrationResponse } from '@jackdaw/protocol';
 import { finalizedFeatures, jackdawLevel, MetadataImage } from '../../src/index.ts';
 import { TestController } from '../fixtures.ts';
 
-/** What brokers of 0.1.0 send when they register. */
+/** The features with which 0.1.0 brokers register. */
 const featuresOf010 = [
   { name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion: 30 },
   { name: 'eligible.leader.replicas.version', minSupportedVersion: 0, maxSupportedVersion: 1 },

@@ -1,4 +1,4 @@
-/** What clients are told of brokers and partitions: who is alive, which leader they may use, which replicas are offline. */
+/** Tests the broker and partition state reported to clients: live brokers, leaders and offline replicas. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';

@@ -1,4 +1,4 @@
-/** Which brokers may be stopped: partitions with replicas to spare, without, and those that never have any. */
+/** Tests when a broker or voter can be stopped safely. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hasVoterToSpare, restartVerdict, someNames } from '../../src/index.ts';
