@@ -23,7 +23,7 @@ function newQueue() {
   return { queue, results, deadlines, events, submit };
 }
 
-test('results take effect in the order of the appends', () => {
+test('results are applied in append order', () => {
   const { results, events, submit } = newQueue();
   submit('a');
   submit('b');
@@ -35,7 +35,7 @@ test('results take effect in the order of the appends', () => {
   assert.deepEqual(events, ['a committed', 'a done 0', 'b refused', 'b done 10', 'c committed', 'c done 0']);
 });
 
-test('who waits for all pending appends gets the result of the last of them', () => {
+test('afterPending receives the result of the last pending append', () => {
   const { queue, results, events, submit } = newQueue();
   queue.afterPending((errorCode) => events.push(`at once ${errorCode}`));
   submit('a');
@@ -46,7 +46,7 @@ test('who waits for all pending appends gets the result of the last of them', ()
   assert.equal(queue.size, 0);
 });
 
-test('a slow append is answered as timed out, and takes effect when it is committed', () => {
+test('a slow append times out, but still takes effect when it commits', () => {
   const { results, deadlines, events, submit } = newQueue();
   submit('a');
   deadlines.advanceTo(400);
@@ -56,7 +56,7 @@ test('a slow append is answered as timed out, and takes effect when it is commit
   assert.deepEqual(events, ['a done 7', 'a committed']);
 });
 
-test('a closed queue answers everyone and hears no result any more', () => {
+test('closing the queue fails all waiters and ignores later results', () => {
   const { queue, results, events, submit } = newQueue();
   submit('a');
   queue.afterPending((errorCode) => events.push(`waiter ${errorCode}`));
@@ -65,7 +65,7 @@ test('a closed queue answers everyone and hears no result any more', () => {
   assert.deepEqual(events, ['a done 16', 'waiter 16']);
 });
 
-test('an append that follows from a result is taken in the same go', () => {
+test('an append submitted from a result callback is processed in the same drain', () => {
   const events: string[] = [];
   const deadlines = new Deadlines();
   const queue = new AppendQueue({ append: (_, onResult) => onResult(0), deadlines, timeoutMs: 400 });

@@ -260,7 +260,7 @@ function expectReplayed(model: Model): void {
   assert.deepEqual(stateOf(model).all, before, 'loaded from the snapshot');
 }
 
-test('KIP-848: whatever fails, no partition has two owners, nobody gives up what it shall keep, and the group settles', () => {
+test('KIP-848: under faults, no partition has two owners, none is revoked needlessly, and the group converges', () => {
   fc.assert(
     fc.property(fc.array(action, { minLength: 20, maxLength: 200 }), (actions) => {
       const model = new Model({ consumers: names, classics: [] });
@@ -320,7 +320,7 @@ function startAgain(name: string): (model: Model) => void {
   };
 }
 
-test('KIP-848: members of both protocols share a group, which changes its kind as they come and go', () => {
+test('KIP-848: a group with members of both protocols is upgraded and downgraded as they join and leave', () => {
   fc.assert(
     fc.property(fc.array(mixedAction, { minLength: 20, maxLength: 150 }), (actions) => {
       const model = new Model({ consumers: ['a', 's'], classics: ['k', 'l'] });

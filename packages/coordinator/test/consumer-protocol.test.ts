@@ -10,7 +10,7 @@ function subscription(version: number, topics: string[]): Uint8Array {
   return Uint8Array.of(0, version, ...encodeBody(consumerProtocolSubscription, version, { topics }));
 }
 
-test('every version of a subscription is read by its common beginning', () => {
+test('topics are decoded from every subscription version, including future ones', () => {
   for (let version = 0; version <= 3; version++)
     assert.deepEqual(subscribedTopicsOf(subscription(version, ['a', 'b'])), ['a', 'b']);
   const newer = subscription(3, ['a']);
@@ -18,7 +18,7 @@ test('every version of a subscription is read by its common beginning', () => {
   assert.deepEqual(subscribedTopicsOf(newer), ['a']);
 });
 
-test('bytes that are no subscription have no topics rather than wrong ones', () => {
+test('a malformed subscription decodes to null', () => {
   const whole = subscription(0, ['topic']);
   for (let length = 0; length < whole.length; length++) assert.equal(subscribedTopicsOf(whole.subarray(0, length)), null);
   assert.equal(subscribedTopicsOf(Uint8Array.of(0xff, 0xff, 0, 0, 0, 0)), null);

@@ -45,7 +45,7 @@ function classicGroup(): World {
   return world;
 }
 
-test("D5: a partition is nobody else's before its owner has given it up", () => {
+test('D5: a partition is not reassigned until its owner has revoked it', () => {
   const world = newWorld();
   run(world, 'beat a');
   assert.deepEqual(run(world, 'beat b', 'beat a slow', 'beat b'), [
@@ -57,7 +57,7 @@ test("D5: a partition is nobody else's before its owner has given it up", () => 
   assert.deepEqual(run(world, 'beat a own=orders:0,1', 'beat b'), ['a: epoch=3', 'b: epoch=3 [orders:2,3]']);
 });
 
-test('D5: a partition that comes back to whoever was giving it up is still his', () => {
+test('D5: a member keeps a partition that is assigned back to it during revocation', () => {
   const world = newWorld();
   run(world, 'beat a', 'beat b', 'beat a slow', 'beat b epoch=-1');
   // Member a revokes nothing, because it has been assigned all partitions again.
@@ -65,20 +65,20 @@ test('D5: a partition that comes back to whoever was giving it up is still his',
   assert.deepEqual(run(world, 'beat c', 'beat c'), ['c: epoch=5 [] in 1000 ms', 'c: epoch=5 in 1000 ms']);
 });
 
-test('D11: what a member has just given up it gets back at once when it is to have it again', () => {
+test('D11: a member immediately regains a revoked partition that is assigned back to it', () => {
   const world = newWorld();
   run(world, 'beat a', 'beat b', 'beat a', 'beat b epoch=-1');
   assert.deepEqual(run(world, 'beat a own=orders:0,1'), ['a: epoch=4 [orders:0,1,2,3]']);
 });
 
-test('D11: a member that was fenced joins again with its own id, a static one, too', () => {
+test('D11: a fenced dynamic or static member can rejoin with the same id', () => {
   const world = stableGroup();
   run(world, 'beat s member=s1 instance=i', 'beat a', 'beat a', 'beat b', 'beat b', 'beat s', 'beat s');
   assert.deepEqual(run(world, 'beat a epoch=99', 'beat a'), ['a: FENCED_MEMBER_EPOCH', 'a: epoch=4 [orders:0,1]']);
   assert.deepEqual(run(world, 'beat s epoch=99', 'beat s'), ['s: FENCED_MEMBER_EPOCH', 's: epoch=4 [orders:3]']);
 });
 
-test('D6: a static member comes back to a group that is full', () => {
+test('D6: a static member can rejoin a full group', () => {
   const world = newWorld();
   run(world, 'beat s member=s1 instance=i', 'beat s epoch=-2', 'consumer-config maxSize=1');
   assert.deepEqual(run(world, 'beat t member=s2 instance=i', 'beat a'), [
@@ -87,7 +87,7 @@ test('D6: a static member comes back to a group that is full', () => {
   ]);
 });
 
-test('D11: the assignment is computed anew when most members ask for another assignor, and not when there is a draw', () => {
+test('D11: the assignment is recomputed when the preferred assignor changes', () => {
   const world = stableGroup();
   const epochs = (): string[] => run(world, 'describe-consumer g').slice(0, 1);
   run(world, 'beat a assignor=range', 'beat a', 'beat b', 'beat a');
@@ -98,7 +98,7 @@ test('D11: the assignment is computed anew when most members ask for another ass
   assert.deepEqual(epochs(), ['g: Stable epoch=5/5 uniform']);
 });
 
-test('D3: tombstones whose group is gone from the log make none', () => {
+test('D3: replaying tombstones of a missing group does not create it', () => {
   const world = stableGroup();
   run(world, 'beat a epoch=-1', 'beat b epoch=-1', 'delete g');
   // The group's own tombstone is the last one.
@@ -107,14 +107,14 @@ test('D3: tombstones whose group is gone from the log make none', () => {
   assert.deepEqual(run(world, 'move', 'list'), ['groups:']);
 });
 
-test('D2: an answer that writes nothing waits for what it is based on', () => {
+test('D2: a response that writes nothing waits for the changes that it depends on', () => {
   const world = newWorld();
   run(world, 'beat a', 'log hold');
   assert.deepEqual(run(world, 'beat b', 'beat b epoch=3 own=silent'), []);
   assert.deepEqual(run(world, 'log commit'), ['b: epoch=3 [] in 1000 ms', 'b: epoch=3 in 1000 ms']);
 });
 
-test('D11: topics that changed while the log refused everything are seen by the next heartbeat', () => {
+test('D11: topic changes during failed appends are picked up by the next heartbeat', () => {
   const world = stableGroup();
   run(world, 'topics orders:6');
   world.refusesWith = 19;
@@ -123,7 +123,7 @@ test('D11: topics that changed while the log refused everything are seen by the 
   assert.deepEqual(run(world, 'beat a', 'describe-consumer g')[1], 'g: Reconciling epoch=4/4 uniform');
 });
 
-test('D7: a member that the log did not let go has another session, and goes with the next', () => {
+test("D7: if a member's removal cannot be written, it expires after another session timeout", () => {
   const world = newWorld();
   run(world, 'beat a');
   world.refusesWith = 19;
@@ -134,7 +134,7 @@ test('D7: a member that the log did not let go has another session, and goes wit
   assert.equal(run(world, 'describe-consumer g').length, 1);
 });
 
-test('D11: many members that come together share an assignment, and are asked to come again for it', () => {
+test('D11: members that join together share one assignment and get a short heartbeat interval', () => {
   const world = newWorld();
   run(world, 'consumer-config assignmentIntervalMs=1000', 'beat a');
   assert.deepEqual(run(world, 'beat b', 'beat c'), ['b: epoch=2 [] in 1000 ms', 'c: epoch=2 [] in 1000 ms']);
@@ -142,7 +142,7 @@ test('D11: many members that come together share an assignment, and are asked to
   assert.equal(run(world, 'describe-consumer g')[0], 'g: Reconciling epoch=4/4 uniform');
 });
 
-test('D11: a classic member without an assignment yet does not keep its group from the new protocol', () => {
+test('D11: a classic member without an assignment does not block the upgrade', () => {
   const world = newWorld();
   run(world, 'join a', 'join a');
   assert.deepEqual(run(world, 'beat n'), ['n: epoch=3 [orders:2,3]']);
@@ -150,7 +150,7 @@ test('D11: a classic member without an assignment yet does not keep its group fr
   assert.deepEqual(run(world, 'join a', 'sync a protocol=range')[1], "a synced: assignment='orders:0,1'");
 });
 
-test('D11: partitions that a classic group has not assigned get an owner when a static member brings the new protocol', () => {
+test('D11: unassigned partitions are assigned when a static member upgrades a classic group', () => {
   const world = newWorld();
   run(world, 'join a instance=i', 'sync a instance=i assign=a:@orders/0+1+2+3', 'topics orders:6');
   assert.deepEqual(run(world, 'beat n member=n1 instance=i'), ['n: epoch=2 [orders:0,1,2,3,4,5]']);
@@ -159,7 +159,7 @@ test('D11: partitions that a classic group has not assigned get an owner when a 
   assert.deepEqual(run(settled, 'beat n member=n1 instance=i'), ['n: epoch=1 [orders:0,1,2,3]']);
 });
 
-test('a classic group whose members assign in a way of their own stays one', () => {
+test('a classic group with a custom assignor is not upgraded', () => {
   const world = classicGroup();
   const members = world.shard.describeGroups(['g'], world.context('admin', 6))[0]?.members ?? [];
   run(world, 'join a');
@@ -171,7 +171,7 @@ test('a classic group whose members assign in a way of their own stays one', () 
   assert.deepEqual(run(world, 'beat n'), ['n: GROUP_ID_NOT_FOUND']);
 });
 
-test('D5: a classic member keeps what it claims when its group changes in the middle of a rebalance', () => {
+test('D5: a classic member keeps its owned partitions when the group is upgraded during a rebalance', () => {
   const world = classicGroup();
   // Both members have rejoined and are waiting for the leader's assignment. The previous one has been discarded.
   run(world, 'join a own=orders:0,1', 'join b own=orders:2,3', 'join b own=orders:2,3 protocols=range:orders,payments');
@@ -179,13 +179,13 @@ test('D5: a classic member keeps what it claims when its group changes in the mi
   assert.equal(answer, 'n: epoch=5 [] in 1000 ms');
 });
 
-test('D5: a classic member that was expelled and works on is told so when it joins', () => {
+test('D5: a removed classic member that still owns partitions gets UNKNOWN_MEMBER_ID on joining', () => {
   const world = newWorld();
   run(world, 'beat n');
   assert.deepEqual(run(world, 'join k member=k1 own=orders:0,1'), ['k joined: UNKNOWN_MEMBER_ID member=']);
 });
 
-test('D11: classic members alone in a consumer group learn of new partitions', () => {
+test('D11: a consumer group with only classic members rebalances for new partitions', () => {
   const world = classicGroup();
   run(world, 'consumer-config migrationPolicy=upgrade', 'beat n', 'beat n epoch=-1');
   assert.deepEqual(run(world, 'heartbeat a'), ['a heartbeat: REBALANCE_IN_PROGRESS']);
@@ -196,7 +196,7 @@ test('D11: classic members alone in a consumer group learn of new partitions', (
   ]);
 });
 
-test('a classic process takes the place of the last static member of the new protocol, and the group is a classic one', () => {
+test('the group is downgraded when a classic member replaces the last static member of the new protocol', () => {
   const world = newWorld();
   run(world, 'beat s member=s1 instance=i', 'join t instance=i', 'sync t instance=i assign=t:@orders/0+1+2+3');
   assert.deepEqual(run(world, 'list'), ['groups:', "  g Stable type='consumer' classic"]);

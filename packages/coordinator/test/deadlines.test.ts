@@ -13,7 +13,7 @@ function at(deadlines: Deadlines, nowMs: number): void {
   deadlines.runDue();
 }
 
-test('deadlines fire in the order of time, once, and not when cancelled or moved', () => {
+test('deadlines fire once, in time order, and respect cancellation and rescheduling', () => {
   const deadlines = new Deadlines();
   deadlines.advanceTo(0);
   const fired: string[] = [];
@@ -33,7 +33,7 @@ test('deadlines fire in the order of time, once, and not when cancelled or moved
   assert.deepEqual(fired, ['c', 'a', 'a']);
 });
 
-test('the next call is due at the first deadline, and at the latest after the tick interval', () => {
+test('the next tick is due at the earliest deadline, or after the tick interval at the latest', () => {
   const deadlines = new Deadlines();
   deadlines.advanceTo(1_000);
   assert.equal(deadlines.nextMonotonicMs(), 1_500);
@@ -41,7 +41,7 @@ test('the next call is due at the first deadline, and at the latest after the ti
   assert.equal(deadlines.nextMonotonicMs(), 1_100);
 });
 
-test('D7: time that the broker was away for does not count', () => {
+test('D7: a broker stall postpones deadlines', () => {
   const deadlines = new Deadlines();
   deadlines.advanceTo(0);
   let fired = 0;
@@ -56,7 +56,7 @@ test('D7: time that the broker was away for does not count', () => {
   assert.equal(fired, 1);
 });
 
-test('the heap does as a list would, whatever is armed, moved and cancelled', () => {
+test('the heap matches a simple model under random arming and cancellation', () => {
   const change = fc.record({ index: fc.nat(19), delayMs: fc.nat(1_000), isCancel: fc.boolean(), passMs: fc.nat(400) });
   fc.assert(
     fc.property(fc.array(change, { maxLength: 200 }), (changes) => {

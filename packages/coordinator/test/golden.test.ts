@@ -29,7 +29,7 @@ function run(world: World, step: Step): string {
 }
 
 for (const name of readdirSync(directory).filter((file) => file.endsWith('.txt'))) {
-  test(`the script ${name} prints what it says`, () => {
+  test(`golden script ${name} produces its recorded output`, () => {
     const source = readFileSync(new URL(name, directory), 'utf8');
     const world = new World();
     const steps = parseScript(source);

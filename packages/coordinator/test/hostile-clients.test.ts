@@ -19,7 +19,7 @@ function run(world: World, ...commands: string[]): string[] {
   return world.output.filter((line) => !line.startsWith('  log'));
 }
 
-test('F10: a rebalance timeout of 0 does not make the wait for static members a loop without end', () => {
+test('F10: a rebalance timeout of 0 does not cause a busy loop while waiting for static members', () => {
   const world = new World();
   world.config = { ...world.config, initialRebalanceDelayMs: 0 };
   run(world, 'join a instance=i1 rebalance=0', 'sync a instance=i1 assign=a:A');
@@ -34,7 +34,7 @@ test('F10: a rebalance timeout of 0 does not make the wait for static members a 
   assert.match(joined.join('\n'), /a joined: .* generation=/);
 });
 
-test('F3: an OffsetFetch that names a group, a topic or a partition many times is answered once for each', () => {
+test('F3: OffsetFetch deduplicates repeated groups, topics and partitions', () => {
   const group = { groupId: 'g', memberId: null, memberEpoch: -1 };
   const topic = { name: 'orders', topicId: zeroUuid, partitionIndexes: [0, 1, 0] };
   const request: OffsetFetchRequest = {
@@ -56,7 +56,7 @@ test('F3: an OffsetFetch that names a group, a topic or a partition many times i
   assert.deepEqual(offsetFetchGroupsOf(old, 5), [{ ...group, topics: [{ ...topic, partitionIndexes: [3] }] }]);
 });
 
-test('F10: a member whose client has the longest name that there is can be written down', () => {
+test('F10: a member with a maximum-length client id can be persisted', () => {
   const world = new World();
   world.config = { ...world.config, initialRebalanceDelayMs: 0 };
   const name = '\u{1f426}'.repeat(8_000);

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { partitionFor } from '../src/index.ts';
 
-test('a group lives in the partition that Java computes', () => {
+test("a group's partition matches Java's string hash", () => {
   for (const groupId of ['my-group', 'console-consumer-41', 'größe', ''])
     assert.equal(partitionFor(groupId, 2 ** 31), javaHash(groupId));
   assert.equal(partitionFor('', 50), 0);
@@ -15,7 +15,7 @@ test('a group lives in the partition that Java computes', () => {
   assert.equal(partitionFor('\u{1f600}', 2 ** 31), 0xd83d * 31 + 0xde00);
 });
 
-test('the hash whose absolute value does not fit is partition 0', () => {
+test('a hash of Integer.MIN_VALUE maps to partition 0', () => {
   // This string's Java hash code is Integer.MIN_VALUE.
   assert.equal(partitionFor('polygenelubricants', 50), 0);
 });

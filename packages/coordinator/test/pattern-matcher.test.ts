@@ -7,7 +7,7 @@ import { compilePattern } from '../src/consumer/subscription-pattern.ts';
 const names = Array.from({ length: 100 }, (_, i) => `${i}`.padStart(200, 'a'));
 const topics = { topicNames: () => names };
 
-test('topics that the client may not describe cost no matching', () => {
+test('unauthorized topics are not matched against the pattern', () => {
   const matcher = new PatternMatcher('(.*a){500}');
   const budget = { steps: 2_000 };
   matcher.requestScan(() => false);

@@ -27,7 +27,7 @@ test('a topic id is a tagged field of the value', () => {
   assert.deepEqual(decodeRecord(record.key, record.value), { kind: 'offset', key, value: { ...value, topicId } });
 });
 
-test('an offset with an expiry of its own is written as version 1, which knows no leader epoch', () => {
+test('an offset with an explicit expiry is written as version 1, without a leader epoch', () => {
   const record = offsetCommitRecord(key, { ...value, expireTimestampMs: 512 });
   assert.equal(hex(record.value), `0001${'0000000000000005'}${'00016d'}${'0000000000000100'}${'0000000000000200'}`);
 });
@@ -46,14 +46,14 @@ test('a new group is written as key 2 and value version 3', () => {
   assert.deepEqual(decodeRecord(groupTombstone('g').key, null), { kind: 'group', groupId: 'g', value: null });
 });
 
-test('records of other coordinators are told apart, and garbage is refused', () => {
+test('unknown record types are reported, and malformed records are rejected', () => {
   assert.deepEqual(decodeRecord(Uint8Array.of(0, 99, 0, 1, 103), null), { kind: 'unknown', recordType: 99 });
   assert.throws(() => decodeRecord(Uint8Array.of(0), null), ProtocolError);
   assert.throws(() => decodeRecord(Uint8Array.of(0, 2, 0, 9), null), ProtocolError);
   assert.throws(() => decodeRecord(groupTombstone('g').key, Uint8Array.of(0, 9)), ProtocolError);
 });
 
-test('a group that names a member twice, by its id or as an instance, is no group', () => {
+test('a group record with a duplicate member id or instance id is rejected', () => {
   const member = {
     memberId: 'm1',
     groupInstanceId: 'i1',

@@ -47,7 +47,7 @@ test('D1: a commit between JoinGroup and SyncGroup is REBALANCE_IN_PROGRESS', ()
   assert.deepEqual(run(world, 'commit b orders-0=5'), ['b committed: orders-0 REBALANCE_IN_PROGRESS']);
 });
 
-test('D2: an acknowledged commit survives the coordinator, with its metadata and leader epoch', () => {
+test('D2: an acknowledged commit survives a coordinator move, with its metadata and leader epoch', () => {
   const world = stableGroup();
   run(world, 'commit a orders-0=10 epoch=7 metadata=note', 'commit a orders-0=11 epoch=8 metadata=newer');
   world.isHolding = true;
@@ -57,7 +57,7 @@ test('D2: an acknowledged commit survives the coordinator, with its metadata and
   assert.deepEqual(run(world, 'fetch orders-0'), ["fetched g: orders-0=11 epoch=8 'newer'"]);
 });
 
-test('D3: after a move, known members are known', () => {
+test('D3: existing members are still recognized after a coordinator move', () => {
   const world = stableGroup();
   world.shard.onResigned();
   assert.deepEqual(run(world, 'heartbeat a', 'commit b orders-0=1'), [
@@ -79,7 +79,7 @@ test('D3: after a move, known members are known', () => {
   ]);
 });
 
-test('D4: a JoinGroup that is repeated before its answer makes no second member', () => {
+test('D4: a retried JoinGroup does not create a second member', () => {
   const world = newWorld();
   run(world, 'join a', 'join a member=', 'join a member=');
   assert.equal(world.shard.counts().members, 0);
@@ -94,7 +94,7 @@ test('D4: a JoinGroup that is repeated before its answer makes no second member'
   assert.match(run(world, 'describe g')[0] ?? '', /^g: Stable/);
 });
 
-test('D4: SyncGroup waits for the leader, and an assignment is not lost by asking again', () => {
+test('D4: SyncGroup waits for the leader, and a retry returns the same assignment', () => {
   const world = stableGroup();
   run(world, 'join a', 'join b');
   assert.deepEqual(run(world, 'sync b'), []);
@@ -102,7 +102,7 @@ test('D4: SyncGroup waits for the leader, and an assignment is not lost by askin
   assert.deepEqual(run(world, 'sync b', 'sync b'), ["b synced: assignment='B2'", "b synced: assignment='B2'"]);
 });
 
-test('D5: nobody learns of an assignment that is not committed', () => {
+test('D5: an assignment is not returned before it is committed', () => {
   const world = stableGroup();
   run(world, 'join a', 'join b');
   world.isHolding = true;
@@ -139,7 +139,7 @@ test('D6: a static member that restarts within its session causes no rebalance a
   ]);
 });
 
-test('D7: a stall of the broker expels nobody, and a jump of the wall clock changes nothing', () => {
+test('D7: neither a broker stall nor a wall-clock jump expires a member', () => {
   const world = stableGroup();
   world.advance(3_000);
   run(world, 'heartbeat a', 'heartbeat b');
@@ -155,7 +155,7 @@ test('D7: a stall of the broker expels nobody, and a jump of the wall clock chan
   assert.deepEqual(run(world, 'heartbeat a', 'heartbeat b'), ['a heartbeat: ok', 'b heartbeat: ok']);
 });
 
-test('D7: a session that begins when an append is committed is a whole one, however long ago the broker last looked', () => {
+test('D7: a session started by an append result gets its full timeout, regardless of the last tick', () => {
   const world = stableGroup();
   run(world, 'join a', 'join b');
   world.isHolding = true;
@@ -166,7 +166,7 @@ test('D7: a session that begins when an append is committed is a whole one, howe
   assert.deepEqual(run(world, 'heartbeat a', 'heartbeat b'), ['a heartbeat: ok', 'b heartbeat: ok']);
 });
 
-test('D8: a move of the coordinator by itself causes no rebalance', () => {
+test('D8: a coordinator move alone causes no rebalance', () => {
   const world = stableGroup();
   for (let move = 0; move < 5; move++) {
     world.advance(9_000);
@@ -177,7 +177,7 @@ test('D8: a move of the coordinator by itself causes no rebalance', () => {
   assert.match(run(world, 'describe g')[0] ?? '', /^g: Stable/);
 });
 
-test('D9: the offsets of a live group never expire, those of topics that it left do', () => {
+test("D9: an active group's offsets expire only for topics that it no longer subscribes to", () => {
   const world = newWorld();
   world.config = { ...world.config, offsetsRetentionMs: 1_000_000 };
   world.topicIds.set('left', 'left-----------------A');
@@ -190,7 +190,7 @@ test('D9: the offsets of a live group never expire, those of topics that it left
   assert.deepEqual(run(world, 'fetch'), ["fetched g: orders-0=1 epoch=-1 ''"]);
 });
 
-test('D9: a clock that jumps ahead of the trusted one for a round of expiry costs no offset (B19)', () => {
+test('D9: a forward jump of the wall clock does not expire offsets (B19)', () => {
   const world = newWorld();
   world.config = { ...world.config, offsetsRetentionMs: 1_000_000 };
   run(world, 'commit - orders-0=1');
@@ -203,7 +203,7 @@ test('D9: a clock that jumps ahead of the trusted one for a round of expiry cost
   assert.deepEqual(run(world, 'fetch'), ['fetched g:']);
 });
 
-test('D9: tombstones of a group that is deleted do not reach the group that comes after it', () => {
+test("D9: a deleted group's tombstones do not affect a new group with the same id", () => {
   const world = newWorld();
   run(world, 'commit - orders-0=1');
   world.isHolding = true;

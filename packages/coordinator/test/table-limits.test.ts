@@ -8,7 +8,7 @@ import { worldCommands } from './script/world-commands.ts';
 import { World } from './script/world.ts';
 import { identityOf, TransactionWorld } from './transactions/world.ts';
 
-test('F3: a new group beyond the limit is refused, and those that are there go on', () => {
+test('F3: a new group beyond the limit is rejected, and existing groups keep working', () => {
   const world = new World();
   world.config = { ...world.config, maxGroups: 10 };
   const run = (line: string): string => {
@@ -25,7 +25,7 @@ test('F3: a new group beyond the limit is refused, and those that are there go o
   assert.equal(world.shard.counts().groups, 10);
 });
 
-test('F3: a new transactional id beyond the limit is refused, and those that are there go on', () => {
+test('F3: a new transactional id beyond the limit is rejected, and existing ids keep working', () => {
   const world = new TransactionWorld({ maxTransactionalIds: 10 });
   const [identity] = Array.from({ length: 10 }, (_, i) => identityOf(world.init(`id-${i}`)));
   assert.ok(identity !== undefined);

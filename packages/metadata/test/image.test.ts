@@ -41,7 +41,7 @@ function imageOf(...records: readonly MetadataRecord[]): MetadataImage {
   return MetadataImage.fromRecords(records, { index: 1, term: 1 });
 }
 
-test('B17: an entry is applied once: the same or an older index is refused and changes nothing', () => {
+test('B17: applying the same or an older index fails and changes nothing', () => {
   const image = new MetadataImage();
   image.applyEntry({ index: 4, term: 1, records: [topicRecord] });
   for (const index of [4, 3]) {
@@ -87,7 +87,7 @@ test('a record that breaks an invariant of partitions crashes the replay', () =>
   }
 });
 
-test('removing a topic removes its configuration, and its name may collide no more', () => {
+test('removing a topic removes its configs and its name collision entry', () => {
   const config: MetadataRecord = { type: 'config', resourceType: 2, resourceName: 'a.b', name: 'retention.ms', value: '5' };
   const image = imageOf(topicRecord, config, partitionRecord());
   assert.equal(image.collidingTopic('a_b'), 'a.b');
@@ -97,7 +97,7 @@ test('removing a topic removes its configuration, and its name may collide no mo
   assert.equal(image.topicByName('a.b'), null);
 });
 
-test('the delta tells each thing once, with the state before the first and after the last change', () => {
+test('the delta reports each partition once, with its state before the first change and after the last', () => {
   const image = imageOf(topicRecord, partitionRecord());
   const delta = new MetadataDelta();
   image.replay(partitionChange(topicId, 0, { isr: [1, 2] }), delta);
@@ -107,7 +107,7 @@ test('the delta tells each thing once, with the state before the first and after
   assert.deepEqual([change?.before?.isr, change?.after.isr, change?.after.leaderEpoch], [[1, 2, 3], [1], 1]);
 });
 
-test('a topic deleted in the stretch is told with the partitions that a publisher knows, one created in it not at all', () => {
+test("the delta reports a deleted topic's original partitions, and omits a topic created and deleted within it", () => {
   const image = imageOf(topicRecord, partitionRecord());
   const delta = new MetadataDelta();
   const other = testUuid('T', 2);
@@ -124,7 +124,7 @@ test('a topic deleted in the stretch is told with the partitions that a publishe
   assert.equal(delta.createdTopics.size, 0);
 });
 
-test('A25: a topic that is deleted and created again within a stretch is two topics', () => {
+test('A25: a topic that is deleted and recreated within one delta appears as two topics', () => {
   const image = imageOf(topicRecord, partitionRecord());
   const delta = new MetadataDelta();
   image.replay({ type: 'removeTopic', topicId }, delta);
@@ -133,14 +133,14 @@ test('A25: a topic that is deleted and created again within a stretch is two top
   assert.deepEqual([...delta.createdTopics], [[testUuid('T', 2), 'a.b']]);
 });
 
-test('C4: producer ids never go back', () => {
+test('C4: the next producer id never decreases', () => {
   const image = imageOf({ type: 'producerIds', brokerId: 1, brokerEpoch: 1, nextProducerId: 2000 });
   for (const nextProducerId of [1000, 2000]) {
     assert.throws(() => image.replay({ type: 'producerIds', brokerId: 1, brokerEpoch: 1, nextProducerId }), InvariantError);
   }
 });
 
-test('a clone and its original do not share anything that changes', () => {
+test('a clone shares no mutable state with its original', () => {
   const image = imageOf(topicRecord, partitionRecord());
   const records = image.toRecords();
   const clone = image.clone();
@@ -150,7 +150,7 @@ test('a clone and its original do not share anything that changes', () => {
   assert.deepEqual(image.toRecords(), records);
 });
 
-test('names that are special to JavaScript are ordinary names of topics and configurations', () => {
+test('names such as __proto__ work as topic and config names', () => {
   const image = new MetadataImage();
   for (const [i, name] of ['__proto__', 'constructor', 'toString'].entries()) {
     assert.equal(image.topicByName(name), null);

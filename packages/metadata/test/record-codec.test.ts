@@ -109,13 +109,13 @@ test('every type of record survives encoding and decoding, alone and in an entry
   assert.deepEqual(decodeRecordBatch(encodeRecordBatch([])), []);
 });
 
-test('a record has the bytes that MetadataRecordSerde of Kafka gives it', () => {
+test("a record is encoded exactly as by Kafka's MetadataRecordSerde", () => {
   const bytes = encodeRecord({ type: 'topic', name: 'foo', topicId: `${'A'.repeat(21)}Q` });
   const expected = [1, 2, 0, 4, 0x66, 0x6f, 0x6f, ...Array.from({ length: 15 }, () => 0), 1, 0];
   assert.deepEqual([...bytes], expected);
 });
 
-test('F15: an entry of another format, and a record of an unknown frame, type or version, refuse to be read', () => {
+test('F15: an unknown entry format, frame version, record type or record version is rejected', () => {
   const refused = (bytes: readonly number[], message: RegExp): void => {
     assert.throws(
       () => decodeRecord(Uint8Array.from(bytes)),
@@ -130,7 +130,7 @@ test('F15: an entry of another format, and a record of an unknown frame, type or
   assert.throws(() => decodeRecordBatch(Uint8Array.of(2)), MetadataFormatError);
 });
 
-test('F15: an entry that was cut short is refused, never read in part', () => {
+test('F15: a truncated record is rejected, never partially decoded', () => {
   const whole = encodeRecordBatch(everyType);
   fc.assert(
     fc.property(fc.integer({ min: 0, max: whole.length - 1 }), (length) => {

@@ -8,18 +8,18 @@ test('names of letters, digits, dot, underscore and hyphen up to 249 characters 
     assert.equal(invalidTopicName(name), null);
 });
 
-test('names that could leave a directory or confuse a reader are refused with a sentence of Kafka', () => {
+test("path traversal and other illegal names are rejected with Kafka's message", () => {
   const bad = ['', '.', '..', '../x', 'a/b', 'a\0b', '%2e%2e/', 'naïve', 'a b', 'x'.repeat(250), '\u202Eabc', 'a\n'];
   for (const name of bad) assert.match(invalidTopicName(name) ?? '', /^Topic name is invalid: /);
   assert.equal(invalidTopicName('..'), "Topic name is invalid: '..' is not allowed");
 });
 
-test('a dot and an underscore collide, and only they', () => {
+test('only dots and underscores cause name collisions', () => {
   assert.equal(unifyCollisionChars('a.b_c'), 'a_b_c');
   assert.equal(hasCollisionChars('a-b'), false);
 });
 
-test('the topics that Kafka keeps for itself are internal', () => {
+test("Kafka's internal topics are recognized", () => {
   assert.equal(isInternalTopic('__consumer_offsets'), true);
   assert.equal(isInternalTopic('offsets'), false);
 });

@@ -40,11 +40,11 @@ const loadOf = (partitions: Partitions | undefined): number =>
 const loadsOf = (assigned: ReadonlyMap<string, Partitions>): number[] =>
   [...assigned.values()].map(loadOf).toSorted((one, other) => one - other);
 
-test('uniform is the assignor of groups that name none', () => {
+test('uniform is the default assignor', () => {
   assert.deepEqual([...assignors.keys()], ['uniform', 'range']);
 });
 
-test('uniform spreads partitions evenly, and moves no more than it must', () => {
+test('uniform balances partitions with minimal movement', () => {
   const input = {
     members: new Map([
       ['a', member([orders])],
@@ -62,7 +62,7 @@ test('uniform spreads partitions evenly, and moves no more than it must', () => 
   assert.equal(moved.length, 1);
 });
 
-test('a member whose partitions stay keeps its map, so that no record is written for it', () => {
+test('an unchanged assignment keeps its map identity, so that no record is written', () => {
   for (const name of assignors.keys()) {
     for (const others of [[orders, payments], [payments]]) {
       const members = new Map([
@@ -77,7 +77,7 @@ test('a member whose partitions stay keeps its map, so that no record is written
   }
 });
 
-test('uniform takes the partitions of topics that a member no longer subscribes to', () => {
+test('uniform revokes partitions of unsubscribed topics', () => {
   const owned = new Map([
     [refunds, new Set([0, 1])],
     [orders, new Set([0])],
@@ -89,7 +89,7 @@ test('uniform takes the partitions of topics that a member no longer subscribes 
   assert.deepEqual(listed(assign('uniform', { members, topics: topics({ [orders]: 2 }) })), { a: ['orders-0'], b: ['orders-1'] });
 });
 
-test('uniform evens out what different subscriptions allow', () => {
+test('uniform balances members with different subscriptions', () => {
   const members = new Map([
     ['a', member([orders, payments])],
     ['b', member([orders])],
@@ -98,7 +98,7 @@ test('uniform evens out what different subscriptions allow', () => {
   assert.deepEqual([...assigned.values()].map(loadOf), [3, 3]);
 });
 
-test('range gives a member the same partitions of topics that are alike', () => {
+test('range co-partitions topics with the same partition count', () => {
   const members = new Map([
     ['b', member([orders, payments])],
     ['a', member([orders, payments])],
@@ -109,7 +109,7 @@ test('range gives a member the same partitions of topics that are alike', () => 
   });
 });
 
-test('range gives a static member that came back under a new id what it had', () => {
+test("range preserves a static member's partitions when its member id changes", () => {
   const input = (ids: readonly string[]): AssignorInput => ({
     members: new Map(ids.map((id, index) => [id, member([orders], { instanceId: `instance-${index}` })])),
     topics: topics({ [orders]: 3 }),
@@ -118,7 +118,7 @@ test('range gives a static member that came back under a new id what it had', ()
   assert.deepEqual(listed(assign('range', input(['z', 'y']))), { z: ['orders-0', 'orders-1'], y: ['orders-2'] });
 });
 
-test('members without topics, and topics without partitions, get nothing', () => {
+test('members without subscriptions or with only empty topics get no partitions', () => {
   for (const name of assignors.keys()) {
     assert.equal(assign(name, { members: new Map(), topics: new Map() }).size, 0);
     const idle = assign(name, {
@@ -132,7 +132,7 @@ test('members without topics, and topics without partitions, get nothing', () =>
   }
 });
 
-test('random groups: every partition has one owner, who subscribes to it, and loads are even', () => {
+test('in random groups, every partition has one subscribed owner and loads are balanced', () => {
   const random = new Prng(7);
   for (let round = 0; round < 200; round++) {
     const counts = Object.fromEntries([orders, payments, refunds].map((id) => [id, 1 + random.below(20)]));

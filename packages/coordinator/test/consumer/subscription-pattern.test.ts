@@ -26,7 +26,7 @@ test('an expression must match the whole name', () => {
   assert.deepEqual(matching('', topics), []);
 });
 
-test('what is no expression of RE2 is refused with the reason', () => {
+test('an invalid RE2 expression is rejected with the reason', () => {
   assert.equal(errorOf('orders('), 'missing closing ): orders(');
   assert.equal(errorOf('*'), 'missing argument to repetition operator: *');
   assert.equal(errorOf('(?=orders).*'), 'invalid or unsupported Perl syntax: (?=');
@@ -34,7 +34,7 @@ test('what is no expression of RE2 is refused with the reason', () => {
   assert.equal(errorOf('a{1001}'), 'invalid repeat count: {1001}');
 });
 
-test('an expression that would take long to compile is refused', () => {
+test('an expression that would be slow to compile is rejected', () => {
   assert.match(errorOf('a'.repeat(maxPatternSize + 1)), /it has 10001 characters, and 10000 are allowed/);
   assert.match(errorOf(String.raw`\pL{1000}`.repeat(2)), /more than 10000 steps/);
   assert.match(errorOf(`(${'a'.repeat(20)}){600}`), /more than 10000 steps/);
@@ -43,6 +43,6 @@ test('an expression that would take long to compile is refused', () => {
   assert.deepEqual(matching(String.raw`[)(\]{900}]{900}x|\({3}|ab{0,}`, ['(((', 'abbb', 'x']), ['(((', 'abbb']);
 });
 
-test('an expression that makes others backtrack for ever is answered', () => {
+test('an expression prone to catastrophic backtracking completes', () => {
   assert.deepEqual(matching('(a|aa)*b', ['a'.repeat(249)]), []);
 });

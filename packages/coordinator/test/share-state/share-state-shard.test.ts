@@ -130,7 +130,7 @@ function said(ask: (reply: (result: ShareStateResult) => void) => void): string 
   return answer;
 }
 
-test('a state is there once it was initialized', () => {
+test('state can be read and written only after initialization', () => {
   const world = new World();
   assert.equal(world.summarize(), '{stateEpoch:0,leaderEpoch:0,startOffset:-1,deliveryCompleteCount:-1}');
   assert.equal(world.read(1), 'INVALID_REQUEST');
@@ -141,7 +141,7 @@ test('a state is there once it was initialized', () => {
   assert.equal(world.summarize(), '{stateEpoch:3,leaderEpoch:1,startOffset:5,deliveryCompleteCount:0}');
 });
 
-test('a leader that was replaced writes nothing, and neither does whoever knows an older state', () => {
+test('requests with a stale leader epoch or state epoch are fenced', () => {
   const world = new World();
   world.initialize(3, 0);
   world.read(2);
@@ -156,7 +156,7 @@ test('a leader that was replaced writes nothing, and neither does whoever knows 
   assert.equal(world.read(2), '{stateEpoch:4,startOffset:100,stateBatches:[]}');
 });
 
-test('writes add up, and one that was passed by a later one moves nothing back', () => {
+test('writes are merged, and a reordered write does not move the start offset backward', () => {
   const world = new World();
   world.initialize(1, 0);
   world.read(1);
@@ -175,14 +175,14 @@ test('writes add up, and one that was passed by a later one moves nothing back',
   assert.equal(world.read(1), state);
 });
 
-test('after so many updates the whole state is written', () => {
+test('a snapshot is written after the configured number of updates', () => {
   const world = new World({ updatesPerSnapshot: 2 });
   world.initialize(1, 0);
   for (let offset = 1; offset <= 4; offset++) world.write([0, 1], offset);
   assert.equal(world.kinds(), 'snapshot update update snapshot update');
 });
 
-test('a leader that reads again writes nothing', () => {
+test('a repeated read by the same leader writes nothing', () => {
   const world = new World();
   world.initialize(1, 0);
   world.read(1);
@@ -190,7 +190,7 @@ test('a leader that reads again writes nothing', () => {
   assert.equal(world.kinds(), 'snapshot update');
 });
 
-test('a state that is deleted is gone, and can be deleted again', () => {
+test('deleting state is idempotent', () => {
   const world = new World();
   world.initialize(1, 0);
   assert.equal(world.delete(), '{}');
@@ -201,7 +201,7 @@ test('a state that is deleted is gone, and can be deleted again', () => {
   assert.equal(world.summarize(), '{stateEpoch:0,leaderEpoch:0,startOffset:-1,deliveryCompleteCount:-1}');
 });
 
-test('the states of a topic go with it', () => {
+test('deleting a topic deletes its share state', () => {
   const world = new World();
   world.initialize(1, 0);
   world.shard.onTopicsDeleted(new Set([topicId]), world.now);
@@ -210,7 +210,7 @@ test('the states of a topic go with it', () => {
   assert.equal(world.initialize(2), 'UNKNOWN_TOPIC_OR_PARTITION');
 });
 
-test('what the log refuses has not happened', () => {
+test('a rejected append leaves the state unchanged', () => {
   const world = new World();
   world.initialize(1, 0);
   world.refusesWith = ErrorCode.NOT_ENOUGH_REPLICAS;
@@ -220,7 +220,7 @@ test('what the log refuses has not happened', () => {
   assert.equal(world.summarize(), '{stateEpoch:1,leaderEpoch:0,startOffset:0,deliveryCompleteCount:0}');
 });
 
-test('nobody hears of a state before it is committed', () => {
+test('responses wait until the state is committed', () => {
   const world = new World();
   world.initialize(1, 0);
   world.isHolding = true;
@@ -237,12 +237,12 @@ test('nobody hears of a state before it is committed', () => {
   assert.equal(answer, 'NOT_COORDINATOR');
 });
 
-test('a coordinator has room for so many states', () => {
+test('the number of share partitions is limited', () => {
   const world = new World({ maxStates: 0 });
   assert.equal(world.initialize(1), 'POLICY_VIOLATION');
 });
 
-test('numbers that mean nothing are refused', () => {
+test('negative epochs are rejected', () => {
   const world = new World();
   assert.equal(world.initialize(-1), 'INVALID_REQUEST');
   world.initialize(1);
@@ -250,7 +250,7 @@ test('numbers that mean nothing are refused', () => {
   assert.equal(world.write([0, -1], 0), 'INVALID_REQUEST');
 });
 
-test('the next coordinator, too, knows where records wait for their dead letters', () => {
+test('records waiting to be dead-lettered are still known after a failover', () => {
   const world = new World();
   const owing = (): number => [...world.shard.owingLetters()].length;
   world.initialize(1, 0);

@@ -28,19 +28,19 @@ function combined(text: string, startOffset = -1): string {
   return format(combineBatches(parse(text), startOffset));
 }
 
-test('batches come out in the order of their offsets, and equal neighbours as one', () => {
+test('batches are sorted by offset, and adjacent equal batches are merged', () => {
   assert.equal(combined('110-119:0x1 100-109:0x1'), '100-119:0x1');
   assert.equal(combined('100-109:0x1 111-119:0x1'), '100-109:0x1 111-119:0x1');
   assert.equal(combined('100-109:0x1 110-119:0x2'), '100-109:0x1 110-119:0x2');
 });
 
-test('what was delivered more often counts, and of equals the later state', () => {
+test('the higher delivery count wins an overlap, then the higher state', () => {
   assert.equal(combined('100-119:0x1 105-109:0x2'), '100-104:0x1 105-109:0x2 110-119:0x1');
   assert.equal(combined('105-109:2x1 100-119:0x1'), '100-104:0x1 105-109:2x1 110-119:0x1');
   assert.equal(combined('100-110:0x1 100-110:0x1'), '100-110:0x1');
 });
 
-test('records before the start offset are cut off', () => {
+test('records below the start offset are dropped', () => {
   assert.equal(combined('90-99:2x1 95-104:2x1 105-110:0x1', 100), '100-104:2x1 105-110:0x1');
   assert.equal(combined('90-99:2x1', 100), '');
 });
@@ -60,7 +60,7 @@ function winnerAt(batches: readonly StateBatch[], offset: number): string | null
   return first === undefined ? null : `${first.deliveryState}x${first.deliveryCount}`;
 }
 
-test('each record has the state that wins for it, whatever the order of the batches', () => {
+test('each offset gets the winning state, regardless of batch order', () => {
   fc.assert(
     fc.property(fc.array(batch, { maxLength: 8 }), fc.integer({ min: -1, max: 30 }), (batches, startOffset) => {
       const result = combineBatches(batches, startOffset);

@@ -98,7 +98,7 @@ class ShareWorld {
   }
 }
 
-test('a member gets partitions once share coordinators keep them', () => {
+test('a member is assigned partitions once their share state is initialized', () => {
   const group = new ShareWorld();
   group.isHolding = true;
   assert.equal(group.beat('a'), '2 []');
@@ -111,7 +111,7 @@ test('a member gets partitions once share coordinators keep them', () => {
   assert.equal(group.describe(), 'Stable 3/3 a');
 });
 
-test('members divide the partitions, and share them when they are more', () => {
+test('partitions are divided among members, and shared when there are more members than partitions', () => {
   const group = new ShareWorld();
   group.beat('a');
   group.beat('a');
@@ -120,7 +120,7 @@ test('members divide the partitions, and share them when they are more', () => {
   assert.equal(group.beat('c'), '5 [0]');
 });
 
-test('a member that leaves or is silent leaves its partitions to the others', () => {
+test('the partitions of a member that leaves or times out are reassigned', () => {
   const group = new ShareWorld();
   for (const memberId of ['a', 'a', 'b', 'a']) group.beat(memberId);
   assert.equal(group.beat('b', { epoch: -1 }), '-1');
@@ -134,7 +134,7 @@ test('a member that leaves or is silent leaves its partitions to the others', ()
   assert.equal(group.beat('b', { epoch: 6 }), 'UNKNOWN_MEMBER_ID');
 });
 
-test('new partitions of a topic are read from their start', () => {
+test('new partitions of a topic are read from offset 0', () => {
   const group = new ShareWorld();
   group.beat('a');
   group.beat('a');
@@ -144,7 +144,7 @@ test('new partitions of a topic are read from their start', () => {
   assert.equal(group.beat('a'), '5 [0,1,2]');
 });
 
-test('a share coordinator that fails is asked again by the next heartbeat', () => {
+test('a failed initialization is retried by the next heartbeat', () => {
   const group = new ShareWorld();
   group.failsWith = ErrorCode.COORDINATOR_NOT_AVAILABLE;
   group.beat('a');
@@ -154,7 +154,7 @@ test('a share coordinator that fails is asked again by the next heartbeat', () =
   assert.equal(group.beat('a'), '3 [0,1]');
 });
 
-test('the next coordinator knows the group, and asks again for what is unclear', () => {
+test('a new coordinator restores the group and retries unfinished initializations', () => {
   const group = new ShareWorld();
   group.isHolding = true;
   group.beat('a');
@@ -170,7 +170,7 @@ test('the next coordinator knows the group, and asks again for what is unclear',
   assert.equal(group.beat('a'), '3');
 });
 
-test('who comes with a wrong epoch, to a full group or to another kind of group is refused', () => {
+test('invalid heartbeats, stale epochs and joins to a full group are rejected', () => {
   const group = new ShareWorld();
   assert.equal(group.beat('a', { epoch: 1 }), 'GROUP_ID_NOT_FOUND');
   assert.equal(group.beat('a', { topics: [] }), 'INVALID_REQUEST');
@@ -186,7 +186,7 @@ test('who comes with a wrong epoch, to a full group or to another kind of group 
   assert.equal(group.beat('a'), '3');
 });
 
-test('a consumer group does not take the place of a share group', () => {
+test('a consumer group cannot replace a share group', () => {
   const group = new ShareWorld();
   group.beat('a');
   group.beat('a', { epoch: -1 });
@@ -200,7 +200,7 @@ test('a consumer group does not take the place of a share group', () => {
   assert.equal(group.describe(), 'Empty 3/3');
 });
 
-test('a group without members can be deleted, and what was kept for it goes first', () => {
+test('an empty group can be deleted, after its share state has been deleted', () => {
   const group = new ShareWorld();
   group.beat('a');
   assert.equal(group.delete(), 'NON_EMPTY_GROUP');
@@ -216,7 +216,7 @@ test('a group without members can be deleted, and what was kept for it goes firs
   assert.equal(group.describe(), 'GROUP_ID_NOT_FOUND');
 });
 
-test('offsets are set and forgotten while the group has no members', () => {
+test('offsets can be altered and deleted only while the group is empty', () => {
   const group = new ShareWorld();
   assert.equal(group.forget('orders'), 'GROUP_ID_NOT_FOUND');
   assert.equal(group.alter(7), 'NONE');
@@ -229,7 +229,7 @@ test('offsets are set and forgotten while the group has no members', () => {
   assert.equal(group.forget('nothing'), 'UNKNOWN_TOPIC_OR_PARTITION');
 });
 
-test('what the log refuses has not happened', () => {
+test('a rejected append leaves the group unchanged', () => {
   const group = new ShareWorld();
   group.world.refusesWith = ErrorCode.NOT_ENOUGH_REPLICAS;
   assert.equal(group.beat('a'), 'COORDINATOR_NOT_AVAILABLE');

@@ -30,7 +30,7 @@ function format(assigned: ReadonlyMap<string, Partitions>): string {
   return Array.from(assigned, ([memberId, partitions]) => `${memberId}:${ofMember(partitions)}`).join(' ');
 }
 
-test('partitions are divided among the members, and shared when these are more', () => {
+test('partitions are divided among members, and shared when there are more members than partitions', () => {
   assert.equal(format(assign({ x: 4 }, ['x'])), 'a:x0123');
   assert.equal(format(assign({ x: 4 }, ['x', 'x'])), 'a:x02 b:x13');
   assert.equal(format(assign({ x: 2 }, ['x', 'x', 'x'])), 'a:x01 b:x0 c:x1');
@@ -38,11 +38,11 @@ test('partitions are divided among the members, and shared when these are more',
   assert.equal(format(assign({}, ['x'])), 'a:');
 });
 
-test('topics that not all members read are divided one by one', () => {
+test('with different subscriptions, each topic is assigned separately', () => {
   assert.equal(format(assign({ x: 2, y: 2 }, ['xy', 'y'])), 'a:x01+y0 b:y1');
 });
 
-test('members keep what they have as far as that is even', () => {
+test('members keep their partitions as far as balance allows', () => {
   const one = assign({ x: 4 }, ['x']);
   const two = assign({ x: 4 }, ['x', 'x'], one);
   assert.equal(format(two), 'a:x01 b:x23');
@@ -50,7 +50,7 @@ test('members keep what they have as far as that is even', () => {
   assert.equal(format(assign({ x: 2 }, ['x', 'x'], two)), 'a:x0 b:x1');
 });
 
-test('every partition has readers, nobody has two more than another, whatever was before', () => {
+test('every partition is assigned and loads differ by at most one, for any previous assignment', () => {
   const counts = fc.record({ x: fc.integer({ min: 0, max: 7 }), y: fc.integer({ min: 0, max: 7 }) });
   const sizes = fc.array(fc.tuple(counts, fc.integer({ min: 1, max: 9 })), { minLength: 1, maxLength: 5 });
   fc.assert(

@@ -45,7 +45,7 @@ function fetched(world: World, shard: GroupShard, requireStable = true): readonl
   return answers[0] ?? [-1, -1];
 }
 
-test('C12: who asks for a stable offset is told none while a transaction may change it', () => {
+test('C12: a stable offset fetch fails while a transaction has a pending offset', () => {
   const world = worldWithPending();
   assert.deepEqual(fetched(world, world.shard), [ErrorCode.UNSTABLE_OFFSET_COMMIT, -1]);
   assert.deepEqual(fetched(world, world.shard, false), [ErrorCode.NONE, 5]);
@@ -54,7 +54,7 @@ test('C12: who asks for a stable offset is told none while a transaction may cha
 });
 
 for (const isCommit of [true, false]) {
-  test(`C10, C12: a log that is written anew keeps a pending offset, which its marker ${isCommit ? 'commits' : 'undoes'}`, () => {
+  test(`C10, C12: a pending offset survives a snapshot, and its marker ${isCommit ? 'commits' : 'undoes'} it`, () => {
     const world = worldWithPending();
     const before = world.shard;
     const after = world.newShard();
@@ -68,7 +68,7 @@ for (const isCommit of [true, false]) {
   });
 }
 
-test('C3, C11: a producer whose transaction was too old is left behind by a new epoch, in either protocol', () => {
+test('C3, C11: a transaction timeout bumps the producer epoch in both protocol versions', () => {
   const begun = withPartitions(firstValue(7, { timeoutMs: 1, nowMs: 0 }), [{ topic: 'orders', partition: 0 }], 0);
   for (const version of [0, 2]) {
     assert.equal(fenced(begun, { version, nextProducerId: -1, nowMs: 9 }).producerEpoch, begun.producerEpoch + 1);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { identityOf, TransactionWorld } from './world.ts';
 
-test('a transaction goes from the first partition over the markers to its end, and the next one has another epoch', () => {
+test('a transaction goes from Ongoing to CompleteCommit, and the next one has a new epoch', () => {
   const world = new TransactionWorld();
   const first = identityOf(world.init('id'));
   assert.deepEqual(first, { producerId: 1_000, producerEpoch: 0 });
@@ -19,7 +19,7 @@ test('a transaction goes from the first partition over the markers to its end, a
   assert.equal(world.add('id', next), 'NONE');
 });
 
-test('with the older protocol the epoch stays, and so do its answers', () => {
+test('the older protocol keeps the epoch when a transaction ends', () => {
   const world = new TransactionWorld();
   world.transactionVersion = 0;
   const identity = identityOf(world.init('id'));
@@ -31,7 +31,7 @@ test('with the older protocol the epoch stays, and so do its answers', () => {
   assert.equal(identityOf(world.init('id')).producerEpoch, 1);
 });
 
-test('misuse gets the error that Kafka has for it', () => {
+test('invalid requests get the same errors as in Kafka', () => {
   const world = new TransactionWorld();
   const identity = identityOf(world.init('id'));
   assert.equal(world.end('id', identity, { isCommit: true }).answer?.error, 'INVALID_TXN_STATE', 'a commit without a begin');
@@ -43,7 +43,7 @@ test('misuse gets the error that Kafka has for it', () => {
   assert.equal(world.init('id', { timeoutMs: 0 }).answer?.error, 'INVALID_TRANSACTION_TIMEOUT');
 });
 
-test('C3: whoever has been replaced can neither add partitions nor end a transaction', () => {
+test('C3: a fenced producer can neither add partitions nor end a transaction', () => {
   const world = new TransactionWorld();
   const zombie = identityOf(world.init('id'));
   const owner = identityOf(world.init('id'));
@@ -54,7 +54,7 @@ test('C3: whoever has been replaced can neither add partitions nor end a transac
   assert.equal(world.stateOf('id'), 'Ongoing');
 });
 
-test('C6: a request of one transaction that comes during the next one is refused, or changes nothing', () => {
+test('C6: a delayed request from the previous transaction does not affect the current one', () => {
   const world = new TransactionWorld();
   const first = identityOf(world.init('id'));
   world.add('id', first);
@@ -68,7 +68,7 @@ test('C6: a request of one transaction that comes during the next one is refused
   assert.equal(world.shard.describe('id', world.now).topics.length, 1);
 });
 
-test('C10: whichever step a coordinator fails at, its successor completes the same outcome', () => {
+test('C10: after a failover at any step, the new coordinator completes the same outcome', () => {
   for (const isCommit of [true, false]) {
     const [prepared, completed] = isCommit ? ['PrepareCommit', 'CompleteCommit'] : ['PrepareAbort', 'CompleteAbort'];
     // Until the Prepare record is committed, the transaction is still open.
@@ -101,7 +101,7 @@ test('C10: whichever step a coordinator fails at, its successor completes the sa
   }
 });
 
-test('C10: the record that a transaction is complete is written again until the log takes it', () => {
+test('C10: the Complete record is retried until it is written', () => {
   const world = new TransactionWorld();
   const identity = identityOf(world.init('id'));
   world.add('id', identity);
@@ -117,7 +117,7 @@ test('C10: the record that a transaction is complete is written again until the 
   assert.equal(world.stateOf('id'), 'CompleteCommit');
 });
 
-test('C11: an open transaction is aborted after its timeout, by a successor no later, and its producer is fenced', () => {
+test('C11: a timed-out transaction is aborted on time, even after a failover, and its producer is fenced', () => {
   for (const hasSuccessor of [false, true]) {
     const world = new TransactionWorld();
     const identity = identityOf(world.init('id', { timeoutMs: 10_000 }));
@@ -137,7 +137,7 @@ test('C11: an open transaction is aborted after its timeout, by a successor no l
   }
 });
 
-test('B19: a wall clock that jumps ends no transaction early, and keeps none open', () => {
+test('B19: a wall-clock jump neither shortens nor extends a transaction timeout', () => {
   for (const wallAheadMs of [3_600_000, -3_600_000]) {
     const world = new TransactionWorld();
     world.add('id', identityOf(world.init('id', { timeoutMs: 10_000 })));
@@ -149,7 +149,7 @@ test('B19: a wall clock that jumps ends no transaction early, and keeps none ope
   }
 });
 
-test('C13: an EndTxn that is repeated has the same outcome, never the opposite one', () => {
+test('C13: a retried EndTxn has the same outcome, and the opposite outcome is rejected', () => {
   for (const isCommit of [true, false]) {
     const world = new TransactionWorld();
     const identity = identityOf(world.init('id'));
@@ -164,7 +164,7 @@ test('C13: an EndTxn that is repeated has the same outcome, never the opposite o
   }
 });
 
-test('C14: when the log does not take a new epoch, the old one stays valid', () => {
+test('C14: the old epoch stays valid if the new one cannot be written', () => {
   const world = new TransactionWorld();
   const identity = identityOf(world.init('id'));
   world.add('id', identity);
@@ -194,7 +194,7 @@ test('C15: of several producers that initialize one id at once, exactly one surv
   assert.deepEqual(results, ['PRODUCER_FENCED', 'PRODUCER_FENCED', 'PRODUCER_FENCED', 'NONE']);
 });
 
-test('C15: a producer that finds a transaction open aborts it, and begins with an epoch that nobody had', () => {
+test('C15: InitProducerId aborts an open transaction and returns an unused epoch', () => {
   const world = new TransactionWorld();
   const before = identityOf(world.init('id'));
   world.add('id', before);
@@ -210,7 +210,7 @@ test('C15: a producer that finds a transaction open aborts it, and begins with a
   assert.equal(patient.answer?.error, 'CONCURRENT_TRANSACTIONS');
 });
 
-test('C4: a producer id whose epochs are used up is replaced, and a retry of the last request is still known', () => {
+test('C4: a producer id with exhausted epochs is replaced, and a retry of the last request is recognized', () => {
   const world = new TransactionWorld();
   let identity = identityOf(world.init('id'));
   // Advance to the highest epoch that a client can get.
@@ -225,7 +225,7 @@ test('C4: a producer id whose epochs are used up is replaced, and a retry of the
   assert.equal(world.add('id', next), 'NONE');
 });
 
-test('a producer that is quicker than the markers of its last transaction waits for them, and is not fenced', () => {
+test('a producer that starts its next transaction before the markers are written waits and is not fenced', () => {
   for (const isReplaced of [false, true]) {
     const world = new TransactionWorld();
     let identity = identityOf(world.init('id'));
@@ -249,7 +249,7 @@ test('a producer that is quicker than the markers of its last transaction waits 
   }
 });
 
-test('KIP-360: a producer goes on after an error with the identity it has, also when the answer was lost', () => {
+test('KIP-360: a producer can recover with its current id and epoch, even if the response was lost', () => {
   const world = new TransactionWorld();
   const identity = identityOf(world.init('id'));
   const next = identityOf(world.init('id', { expected: identity }));
@@ -260,7 +260,7 @@ test('KIP-360: a producer goes on after an error with the identity it has, also 
   assert.equal(world.init('id', { expected: next }).answer?.error, 'PRODUCER_FENCED');
 });
 
-test('an id that has been idle for long enough is forgotten, one with an open transaction is not', () => {
+test('an idle transactional id expires, unless it has an open transaction', () => {
   const world = new TransactionWorld({ idExpirationMs: 20_000, idExpirationCheckIntervalMs: 5_000 });
   world.init('idle');
   const busy = identityOf(world.init('busy', { timeoutMs: 60_000 }));
@@ -272,7 +272,7 @@ test('an id that has been idle for long enough is forgotten, one with an open tr
   assert.equal(world.stateOf('idle'), '');
 });
 
-test('the live state can be written anew, and says the same', () => {
+test('a snapshot reproduces the live state', () => {
   const world = new TransactionWorld();
   const open = identityOf(world.init('open'));
   world.add('open', open);

@@ -70,7 +70,7 @@ function partsOf({ principal, host, operation, resourceType }: Question): [Subje
   ];
 }
 
-test('the authorizer decides as a model that reads every entry, whatever lists it had before', () => {
+test('the authorizer agrees with a linear-scan model after any ACL additions and removals', () => {
   const run = ([drafts, removed]: [Omit<AclEntry, 'id'>[], boolean[]], questions: Question[], isOpen: boolean): void => {
     const settings = { superUsers: new Set(['User:root']), allowsWithoutAcl: isOpen };
     const authorizer = new Authorizer(settings);
@@ -93,7 +93,7 @@ test('the authorizer decides as a model that reads every entry, whatever lists i
   fc.assert(property, { numRuns: 2_000 });
 });
 
-test('whoever is allowed one resource of a type is allowed it somewhere, and who is allowed none is not', () => {
+test('authorizing by resource type succeeds only if some resource of that type is allowed', () => {
   const literal = (resourceName: string, permissionType: number, patternType: number = LITERAL): Omit<AclEntry, 'id'> => {
     return {
       resourceType: TOPIC,
@@ -124,7 +124,7 @@ test('whoever is allowed one resource of a type is allowed it somewhere, and who
   assert.equal(may({ ...literal('a', ALLOW), host: '10.0.0.0/16' }), true);
 });
 
-test('a decision names the entry that it is based on', () => {
+test('a decision includes the ACL that determined it', () => {
   const authorizer = new Authorizer({ superUsers: new Set(['User:root']), allowsWithoutAcl: false });
   const acl: AclEntry = {
     id: 'a',

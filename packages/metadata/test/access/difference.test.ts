@@ -15,7 +15,7 @@ function imageOf(passwords: Readonly<Record<string, number>>): AccessImage {
   return image;
 }
 
-test('only users with another password, new ones and those that are gone have changed', () => {
+test('only added users, removed users and users with new credentials are reported as changed', () => {
   const delta = new AccessDelta();
   const before = imageOf({ same: 1, changed: 2, gone: 3 });
   noteAccessDifference(before, imageOf({ same: 1, changed: 9, fresh: 4 }), delta);

@@ -7,7 +7,7 @@ function matches(pattern: string, address: string): boolean {
   return matchesHost(hostPattern(pattern), clientHost(address));
 }
 
-test('an address is the same in every spelling', () => {
+test('different notations of an address match each other', () => {
   assert.ok(matches('::1', '0:0:0:0:0:0:0:1'));
   assert.ok(matches('0:0:0:0:0:0:0:1', '::1'));
   assert.ok(matches('2001:DB8::a', '2001:db8:0:0::a'));
@@ -19,7 +19,7 @@ test('an address is the same in every spelling', () => {
   assert.equal(clientHost('::1').text, '0:0:0:0:0:0:0:1');
 });
 
-test('a range holds the addresses that begin with its bits, and none of the other family', () => {
+test('a CIDR range matches addresses with its prefix, within the same address family', () => {
   assert.ok(matches('10.0.0.0/8', '10.255.255.255'));
   assert.ok(!matches('10.0.0.0/8', '11.0.0.0'));
   assert.ok(matches('192.168.1.128/25', '192.168.1.200'));
@@ -32,7 +32,7 @@ test('a range holds the addresses that begin with its bits, and none of the othe
   assert.ok(!matches('::/0', '10.0.0.1'));
 });
 
-test('what is no address and no range is refused for new entries, and matches nobody', () => {
+test('an invalid host pattern is rejected and matches nothing', () => {
   for (const pattern of ['10.0.0.0/33', '10.0.0/8', 'host/8', '::/129', '10.0.0.0/', '10.0.0.0/-1', '10.0.0.0/8/8', '']) {
     assert.notEqual(invalidHostPattern(pattern), null, pattern);
     assert.ok(!matches(pattern, '10.0.0.1'), pattern);

@@ -12,7 +12,7 @@ function prefixesOf(tree: PrefixTree<string>, name: string): string[] {
   return found;
 }
 
-test('a walk meets exactly the prefixes of a name that are there, the shortest first', () => {
+test('a lookup visits exactly the stored prefixes of a name, shortest first', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b'), minLength: 1, maxLength: 6 });
   const steps = fc.array(fc.tuple(fc.boolean(), text), { maxLength: 60 });
   const run = (changes: (readonly [isAdded: boolean, prefix: string])[], names: string[]): void => {
@@ -36,7 +36,7 @@ test('a walk meets exactly the prefixes of a name that are there, the shortest f
   fc.assert(fc.property(steps, fc.array(text), run), { numRuns: 1_000 });
 });
 
-test('what is removed leaves no nodes behind', () => {
+test('deleting all prefixes leaves no nodes', () => {
   const tree = new PrefixTree<string>();
   const prefixes = ['app-', 'app-a', 'app-b', 'application', 'b'];
   for (const prefix of prefixes) tree.set(prefix, prefix);

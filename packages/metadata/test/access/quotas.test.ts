@@ -19,7 +19,7 @@ function imageWith(quotas: Readonly<Record<string, number>>, key = 'producer_byt
   return image;
 }
 
-test('the most special quota counts alone, in the order of Kafka', () => {
+test("only the most specific quota applies, in Kafka's order", () => {
   const levels = [
     'user/alice client-id/app',
     'user/alice client-id',
@@ -42,7 +42,7 @@ test('the most special quota counts alone, in the order of Kafka', () => {
   assert.equal(limitsOf(others.access.quotas, { user: 'alice', clientId: 'app' }).produce, null);
 });
 
-test('an address has its own rate of connections, else that of all', () => {
+test('an address uses its own connection rate quota, or else the default', () => {
   const image = imageWith({ 'ip/10.0.0.1': 5, 'ip/::1': 7, ip: 9 }, 'connection_creation_rate');
   const rateOf = connectionRates(image.access.quotas);
   assert.equal(rateOf('10.0.0.1'), 5);
@@ -54,7 +54,7 @@ test('an address has its own rate of connections, else that of all', () => {
 
 const windows = { count: 11, lengthMs: 1_000 };
 
-test('a client that pauses as it is told keeps to its rate, however it sends', () => {
+test('a client that honors throttle times stays near its quota for any request size', () => {
   for (const bytes of [100, 5_000, 60_000]) {
     const meter = new RateMeter(windows);
     let nowMs = 1_234_567;
@@ -72,7 +72,7 @@ test('a client that pauses as it is told keeps to its rate, however it sends', (
   }
 });
 
-test('what is forgotten counts no more, and what is taken back never did', () => {
+test('expired and undone samples do not count toward the rate', () => {
   const meter = new RateMeter(windows);
   meter.record(20_000, 500);
   assert.equal(meter.pauseMs(1_000, 500), 9_500);
@@ -83,7 +83,7 @@ test('what is forgotten counts no more, and what is taken back never did', () =>
   assert.equal(meter.perSecond(11_100), 0);
 });
 
-test('a bucket lets one large change through and refuses until it is paid back', () => {
+test('a token bucket admits one large operation and throttles until it has refilled', () => {
   const bucket = new TokenBucket(windows);
   assert.equal(bucket.pauseMs(2, 1_000_000), 0);
   bucket.spend(30, 2, 1_000_000);

@@ -26,7 +26,7 @@ function isFixed(layout: DrawnLayout, move: PlannedMove): boolean {
   return topic?.partitions[move.partitionId]?.freedom === 'fixed';
 }
 
-test('a partition keeps its number of replicas, on different brokers; only brokers that take replicas get any', () => {
+test('a plan preserves each replication factor and places new replicas only on eligible brokers', () => {
   fc.assert(
     fc.property(anything, (layout) => {
       const moves = planMoves(layout);
@@ -46,7 +46,7 @@ test('a partition keeps its number of replicas, on different brokers; only broke
   );
 });
 
-test('a plan that was carried out is followed by an empty one', () => {
+test('replanning after a completed plan yields no moves', () => {
   fc.assert(
     fc.property(anything, (layout) => {
       assert.deepEqual(planMoves(carriedOut(layout, planMoves(layout))), []);
@@ -55,7 +55,7 @@ test('a plan that was carried out is followed by an empty one', () => {
   );
 });
 
-test('no replica is copied into a rack that has one while a rack without any takes it', () => {
+test('a new replica goes to an unused rack if one is available', () => {
   const layouts = anyLayout({
     parts: ['filling', 'open', 'closed', 'leaving'],
     racks: ['a', 'b', 'c'],
@@ -77,7 +77,7 @@ test('no replica is copied into a rack that has one while a rack without any tak
   );
 });
 
-test('when all brokers are filled, no partition has two replicas in one rack while another rack is free', () => {
+test('when all brokers are filling, no partition has two replicas in one rack while another rack is unused', () => {
   fc.assert(
     fc.property(anyLayout({ parts: ['filling'], racks: ['a', 'b', 'c', null] }), (layout) => {
       const rackOf = new Map(layout.brokers.map(({ id, rack }) => [id, rack]));
@@ -90,7 +90,7 @@ test('when all brokers are filled, no partition has two replicas in one rack whi
   );
 });
 
-test('replicas are evened out to the last one, with the fewest copies', () => {
+test('replica counts are balanced to within one, with the fewest copies', () => {
   fc.assert(
     fc.property(anyLayout({ parts: ['filling'] }), (layout) => {
       const moves = planMoves(layout);
@@ -106,7 +106,7 @@ test('replicas are evened out to the last one, with the fewest copies', () => {
   );
 });
 
-test('a broker that leaves has nothing in the end, when there are others for all its replicas', () => {
+test('a leaving broker is fully drained if enough other brokers exist', () => {
   fc.assert(
     fc.property(anyLayout({ parts: ['open', 'open', 'leaving'] }), (layout) => {
       const moves = planMoves(layout);
@@ -156,7 +156,7 @@ function evenestLeaders(partitions: readonly (readonly number[])[]): number {
   return search(0);
 }
 
-test('a few large partitions change places with small ones, so that disks fill up alike', () => {
+test('large and small partitions are swapped to balance disk usage', () => {
   const partition = (partitionId: number, broker: number, sizeBytes: number): LayoutPartition => {
     return { partitionId, replicas: [broker], wantedReplicas: 1, sizeBytes, freedom: 'free' };
   };
@@ -175,7 +175,7 @@ test('a few large partitions change places with small ones, so that disks fill u
   assert.ok(moves.length <= 4, 'two large ones for two small ones');
 });
 
-test('a broker with a disk of twice the size gets twice as much', () => {
+test('a broker with twice the disk capacity gets twice as many replicas', () => {
   const partitions = Array.from({ length: 30 }, (_, partitionId): LayoutPartition => {
     return { partitionId, replicas: [partitionId % 2], wantedReplicas: 1, sizeBytes: gib, freedom: 'free' };
   });
@@ -187,7 +187,7 @@ test('a broker with a disk of twice the size gets twice as much', () => {
   assert.ok(counts[2] === 15, counts.join());
 });
 
-test('nothing goes to a disk that it would fill', () => {
+test('a replica is not moved to a disk without enough free space', () => {
   const partitions = [0, 1, 2, 3].map((partitionId): LayoutPartition => {
     return { partitionId, replicas: [0], wantedReplicas: 1, sizeBytes: 20 * gib, freedom: 'free' };
   });

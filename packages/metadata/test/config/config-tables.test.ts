@@ -57,20 +57,20 @@ test('every synonym of a topic configuration is a broker key', () => {
   }
 });
 
-test('a topic configuration and the broker key behind it have the same default', () => {
+test('a topic config and its broker-level synonym have the same default', () => {
   for (const name of topicConfigKeys.keys()) {
     const key = keyOf(topicConfigKeys, name);
     assert.equal(effectiveTopicConfigText(name, none, viewOf()), key.defaultValue, name);
   }
 });
 
-test('a row that is malformed does not get into a table', () => {
+test('a malformed table row is rejected', () => {
   assert.throws(() => readKeyTable('a int 1 - ro', { status: 'honoured' }), /5 columns/);
   assert.throws(() => readKeyTable('a int 1 - ro high', { status: 'honoured' }), /documentation/);
   assert.throws(() => readKeyTable('a number 1 - ro high\n doc', { status: 'honoured' }), /type/);
 });
 
-test('wrong values are refused with the texts of Kafka', () => {
+test("invalid values are rejected with Kafka's messages", () => {
   const cases: [string, string, string][] = [
     ['retention.ms', 'abc', 'Invalid value abc for configuration retention.ms: Not a number of type LONG'],
     ['retention.ms', '-2', 'Invalid value -2 for configuration retention.ms: Value must be at least -1'],
@@ -100,7 +100,7 @@ test('wrong values are refused with the texts of Kafka', () => {
   for (const [name, value, text] of cases) assert.equal(validateTopicConfig(name, value), text);
 });
 
-test('right values pass: empty and double policies, the largest long, spaces around lists', () => {
+test('valid values are accepted: empty and combined policies, the largest long, and spaces in lists', () => {
   for (const [name, value] of [
     ['cleanup.policy', ''],
     ['cleanup.policy', ' compact , delete '],
@@ -122,7 +122,7 @@ test('a long beyond 2^53 is clamped as a number and keeps its digits as text', (
   assert.equal(canonicalConfigText(key, ' +9223372036854775807 '), '9223372036854775807');
 });
 
-test('an unknown topic configuration is refused with the nearest name', () => {
+test('an unknown topic config is rejected with a suggestion', () => {
   assert.equal(
     validateTopicConfig('retention.mss', '1'),
     'Unknown topic config name: retention.mss (did you mean retention.ms?)',
@@ -131,7 +131,7 @@ test('an unknown topic configuration is refused with the nearest name', () => {
   assert.match(validateTopicConfig('retention.ms', null) ?? '', /Null value/);
 });
 
-test('compaction lags that contradict each other are refused, also against the default', () => {
+test('a minimum compaction lag above the maximum is rejected', () => {
   assert.equal(validateTopicConfigs(new Map([['min.compaction.lag.ms', '5']])), null);
   assert.match(
     validateTopicConfigs(
@@ -144,7 +144,7 @@ test('compaction lags that contradict each other are refused, also against the d
   );
 });
 
-test('broker configurations change only as far as their update mode goes', () => {
+test('dynamic broker config changes respect the update mode', () => {
   const change = (name: string, value: string, scope: 'broker' | 'cluster'): string | null =>
     validateBrokerConfigChange({ name, value, scope });
   assert.equal(change('log.retention.ms', '1000', 'cluster'), null);
@@ -160,7 +160,7 @@ test('broker configurations change only as far as their update mode goes', () =>
   assert.match(validateGroupConfig('share.auto.offset.reset', 'never') ?? '', /earliest/);
 });
 
-test('a topic takes its override, then milliseconds before minutes before hours, then the default', () => {
+test('retention precedence is topic override, milliseconds, minutes, hours, then the default', () => {
   const hours = viewOf({ 'log.retention.hours': '2' });
   const minutes = viewOf({ 'log.retention.hours': '2', 'log.retention.minutes': '3' });
   const millis = viewOf({ 'log.retention.hours': '2', 'log.retention.minutes': '3', 'log.retention.ms': '4' });
@@ -172,11 +172,11 @@ test('a topic takes its override, then milliseconds before minutes before hours,
   assert.equal(effectiveTopicConfig(none, viewOf({ 'log.retention.hours': '-1' })).retentionMs, -1);
 });
 
-test('an override that does not parse is passed over, never half used', () => {
+test('an invalid override is ignored', () => {
   assert.equal(effectiveTopicConfig(new Map([['segment.bytes', 'big']]), viewOf()).segmentBytes, 1_073_741_824);
 });
 
-test('the typed configuration of a topic has the types of its keys', () => {
+test('the effective topic config has typed values', () => {
   const config = effectiveTopicConfig(
     new Map([
       ['cleanup.policy', 'compact'],
@@ -194,14 +194,14 @@ test('the typed configuration of a topic has the types of its keys', () => {
   assert.equal(config.flushMs, Number.MAX_SAFE_INTEGER);
 });
 
-test('no topic takes batches that the links between brokers do not carry, whatever it and its broker allow', () => {
+test('the maximum message size is capped at what inter-broker links can carry', () => {
   const view = new ConfigView(new Map([['message.max.bytes', '300000000']]));
   const wanted = new Map([['max.message.bytes', '200000000']]);
   for (const overrides of [none, wanted]) assert.equal(effectiveTopicConfig(overrides, view).maxMessageBytes, largestBatchBytes);
   assert.equal(effectiveTopicConfig(new Map([['max.message.bytes', '1000']]), view).maxMessageBytes, 1_000);
 });
 
-test('a dynamic override of a broker goes before the default of the cluster, before the static value', () => {
+test('precedence is per-broker override, cluster default, then static value', () => {
   const view = viewOf({ 'log.retention.ms': '1' });
   assert.equal(view.number('log.retention.ms'), 1);
   assert.deepEqual(view.replaceDynamic({ dynamicBroker: none, dynamicDefault: new Map([['log.retention.ms', '2']]) }), []);
@@ -215,7 +215,7 @@ test('a dynamic override of a broker goes before the default of the cluster, bef
   assert.equal(view.number('log.retention.ms'), 1);
 });
 
-test('what a dynamic layer may not say, or says wrongly, is left out and named', () => {
+test('invalid or disallowed dynamic configs are skipped with a warning', () => {
   const view = viewOf();
   const complaints = view.replaceDynamic({
     dynamicBroker: new Map([
@@ -232,7 +232,7 @@ test('what a dynamic layer may not say, or says wrongly, is left out and named',
   assert.equal(view.number('message.max.bytes'), 1_048_588);
 });
 
-test('DescribeConfigs of a topic names the source and the synonyms in the order of Kafka', () => {
+test("DescribeConfigs of a topic reports the source and synonyms in Kafka's order", () => {
   const view = viewOf({ 'log.segment.bytes': '2097152' });
   view.replaceDynamic({ dynamicBroker: new Map([['log.segment.bytes', '3145728']]), dynamicDefault: none });
   const entries = describeConfigs(
@@ -258,7 +258,7 @@ test('DescribeConfigs of a topic names the source and the synonyms in the order 
   ]);
 });
 
-test('retention.ms by default has the value of the hours and, as in Kafka, no synonym', () => {
+test('retention.ms defaults to log.retention.hours and, as in Kafka, lists no synonym', () => {
   const [entry] = describeConfigs(
     { type: 'topic', overrides: none },
     { view: viewOf(), includeSynonyms: true, names: ['retention.ms'] },
@@ -268,7 +268,7 @@ test('retention.ms by default has the value of the hours and, as in Kafka, no sy
   assert.equal(entry?.configSource, configSources.defaultConfig);
 });
 
-test('DescribeConfigs of a broker lists every key, hides secrets and marks what a restart needs', () => {
+test('DescribeConfigs of a broker lists every config, hides secrets and marks read-only ones', () => {
   const view = viewOf({
     'ssl.keystore.password': 'hunter2',
     'listener.name.x.sasl.jaas.config': 'secret',
@@ -289,7 +289,7 @@ test('DescribeConfigs of a broker lists every key, hides secrets and marks what 
   assert.ok((byName.get('num.partitions')?.documentation ?? '').length > 10);
 });
 
-test('DescribeConfigs of the default of all brokers lists only what is set dynamically', () => {
+test('DescribeConfigs of the cluster default lists only dynamic configs', () => {
   const view = viewOf({ 'message.max.bytes': '10' });
   view.replaceDynamic({ dynamicBroker: none, dynamicDefault: new Map([['message.max.bytes', '20']]) });
   const entries = describeConfigs({ type: 'cluster-default' }, { view, includeSynonyms: true });
@@ -299,7 +299,7 @@ test('DescribeConfigs of the default of all brokers lists only what is set dynam
   );
 });
 
-test('DescribeConfigs of a group falls back to the broker key, or to a default of its own', () => {
+test('DescribeConfigs of a group falls back to the broker config or the built-in default', () => {
   const view = viewOf({ 'group.consumer.session.timeout.ms': '50000' });
   const entries = describeConfigs({ type: 'group', overrides: none }, { view, includeSynonyms: true });
   const byName = new Map(entries.map((entry) => [entry.name, entry]));
@@ -310,7 +310,7 @@ test('DescribeConfigs of a group falls back to the broker key, or to a default o
   ]);
 });
 
-test('the nearest name is near, and nothing is suggested for what nobody meant', () => {
+test('a misspelled name gets a suggestion, and an unrelated one does not', () => {
   assert.equal(nearestName('num.partitons', brokerConfigKeys.keys()), 'num.partitions');
   assert.equal(nearestName('advertized.listeners', brokerConfigKeys.keys()), 'advertised.listeners');
   assert.equal(nearestName('qqqq', brokerConfigKeys.keys()), null);
@@ -328,7 +328,7 @@ test('the edit distance is a metric', () => {
   );
 });
 
-test('parsing any text never throws and what passes has a canonical text that passes too', () => {
+test('parsing never throws, and the canonical form of a valid value is valid', () => {
   const keys = [...topicConfigKeys.values()];
   fc.assert(
     fc.property(

@@ -82,7 +82,7 @@ function lineOf({ name, configType, readOnly, synonyms, value }: ConfigEntry, is
   return `${types[configType]} ${readOnly ? 'restart' : 'dynamic'} ${text === '' ? "''" : text}`;
 }
 
-test('names, types, defaults and ways to change are those of Kafka 4.4.0, but for a few that are deliberate', () => {
+test('config names, types, defaults and update modes match Kafka 4.4.0, apart from deliberate differences', () => {
   const path = new URL('../../../test/config/testdata/kafka-4.4.0-configs.txt', import.meta.url);
   const expected = readFileSync(path, 'utf8').trimEnd().split('\n');
   const none = new Map<string, string>();
@@ -108,7 +108,7 @@ test('names, types, defaults and ways to change are those of Kafka 4.4.0, but fo
   assert.deepEqual(actual, adapted);
 });
 
-test('what Kafka dropped is described only where it is set, and its value is hidden then', () => {
+test('a config that Kafka removed is described only if set, with its value hidden', () => {
   const named = (view: ConfigView): ConfigEntry | undefined =>
     describe({ type: 'broker' }, view).find(({ name }) => name === 'zookeeper.connect');
   assert.equal(named(new ConfigView(new Map())), undefined);
@@ -116,7 +116,7 @@ test('what Kafka dropped is described only where it is set, and its value is hid
   assert.deepEqual([set?.value, set?.isSensitive, set?.configSource], [null, true, configSources.staticBroker]);
 });
 
-test('rates of replication are configurations of brokers that are described once they are set', () => {
+test('replication throttle rates are described only once they are set', () => {
   const rate = 'leader.replication.throttled.rate';
   const view = new ConfigView(new Map());
   assert.ok(!describe({ type: 'broker' }, view).some(({ name }) => name === rate));

@@ -26,7 +26,7 @@ test('a new cluster starts with feature levels, its id and a cluster-wide min IS
   assert.equal(cluster.committed.overridesOf(4, '').get('min.insync.replicas'), '2');
 });
 
-test('requests see what was decided before them, committed or not', () => {
+test('requests see the effects of earlier uncommitted requests', () => {
   const cluster = TestController.withBrokers([1, 2]);
   cluster.isCommitting = false;
   cluster.createTopic('t', [[1, 2]]);
@@ -35,7 +35,7 @@ test('requests see what was decided before them, committed or not', () => {
   assert.equal(cluster.committed.topicByName('t'), null);
 });
 
-test('names that differ by case only are two topics, but not where the file system makes them one', () => {
+test('topic names that differ only in case collide only on a case-insensitive file system', () => {
   for (const ignoresCase of [false, true]) {
     const cluster = TestController.withBrokers([1], { ignoresCase });
     cluster.createTopic('orders', [[1]]);
@@ -66,7 +66,7 @@ test('E11: a controller that loses leadership leaves the committed image as it w
   assert.ok(cluster.committed.topicByName('lost'));
 });
 
-test('C4: a block of producer ids that was not committed is given again, a committed one never', () => {
+test('C4: a block of producer ids is reissued only if it was never committed', () => {
   const cluster = TestController.withBrokers([1]);
   const allocate = (): unknown =>
     cluster.handle(ApiKey.AllocateProducerIds, { brokerId: 1, brokerEpoch: cluster.epochOf(1) }).response;
@@ -79,7 +79,7 @@ test('C4: a block of producer ids that was not committed is given again, a commi
   assert.deepEqual(allocate(), block(1000));
 });
 
-test('E12: an atomic change too large for one entry is refused and has no effect', () => {
+test('E12: an atomic change too large for one entry is rejected and has no effect', () => {
   const cluster = TestController.withBrokers([1], { maxEntryBytes: 2_000 });
   const before = cluster.image.toRecords();
   const large = creatableTopic('large', { numPartitions: 100 });
@@ -93,7 +93,7 @@ test('E12: an atomic change too large for one entry is refused and has no effect
   assert.deepEqual(cluster.image.toRecords(), before);
 });
 
-test('fencing a broker of many partitions is split over entries, the registration last', () => {
+test('fencing a broker with many partitions spans several entries, with the registration change last', () => {
   const cluster = TestController.withBrokers([1, 2], { maxEntryBytes: 2_000 });
   for (let i = 0; i < 10; i++)
     cluster.createTopic(`t${i}`, [
@@ -110,14 +110,14 @@ test('fencing a broker of many partitions is split over entries, the registratio
   assert.deepEqual(contentsOf(cluster.committed), contentsOf(cluster.image));
 });
 
-test('an index that was used already is a bug of the driver', () => {
+test('reusing a Raft index fails an assertion', () => {
   const cluster = TestController.withBrokers([1]);
   const body = { brokerId: 1, brokerEpoch: cluster.epochOf(1) };
   const request = { apiKey: ApiKey.AllocateProducerIds, apiVersion: 0, body, nowMs: 0, nextIndex: cluster.nextIndex - 1 };
   assert.throws(() => cluster.controller.handle(request), InvariantError);
 });
 
-test('the next deadline is just after the first session that ends', () => {
+test('the next deadline is just after the earliest session expiry', () => {
   const cluster = TestController.withBrokers([1, 2]);
   cluster.nowMs = 3_000;
   cluster.tick();
@@ -128,7 +128,7 @@ test('the next deadline is just after the first session that ends', () => {
   assert.equal(cluster.controller.nextDeadlineMs(), 9_001);
 });
 
-test('E13: a broker is refused while another incarnation lives, and gets a higher epoch after it was fenced', () => {
+test('E13: a registration is rejected while another incarnation is alive, and gets a higher epoch after fencing', () => {
   const cluster = TestController.withBrokers([1]);
   const first = cluster.epochOf(1);
   const second = { incarnationId: testUuid('I', 99) };
@@ -144,7 +144,7 @@ test('E13: a broker is refused while another incarnation lives, and gets a highe
   assert.ok(cluster.epochOf(1) > first);
 });
 
-test('E13: after a restart of the node that is both, its former broker does not keep the new one waiting', () => {
+test('E13: after a combined node restarts, its old broker incarnation is fenced immediately', () => {
   const cluster = TestController.withBrokers([1, 100]);
   cluster.createTopic('t', [[100, 1]]);
   cluster.localIncarnationId = testUuid('I', 99);
@@ -159,7 +159,7 @@ test('E13: after a restart of the node that is both, its former broker does not 
   assert.equal(cluster.committed.isActiveBroker(100), true);
 });
 
-test('A18: below version 3 a request cannot prove a clean stop, and a wrong or missing epoch disproves it', () => {
+test('A18: a clean shutdown is recognized only from version 3 and with the correct previous epoch', () => {
   for (const { previousBrokerEpoch, version, eligible } of [
     { previousBrokerEpoch: 2, version: 4, eligible: true },
     { previousBrokerEpoch: 1, version: 4, eligible: false },
@@ -176,7 +176,7 @@ test('A18: below version 3 a request cannot prove a clean stop, and a wrong or m
   }
 });
 
-test('A18: a broker that was killed before the answer to its registration came names its incarnation (seed 2097)', () => {
+test('A18: a broker killed before its registration response proves intact logs by incarnation id (seed 2097)', () => {
   for (const { named, eligible } of [
     { named: [testUuid('I', 1)], eligible: [] },
     { named: [testUuid('I', 1), testUuid('I', 50)], eligible: [1] },
@@ -192,7 +192,7 @@ test('A18: a broker that was killed before the answer to its registration came n
   }
 });
 
-test('F12: a broker that was let go is not unfenced by a late heartbeat, only as a new incarnation', () => {
+test('F12: a late heartbeat does not unfence a broker that has shut down', () => {
   const cluster = TestController.withBrokers([1, 2]);
   cluster.createTopic('t', [[1, 2]]);
   cluster.heartbeat(1, { wantShutDown: true });
@@ -204,7 +204,7 @@ test('F12: a broker that was let go is not unfenced by a late heartbeat, only as
   assert.equal(cluster.committed.isActiveBroker(1), true);
 });
 
-test('A15: two changes of one partition in one request are checked one after the other', () => {
+test('A15: two changes to one partition in one request are validated in sequence', () => {
   const cluster = TestController.withBrokers([1, 2, 3]);
   const topicId = cluster.createTopic('t', [[1, 2, 3]]);
   const change = {
@@ -222,7 +222,7 @@ test('A15: two changes of one partition in one request are checked one after the
   assert.deepEqual(cluster.committed.partition(topicId, 0)?.isr, [1, 2]);
 });
 
-test('a failed directory of several takes its replicas out of the ISR and is remembered', () => {
+test("one failed log directory is removed from the broker's registration", () => {
   const cluster = new TestController();
   cluster.bootstrap();
   const dirs = [testUuid('D', 1), testUuid('D', 11)];
@@ -247,7 +247,7 @@ test('a cordoned broker gets no new replicas', () => {
   assert.equal((response as CreateTopicsResponse).topics[0]?.errorCode, ErrorCode.INVALID_REPLICA_ASSIGNMENT);
 });
 
-test('AlterConfigs replaces the overrides that it does not name', () => {
+test('AlterConfigs removes the overrides that it omits', () => {
   const cluster = TestController.withBrokers([1]);
   cluster.createTopic(
     't',
@@ -265,7 +265,7 @@ test('AlterConfigs replaces the overrides that it does not name', () => {
   assert.deepEqual([...cluster.committed.overridesOf(2, 't')], [['segment.ms', '7']]);
 });
 
-test('deleting topics can be switched off, with the error that the version knows', () => {
+test('disabled topic deletion returns the error appropriate to the API version', () => {
   const cluster = TestController.withBrokers([1], { staticConfig: new Map([['delete.topic.enable', 'false']]) });
   cluster.createTopic('t', [[1]]);
   const request = { topics: [], topicNames: ['t'], timeoutMs: 0 };

@@ -13,7 +13,7 @@ function spread(count: number): number[][] {
   return Array.from({ length: count }, (_, i) => [1 + (i % 3), 1 + ((i + 1) % 3), 1 + ((i + 2) % 3)]);
 }
 
-test('a broker that joins gets its share of replicas and leaders, and then nothing more happens', () => {
+test('a new broker gets its share of replicas and leaders, and the balancer then stops', () => {
   const cluster = new BalancingCluster([1, 2, 3]);
   cluster.test.createTopic('orders', spread(12));
   cluster.test.createTopic('payments', spread(12));
@@ -32,7 +32,7 @@ test('a broker that joins gets its share of replicas and leaders, and then nothi
   assert.equal(cluster.records.length, before);
 });
 
-test('brokers of a new cluster, and those that only restart, move nothing', () => {
+test('initial brokers and restarts trigger no reassignments', () => {
   const cluster = new BalancingCluster([1, 2, 3]);
   cluster.test.createTopic('orders', [[1], [1], [1], [1], [1], [1]]);
   cluster.alive.delete(2);
@@ -43,7 +43,7 @@ test('brokers of a new cluster, and those that only restart, move nothing', () =
   assert.equal(cluster.countOf(1, 'replicas'), 6);
 });
 
-test('a drained broker hands over everything, gets no new replicas, and may be filled again', () => {
+test('a drained broker loses all replicas, gets no new ones, and can be filled again', () => {
   const cluster = new BalancingCluster([1, 2, 3, 4]);
   cluster.test.createTopic('orders', spread(12));
   cluster.test.createTopic('alone', [[3], [3]]);
@@ -60,7 +60,7 @@ test('a drained broker hands over everything, gets no new replicas, and may be f
   assert.equal(cluster.countOf(3, 'replicas'), Math.floor((12 * 3 + 2 + 9 * 3) / 4));
 });
 
-test('a few partitions move at a time, as many as the limits allow', () => {
+test('concurrent reassignments respect the partition and byte limits', () => {
   const staticConfig = new Map([['jackdaw.balance.max.partitions', '4']]);
   const cluster = new BalancingCluster([1, 2, 3], { staticConfig });
   cluster.test.createTopic('orders', spread(60));
@@ -77,7 +77,7 @@ test('a few partitions move at a time, as many as the limits allow', () => {
   assert.equal(cluster.mostMoving, 3);
 });
 
-test('a new controller goes on where the last one was', () => {
+test('a new controller resumes balancing', () => {
   const cluster = new BalancingCluster([1, 2, 3]);
   cluster.test.createTopic('orders', spread(60));
   cluster.configure('jackdaw.balance.max.partitions', '2');
@@ -92,7 +92,7 @@ test('a new controller goes on where the last one was', () => {
   for (const id of [1, 2, 3, 4]) assert.equal(cluster.countOf(id, 'replicas'), 45);
 });
 
-test('a pause lets the moves under way end and begins none, whoever the controller is; resumed, the rest follows', () => {
+test('pausing lets ongoing reassignments finish, survives a failover, and can be undone', () => {
   const cluster = new BalancingCluster([1, 2, 3]);
   cluster.test.createTopic('orders', spread(60));
   cluster.configure('jackdaw.balance.max.partitions', '5');
@@ -110,7 +110,7 @@ test('a pause lets the moves under way end and begins none, whoever the controll
   assert.equal(cluster.countOf(4, 'replicas'), 45);
 });
 
-test('switched off, a new broker gets nothing until it is asked for', () => {
+test('with the balancer off, a new broker is filled only on request', () => {
   const cluster = new BalancingCluster([1, 2, 3], { staticConfig: new Map([['jackdaw.balance.mode', 'off']]) });
   cluster.test.createTopic('orders', spread(12));
   cluster.test.createTopic('__consumer_offsets', [[1], [2]]);
@@ -123,7 +123,7 @@ test('switched off, a new broker gets nothing until it is asked for', () => {
   assert.ok([10, 11].includes(cluster.countOf(4, 'replicas')));
 });
 
-test('internal topics of a single broker get their replicas as brokers join; those of users stay as they are', () => {
+test('internal topics gain replicas as brokers join, but user topics do not', () => {
   const cluster = new BalancingCluster([1]);
   cluster.test.createTopic('__consumer_offsets', [[1], [1], [1], [1]]);
   cluster.test.createTopic('__transaction_state', [[1], [1]]);
@@ -155,7 +155,7 @@ test('replicas of an unregistered broker are replaced', () => {
   for (const { registration } of cluster.partitions) assert.equal(registration.isr.length, 3);
 });
 
-test('a move to a broker that went down waits for it, and holds up no other', () => {
+test('a reassignment to a stopped broker waits without blocking others', () => {
   const cluster = new BalancingCluster([1, 2, 3]);
   cluster.test.createTopic('orders', spread(30));
   cluster.configure('jackdaw.balance.max.partitions', '2');
@@ -172,7 +172,7 @@ test('a move to a broker that went down waits for it, and holds up no other', ()
   assert.equal(cluster.countOf(4, 'replicas'), 18);
 });
 
-test('moves slow down while brokers answer producers later than before', () => {
+test('the balancer slows down while produce latency is elevated', () => {
   const cluster = new BalancingCluster([1, 2, 3]);
   cluster.test.createTopic('orders', spread(3_000));
   cluster.configure('jackdaw.balance.max.partitions', '8');
@@ -192,7 +192,7 @@ test('moves slow down while brokers answer producers later than before', () => {
   assert.equal(cluster.mostMoving, 8);
 });
 
-test('continuous balance fills brokers when others have drifted a fifth away', () => {
+test('continuous mode rebalances when the imbalance exceeds 20%', () => {
   const cluster = new BalancingCluster([1, 2, 3]);
   cluster.test.createTopic('even', [[1], [2], [3]]);
   cluster.test.createTopic(
@@ -206,7 +206,7 @@ test('continuous balance fills brokers when others have drifted a fifth away', (
   for (const id of [1, 2, 3]) assert.equal(cluster.countOf(id, 'replicas'), 4);
 });
 
-test('nothing is moved as long as brokers of 0.1.0 may be in the cluster', () => {
+test('the balancer is inactive at jackdaw.version 0', () => {
   const cluster = new BalancingCluster([1, 2, 3]);
   cluster.test.createTopic('orders', spread(12));
   cluster.test.committed.replay({ type: 'featureLevel', name: 'jackdaw.version', featureLevel: 0 });

@@ -5,7 +5,7 @@ import { BrokerHeartbeats } from '../../src/index.ts';
 
 const limits = { sessionTimeoutMs: 9_000, brokenStreamGraceMs: 300 };
 
-test('a session lasts for the timeout after the last contact, in monotonic time', () => {
+test('a session expires one timeout after the last heartbeat', () => {
   const heartbeats = new BrokerHeartbeats(limits);
   heartbeats.touch(1, 7, 100);
   assert.equal(heartbeats.hasValidSession(1, 7, 9_100), true);
@@ -23,7 +23,7 @@ test('a session belongs to one incarnation', () => {
   assert.equal(heartbeats.metadataIndexOf(1), -1);
 });
 
-test('a broken stream ends the session after a grace, and a contact mends it', () => {
+test('a broken stream shortens the session to a grace period, and a heartbeat restores it', () => {
   const heartbeats = new BrokerHeartbeats(limits);
   heartbeats.touch(1, 7, 0);
   heartbeats.streamBroken(1, 10);
@@ -32,7 +32,7 @@ test('a broken stream ends the session after a grace, and a contact mends it', (
   assert.equal(heartbeats.nextDeadlineMs(), 9_020);
 });
 
-test('a broker that is known to be gone has no session left, and a contact gives it a new one', () => {
+test("a dead broker's session expires immediately, and a heartbeat renews it", () => {
   const heartbeats = new BrokerHeartbeats(limits);
   heartbeats.touch(1, 7, 0);
   heartbeats.expire(1);

@@ -57,7 +57,7 @@ function raiseLevel(cluster: TestController): void {
   cluster.handle(ApiKey.UpdateFeatures, { timeoutMs: 1_000, featureUpdates, validateOnly: false }, 2);
 }
 
-test('the first broker that has users brings them; what runs at that moment may add others, and nothing later', () => {
+test('only brokers running at the time of the first import can add bootstrap users', () => {
   const cluster = TestController.withBrokers([1, 2]);
   assert.equal(bring(cluster, 1, { admin: 'first' }), ErrorCode.NONE);
   assert.equal(bring(cluster, 2, { admin: 'second', bob: 'his' }), ErrorCode.NONE);
@@ -68,7 +68,7 @@ test('the first broker that has users brings them; what runs at that moment may 
   assert.deepEqual(passwords(cluster), { admin: 'first', bob: 'his' });
 });
 
-test('a user who was deleted does not come back, with whichever broker', () => {
+test('no broker can reimport a deleted user', () => {
   const cluster = TestController.withBrokers([1, 2]);
   bring(cluster, 1, { admin: 'first' });
   remove(cluster, 'admin');
@@ -77,7 +77,7 @@ test('a user who was deleted does not come back, with whichever broker', () => {
   assert.deepEqual(passwords(cluster), {});
 });
 
-test('nor does one who was deleted before any broker has brought users', () => {
+test('a user deleted before the first import is not recreated', () => {
   const cluster = TestController.withBrokers([1]);
   cluster.handle(ApiKey.AlterUserScramCredentials, {
     deletions: [],
@@ -88,7 +88,7 @@ test('nor does one who was deleted before any broker has brought users', () => {
   assert.deepEqual(passwords(cluster), {});
 });
 
-test('a user whom the cluster has keeps the password, also after a fail-over and a snapshot', () => {
+test('an existing user keeps its password, also after a failover and a snapshot', () => {
   const cluster = TestController.withBrokers([1, 2]);
   bring(cluster, 1, { admin: 'first' });
   cluster.handle(ApiKey.AlterUserScramCredentials, {
@@ -103,7 +103,7 @@ test('a user whom the cluster has keeps the password, also after a fail-over and
   assert.equal(decodeSnapshot(encodeSnapshot(cluster.committed), { index, term }).firstUsersEnd, firstUsersEnd);
 });
 
-test('what a controller had not committed when it failed is brought again', () => {
+test('an import that was lost in a failover can be repeated', () => {
   const cluster = TestController.withBrokers([1]);
   cluster.isCommitting = false;
   bring(cluster, 1, { admin: 'first' });
@@ -114,7 +114,7 @@ test('what a controller had not committed when it failed is brought again', () =
   assert.deepEqual(passwords(cluster), { admin: 'first' });
 });
 
-test('in a cluster of 0.2.0 the brokers that run when the level is raised bring their users, and no later one', () => {
+test('in a 0.2.0 cluster, only brokers running during the feature upgrade can import users', () => {
   const cluster = clusterOf020([1, 2, 3]);
   assert.equal(bring(cluster, 1, { admin: 'first' }), ErrorCode.UNSUPPORTED_VERSION);
   raiseLevel(cluster);
@@ -125,7 +125,7 @@ test('in a cluster of 0.2.0 the brokers that run when the level is raised bring 
   assert.deepEqual(passwords(cluster), { admin: 'first', bob: 'his' });
 });
 
-test('a cluster of 0.2.0 in which nobody logged in gets its first users when it is secured', () => {
+test('a 0.2.0 cluster without SASL listeners can import users when it is secured later', () => {
   const cluster = clusterOf020([]);
   cluster.startBroker(1);
   raiseLevel(cluster);
@@ -134,7 +134,7 @@ test('a cluster of 0.2.0 in which nobody logged in gets its first users when it 
   assert.deepEqual(passwords(cluster), { admin: 'first' });
 });
 
-test('a process that the cluster has forgotten brings nobody', () => {
+test('a broker with a stale epoch cannot import users', () => {
   const cluster = TestController.withBrokers([1]);
   const users = [credential('admin', 'first')];
   const stale = { brokerId: 1, brokerEpoch: cluster.epochOf(1) - 1, users };

@@ -26,7 +26,7 @@ function passwords(cluster: TestController): string[] {
   );
 }
 
-test('a user that exists keeps its password, and one that is replaced keeps none of the former ones', () => {
+test('an existing user is kept by default, and replacing it removes all old credentials', () => {
   const cluster = TestController.withBrokers([1]);
   const first = { name: 'alice', credentials: [credential(1, 10), credential(2, 10)] };
   const second = { name: 'alice', credentials: [credential(2, 20)] };
@@ -41,7 +41,7 @@ test('a user that exists keeps its password, and one that is replaced keeps none
   assert.deepEqual(passwords(cluster), ['alice 2 20']);
 });
 
-test('a user with a credential that cannot be one is refused whole, and the others are taken', () => {
+test('a user with an invalid credential is rejected, and the other users are imported', () => {
   const cluster = TestController.withBrokers([1]);
   const good = credential(1, 10);
   const odd = [{ mechanism: 3 }, { mechanism: 1 }, { iterations: 4_095 }, { iterations: 16_385 }, { salt: new Uint8Array(0) }];
@@ -63,7 +63,7 @@ test('a user with a credential that cannot be one is refused whole, and the othe
   assert.deepEqual(passwords(cluster), ['user-6 1 10', 'user-6 2 10']);
 });
 
-test('nobody is imported by a request that is too large or names a user twice, or below the feature level', () => {
+test('a request is rejected if it is too large, repeats a user, or needs a higher feature level', () => {
   const cluster = TestController.withBrokers([]);
   const alice = { name: 'alice', credentials: [credential(1, 10)] };
   const many = Array.from({ length: 1_001 }, (_, i) => ({ ...alice, name: `user-${i}` }));

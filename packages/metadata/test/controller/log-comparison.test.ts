@@ -40,6 +40,6 @@ test('A30: a corrupt log is replaced only by one that has everything that it cou
   assert.equal(winner(corrupt, replica(2, { 0: 20 })), 2);
 });
 
-test('A30: a candidate whose log cannot be read is not taken for an empty one', () => {
+test('A30: a candidate with an unreadable log is not treated as empty', () => {
   assert.equal(winner(replica(1, {}, { ...eligible, endOffset: -1 }), replica(2, { 0: 7 })), 1);
 });

@@ -33,7 +33,7 @@ function typesOf(entries: readonly Uint8Array[]): MetadataRecord['type'][][] {
   return entries.map((entry) => [...new Set(decodeRecordBatch(entry).map(({ type }) => type))]);
 }
 
-test('a silent broker with many partitions loses them in parts, and the last part fences it', () => {
+test('a timed-out broker loses its partitions in batches, and the last batch fences it', () => {
   const cluster = withManyPartitions();
   cluster.nowMs = 8_000;
   cluster.heartbeat(2);
@@ -44,7 +44,7 @@ test('a silent broker with many partitions loses them in parts, and the last par
   assert.equal(cluster.committed.isActiveBroker(1), false);
 });
 
-test('a broker with many partitions that stops takes none back meanwhile', () => {
+test('a controlled shutdown marks the broker first and moves its partitions in batches', () => {
   const cluster = withManyPartitions();
   const { entries } = cluster.heartbeat(1, { wantShutDown: true });
   assert.deepEqual(typesOf(entries), [['brokerRegistrationChange', 'partitionChange'], ['partitionChange'], ['partitionChange']]);
@@ -60,7 +60,7 @@ function stopsNow(cluster: TestController): boolean {
   return (cluster.heartbeat(1, { wantShutDown: true }).response as { shouldShutDown: boolean }).shouldShutDown;
 }
 
-test('a broker that registers anew while its former process loses its partitions is not fenced for that', () => {
+test('a broker that re-registers while its old incarnation is being fenced stays unfenced', () => {
   const cluster = withManyPartitions();
   cluster.nowMs = 8_000;
   cluster.heartbeat(2);
@@ -76,7 +76,7 @@ test('a broker that registers anew while its former process loses its partitions
   assert.deepEqual(leadersOf(cluster), [2]);
 });
 
-test('A15: what changes while a broker loses its partitions in parts is not taken back by the next part', () => {
+test('A15: an ISR change between batches is not overwritten by the next batch', () => {
   const cluster = TestController.withBrokers([1, 2, 3]);
   const replicas = Array.from({ length: many }, () => [2, 1, 3]);
   cluster.createTopic('t', replicas);
@@ -93,7 +93,7 @@ test('A15: what changes while a broker loses its partitions in parts is not take
 
 for (const isLost of [false, true]) {
   const who = isLost ? 'the controller after it' : 'the same controller';
-  test(`a broker that is back leads some partitions at once, and ${who} elects the rest`, () => {
+  test(`a returning broker leads some partitions immediately, and ${who} elects the rest`, () => {
     const cluster = TestController.withBrokers([1]);
     cluster.createTopic(
       't',
@@ -109,7 +109,7 @@ for (const isLost of [false, true]) {
   });
 }
 
-test('many topics are created and deleted in parts, each topic whole, and what is asked for twice is refused', () => {
+test('many topics are created and deleted in batches, each atomically, and duplicates are rejected', () => {
   const cluster = TestController.withBrokers([1, 2]);
   const names = Array.from({ length: 250 }, (_none, i) => `t${i}`);
   const topics = [...names, 't7'].map((name) => creatableTopic(name, { numPartitions: 2 }));
@@ -134,7 +134,7 @@ test('many topics are created and deleted in parts, each topic whole, and what i
   assert.equal(cluster.committed.topicsById.size, 0);
 });
 
-test('all preferred leaders are elected in parts, and the answer names those that were', () => {
+test('preferred leaders are elected in batches, and the response lists every partition that needed an election', () => {
   const cluster = withManyPartitions();
   cluster.heartbeat(1, { wantFence: true });
   cluster.heartbeat(1);

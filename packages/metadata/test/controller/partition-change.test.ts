@@ -45,7 +45,7 @@ function changed(
   return change === null ? null : { ...mergePartitionChange(before, change.record), unclean: change.uncleanElection };
 }
 
-test('nothing wanted gives no record', () => {
+test('an empty change produces no record', () => {
   assert.equal(changed(registration()), null);
   assert.equal(changed(registration({ leader: 2 })), null);
 });
@@ -55,12 +55,12 @@ test('an ISR shrink keeps the leader and its epoch, and raises the partition epo
   assert.deepEqual([after?.leader, after?.leaderEpoch, after?.partitionEpoch], [1, 5, 51]);
 });
 
-test('the first live member of the ISR in the order of preference takes over, in a higher epoch', () => {
+test('the first live ISR member in preference order becomes leader in a higher epoch', () => {
   const after = changed(registration({ replicas: [3, 1, 2] }), { isr: [2, 3], alive: [2, 3] });
   assert.deepEqual([after?.leader, after?.leaderEpoch, after?.unclean], [3, 6, false]);
 });
 
-test('A17: below min ISR whoever leaves the ISR stays eligible, and the ELR empties at min ISR', () => {
+test('A17: replicas that leave an ISR below min ISR join the ELR, which is cleared at min ISR', () => {
   const one = changed(registration({ isr: [1, 2] }), { isr: [1] });
   assert.deepEqual([one?.isr, one?.elr], [[1], [2]]);
   assert.ok(one);
@@ -68,14 +68,14 @@ test('A17: below min ISR whoever leaves the ISR stays eligible, and the ELR empt
   assert.deepEqual([two?.isr, two?.elr], [[1, 3], []]);
 });
 
-test('A17: with an empty ISR an eligible replica leads, alone in the ISR, and the others stay eligible', () => {
+test('A17: with an empty ISR, an ELR member becomes leader and the others stay eligible', () => {
   const offline = registration({ isr: [], elr: [2, 3], leader: -1, lastKnownElr: [1] });
   const after = changed(offline, { alive: [3] });
   assert.deepEqual([after?.leader, after?.isr, after?.elr, after?.lastKnownElr], [3, [3], [2], []]);
   assert.deepEqual([after?.unclean, after?.leaderRecoveryState], [false, 0]);
 });
 
-test('A17: while the ISR has members nobody of the ELR is elected, though none of them can lead', () => {
+test('A17: no ELR member is elected while the ISR is non-empty, even if its members are down', () => {
   const offline = registration({ isr: [1], elr: [2, 3], leader: -1 });
   assert.equal(changed(offline, { alive: [2, 3] }), null);
 });
@@ -86,7 +86,7 @@ test('A18: a replica that stopped uncleanly leaves ISR and ELR', () => {
   assert.deepEqual([after?.isr, after?.elr, after?.leader, after?.lastKnownElr], [[], [2, 3], -1, [1]]);
 });
 
-test('the last known leader leads again only when nobody is eligible any more, and counts as unclean', () => {
+test('the last known leader is elected, uncleanly, only when the ELR is empty', () => {
   const offline = registration({ isr: [], elr: [2], leader: -1, lastKnownElr: [1] });
   assert.equal(changed(offline, { alive: [1] }), null);
   const after = changed({ ...offline, elr: [] }, { alive: [1, 2] });
@@ -94,7 +94,7 @@ test('the last known leader leads again only when nobody is eligible any more, a
   assert.deepEqual(after?.lastKnownElr, []);
 });
 
-test('A23: a live replica outside ISR and ELR leads only in an unclean election, alone and recovering', () => {
+test('A23: a replica outside the ISR and ELR leads only after an unclean election, in the recovering state', () => {
   const before = registration({ isr: [1] });
   const clean = changed(before, { isr: [], alive: [2, 3] });
   assert.deepEqual([clean?.leader, clean?.isr, clean?.elr], [-1, [], [1]]);
@@ -111,7 +111,7 @@ test('without ELR the last ISR is kept while its members are down, so that they 
   assert.deepEqual([up?.leader, up?.leaderEpoch], [1, 7]);
 });
 
-test('A9: a leader that went away and came back leads in a higher epoch', () => {
+test('A9: a leader that restarts leads in a higher epoch', () => {
   const before = registration({ isr: [1], replicas: [1] });
   const down = changed(before, { isr: [], alive: [], minIsr: 1 });
   assert.ok(down);
@@ -126,7 +126,7 @@ test('a preferred election moves the leadership to the first replica only when i
   assert.equal(changed({ ...before, isr: [2, 3] }, { election: 'preferred' }), null);
 });
 
-test('A24: a reassignment is complete when all new replicas are in sync, and then takes the old ones away', () => {
+test('A24: a reassignment completes and removes the old replicas once all new ones are in sync', () => {
   const moving = registration({ replicas: [4, 2, 3, 1], addingReplicas: [4], removingReplicas: [1] });
   assert.equal(changed(moving), null);
   const done = changed(moving, { isr: [1, 2, 3, 4] });
@@ -135,7 +135,7 @@ test('A24: a reassignment is complete when all new replicas are in sync, and the
   assert.equal(done?.directories.length, 3);
 });
 
-test('A24: a partition does not shrink below its ISR by a reassignment of its own', () => {
+test('A24: a reassignment does not complete if it would shrink the ISR', () => {
   const shrinking = registration({ replicas: [2, 3, 1], isr: [1, 2], removingReplicas: [1] });
   assert.equal(changed(shrinking), null);
   const done = changed(shrinking, { isr: [1, 2, 3] });

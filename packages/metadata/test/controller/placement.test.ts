@@ -37,13 +37,13 @@ test('replicas of a partition are on different racks when there are enough', () 
   }
 });
 
-test('a fenced broker is used only where no other is left, and never first', () => {
+test('a fenced broker is used only as a last resort, and never as the first replica', () => {
   const some = brokers(3).map((broker) => ({ ...broker, fenced: broker.brokerId === 0 }));
   for (const replicas of place(some, { partitionCount: 6, replicationFactor: 2 })) assert.ok(!replicas.includes(0));
   for (const replicas of place(some, { partitionCount: 6, replicationFactor: 3 })) assert.equal(replicas.indexOf(0), 2);
 });
 
-test('too few brokers and none alive are refused in the words of Kafka', () => {
+test("placement fails with Kafka's messages if there are too few brokers or all are fenced", () => {
   const spec = { partitionCount: 1, replicationFactor: 3 };
   const few = placeReplicas(spec, brokers(2), new Prng(1));
   assert.ok(!few.ok && few.reason.startsWith('The target replication factor of 3 cannot be reached because only 2 broker(s)'));
@@ -55,7 +55,7 @@ test('too few brokers and none alive are refused in the words of Kafka', () => {
   assert.ok(!dead.ok && dead.reason.startsWith('All brokers are currently fenced'));
 });
 
-test('any cluster: no broker twice in a partition, the first alive, and a seed gives the same again', () => {
+test('in any cluster, replicas are distinct, the first is unfenced, and a seed is reproducible', () => {
   const broker = fc.record({ fenced: fc.boolean(), rack: fc.constantFrom(null, 'a', 'b', 'c') });
   const cluster = fc.array(broker, { minLength: 1, maxLength: 12 }).filter((all) => all.some(({ fenced }) => !fenced));
   fc.assert(

@@ -38,7 +38,7 @@ function update(
     .response as UpdateFeaturesResponse;
 }
 
-test('F15: the level rises once the last broker of 0.1.0 has been replaced', () => {
+test('F15: the feature level can be raised once the last 0.1.0 broker has been upgraded', () => {
   const cluster = upgradedCluster();
   const early = update(cluster, { 'jackdaw.version': 1 });
   assert.equal(early.errorCode, ErrorCode.INVALID_UPDATE_VERSION);
@@ -55,7 +55,7 @@ test('F15: the level rises once the last broker of 0.1.0 has been replaced', () 
   assert.equal(finalizedFeatures(cluster.committed).get('metadata.version'), 33);
 });
 
-test('E8, F15: voters are kept in the log only once every broker knows such entries, and for good', () => {
+test('E8, F15: kraft.version 1 requires support from every broker and cannot be downgraded', () => {
   const cluster = upgradedCluster();
   assert.match(update(cluster, { 'kraft.version': 1 }).errorMessage ?? '', /Broker 1 does not support this feature/);
   cluster.nowMs += 60_000;
@@ -70,7 +70,7 @@ test('E8, F15: voters are kept in the log only once every broker knows such entr
   }
 });
 
-test('all updates of a request are made, or none', () => {
+test('the updates in a request are applied atomically', () => {
   const cluster = TestController.withBrokers([1]);
   const answer = update(cluster, { 'metadata.version': 32, 'no.such.feature': 1 }, { upgradeType: 2 });
   assert.match(
@@ -80,7 +80,7 @@ test('all updates of a request are made, or none', () => {
   assert.equal(finalizedFeatures(cluster.committed).get('metadata.version'), 33);
 });
 
-test('a level sinks only when asked to, and that of the records never', () => {
+test('a downgrade must be explicit, and jackdaw.version cannot be downgraded', () => {
   const cluster = TestController.withBrokers([1]);
   assert.match(update(cluster, { 'metadata.version': 30 }).errorMessage ?? '', /without setting the upgrade type/);
   assert.equal(update(cluster, { 'metadata.version': 30 }, { upgradeType: 2 }).errorCode, 0);
@@ -90,7 +90,7 @@ test('a level sinks only when asked to, and that of the records never', () => {
   assert.match(update(cluster, { 'metadata.version': 31 }, { upgradeType: 9 }).errorMessage ?? '', /upgrade type/);
 });
 
-test('a level that the cluster has already is no change', () => {
+test('setting the current level writes nothing', () => {
   const cluster = TestController.withBrokers([1]);
   const before = cluster.committed.appliedIndex;
   const levels = Object.fromEntries(finalizedFeatures(cluster.committed));

@@ -27,7 +27,7 @@ test('a new cluster is at the newest levels, and a broker of 0.1.0 cannot join i
   assert.equal((response as BrokerRegistrationResponse).errorCode, ErrorCode.UNSUPPORTED_VERSION);
 });
 
-test('a cluster that 0.1.0 formed stays at its levels', () => {
+test('a cluster created by 0.1.0 keeps its feature levels', () => {
   const image = new MetadataImage();
   image.replay({ type: 'featureLevel', name: 'metadata.version', featureLevel: 30 });
   assert.deepEqual([...finalizedFeatures(image)], [['metadata.version', 30]]);

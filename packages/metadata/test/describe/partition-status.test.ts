@@ -13,7 +13,7 @@ function statusOf(image: MetadataImage, topicName: string, listenerName = listen
   return partitionStatus(image, registration, listenerName);
 }
 
-test('clients are told of brokers that are not fenced, in the order of their ids', () => {
+test('clients see the unfenced brokers, sorted by id', () => {
   const cluster = TestController.withBrokers([2, 1, 3]);
   cluster.heartbeat(3, { wantFence: true });
   assert.deepEqual(aliveBrokers(cluster.committed, listener), [
@@ -23,7 +23,7 @@ test('clients are told of brokers that are not fenced, in the order of their ids
   assert.deepEqual(aliveBrokers(cluster.committed, 'OTHER'), []);
 });
 
-test('a partition without a live leader says LEADER_NOT_AVAILABLE and names its offline replicas', () => {
+test('a partition without a live leader reports LEADER_NOT_AVAILABLE and its offline replicas', () => {
   const cluster = TestController.withBrokers([1, 2]);
   cluster.createTopic('t', [[1, 2]]);
   assert.deepEqual(statusOf(cluster.committed, 't'), {
@@ -41,7 +41,7 @@ test('a partition without a live leader says LEADER_NOT_AVAILABLE and names its 
   assert.deepEqual([offline.errorCode, offline.leaderId, offline.offlineReplicas], [ErrorCode.LEADER_NOT_AVAILABLE, -1, [1, 2]]);
 });
 
-test('a leader that does not have the listener is LISTENER_NOT_FOUND', () => {
+test("a leader without the client's listener is reported as LISTENER_NOT_FOUND", () => {
   const cluster = TestController.withBrokers([1]);
   cluster.createTopic('t', [[1]]);
   assert.equal(statusOf(cluster.committed, 't', 'OTHER').errorCode, ErrorCode.LISTENER_NOT_FOUND);

@@ -15,23 +15,23 @@ test('a broker may stop when its partitions keep enough replicas in sync', () =>
   assert.deepEqual(verdicts, ['atRisk', 'atRisk', 'spared'], 'broker 3 is no longer in its ISR');
 });
 
-test('partitions that no restart can spare are told apart', () => {
+test('partitions with no more replicas than min ISR are reported as interrupted', () => {
   assert.equal(restartVerdict(partition([1], { replicaCount: 1, minIsr: 1 }), anyone), 'interrupted');
   assert.equal(restartVerdict(partition([1, 2, 3], { minIsr: 3 }), anyone), 'interrupted');
   assert.equal(restartVerdict(partition([1, 2], { minIsr: 3 }), anyone), 'interrupted');
 });
 
-test('the last replica in sync is at risk, also where a minimum of one is set', () => {
+test('the last in-sync replica is at risk even with a min ISR of 1', () => {
   assert.equal(restartVerdict(partition([2], { minIsr: 1 }), anyone), 'atRisk');
   assert.equal(restartVerdict(partition([1, 2], { minIsr: 1 }), anyone), 'spared');
 });
 
-test('a quorum spares a voter while the others are a majority', () => {
+test('a voter may stop if the remaining voters are a majority', () => {
   const spares = (voters: number, running: number) => hasVoterToSpare({ voters, running });
   assert.deepEqual([spares(3, 3), spares(3, 2), spares(5, 4), spares(5, 3)], [true, false, true, false]);
 });
 
-test('of many names the first are told', () => {
+test('a long list of names is truncated with a count of the rest', () => {
   assert.equal(someNames(['a', 'b']), 'a, b');
   assert.equal(someNames(['a', 'b', 'c', 'd', 'e', 'f', 'g']), 'a, b, c, d, e and 2 more');
   assert.equal(someNames(['a', 'b', 'c', 'd', 'e'], 90), 'a, b, c, d, e and 85 more');
