@@ -39,7 +39,7 @@ export interface PartitionChangeInput {
    * the logs are being compared (A30).
    */
   readonly compareLogs?: (candidate: NodeId, isEligible: boolean) => NodeId;
-  /** The topic's `min.insync.replicas`. Replicas that leave an ISR of fewer members join the ELR. */
+  /** The topic's `min.insync.replicas`. While the ISR is smaller than this, replicas that leave it join the ELR. */
   readonly minIsr: number;
   readonly elrEnabled: boolean;
   readonly election?: ElectionPolicy;
