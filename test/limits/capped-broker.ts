@@ -73,10 +73,10 @@ export class CappedBroker {
     writeFileSync(`/proc/${this.process.pid}/clear_refs`, '5');
   }
 
-  /** CPU time of all threads, in steps of 10 ms. */
+  /** CPU time of all threads and child processes, in steps of 10 ms. */
   get cpuMs(): number {
-    const fields = this.#readProc('stat').split(') ')[1]?.split(' ') ?? [];
-    return (Number(fields[11]) + Number(fields[12])) * 10;
+    const children = this.#readProc(`task/${this.process.pid}/children`).match(/\d+/g) ?? [];
+    return children.reduce((sum, pid) => sum + childCpuMsOf(pid), cpuMsIn(this.#readProc('stat')));
   }
 
   /** CPU time of the thread that runs the event loop. */
@@ -165,4 +165,19 @@ async function authenticate(connection: RawConnection, user: string): Promise<vo
   const authBytes = Buffer.from(`\0${user}\0${passwordOf(user)}`);
   const response = await connection.request({ ...apis.saslAuthenticate, version: 1, body: { authBytes } });
   assert.equal(response.errorCode, ErrorCode.NONE, `authentication of ${user}: ${response.errorMessage}`);
+}
+
+/** The user and system time of a process and of its children that have ended. */
+function cpuMsIn(stat: string): number {
+  const ticks = stat.split(') ')[1]?.split(' ').slice(11, 15) ?? [];
+  return ticks.reduce((sum, field) => sum + Number(field), 0) * 10;
+}
+
+function childCpuMsOf(pid: string): number {
+  try {
+    return cpuMsIn(readFileSync(`/proc/${pid}/stat`, 'latin1'));
+  } catch {
+    // It has just ended.
+    return 0;
+  }
 }
