@@ -31,7 +31,7 @@ wait_until() {
   shift 2
   until "$@" >/dev/null 2>&1; do
     if ((SECONDS >= end)); then
-      echo "error: gave up waiting until $what" >&2
+      echo "error: timed out waiting until $what" >&2
       return 1
     fi
     sleep 0.3

@@ -60,12 +60,12 @@ compose up -d
 view 8
 wait_until 60 "all replicas are in sync" isr_is_full "$topic"
 
-say "The producer never noticed more than a pause"
+say "The producer saw only a brief delay"
 wait "$producer"
 producer=
 cat "$produced"
 read_back=$(client consume "$topic" --from-beginning --exit --quiet | sort -n | uniq | wc -l)
-echo "$read_back of $records records are there"
+echo "$read_back of $records records were read back"
 client topic describe "$topic" --partitions
 [[ $read_back == "$records" ]] || exit 1
-say "The cluster goes on: localhost:9092, localhost:9093, localhost:9094. docker-compose down -v ends it."
+say "The cluster is still running on localhost:9092, localhost:9093 and localhost:9094. Remove it with docker-compose down -v."

@@ -53,7 +53,7 @@ step "docker-compose up -d --build"
 compose up -d --build
 wait_until 90 "all three brokers are healthy" all_healthy
 
-step "create a topic from inside of a broker's container"
+step "create a topic from inside a broker's container"
 compose exec -T broker-1 jackdaw topic create "$topic" --partitions 3 --replication-factor 3
 wait_until 60 "all replicas are in sync" isr_is_full "$topic"
 
@@ -67,7 +67,7 @@ records 1001 1100 | client produce "$topic" --quiet
 written=1100
 check "from a container" client consume "$topic" --from-beginning --exit --quiet
 
-step "docker-compose kill of the leader of partition 0, while records come in"
+step "docker-compose kill: kill the leader of partition 0 while producing"
 victim=$(leader "$topic")
 [[ -n $victim ]]
 records 1101 2100 | "${host[@]}" produce "$topic" --rate 100 --acks all &
@@ -75,21 +75,21 @@ producer=$!
 sleep 2 # some records under the old leader; the kill may come at any moment
 killed_at=$(date +%s%N)
 compose kill "broker-$victim"
-wait_until 20 "another broker leads" leader_is_not "$topic" "$victim"
+wait_until 20 "another broker is the leader" leader_is_not "$topic" "$victim"
 seen_after=$((($(date +%s%N) - killed_at) / 1000000))
-echo "broker-$victim killed; broker-$(leader "$topic") leads, seen after $seen_after ms (the looks take most of it)"
+echo "broker-$victim killed; broker-$(leader "$topic") is the leader, detected after $seen_after ms (mostly polling overhead)"
 wait "$producer"
 producer=
 written=2100
 check "from the host, with one broker down" "${host[@]}" consume "$topic" --from-beginning --exit
 
-step "docker-compose up -d brings it back"
+step "docker-compose up -d: restart the killed broker"
 compose up -d
 wait_until 60 "broker-$victim is healthy again" healthy "$victim"
-wait_until 60 "it is in sync again" isr_is_full "$topic"
+wait_until 60 "broker-$victim is back in the ISR" isr_is_full "$topic"
 check "from a container, with all brokers" client consume "$topic" --from-beginning --exit --quiet
 
-step "docker-compose up -d broker-4: one more broker, which gets its share and leaves again"
+step "docker-compose up -d broker-4: add a broker, move replicas to it, then drain and remove it"
 compose up -d broker-4
 has_share() { client topic describe "$topic" --partitions -o kafka | grep -Eq 'Replicas: [0-9,]*4'; }
 wait_until 60 "broker-4 has replicas" has_share
@@ -98,20 +98,20 @@ compose exec -T broker-1 jackdaw broker drain 4 --watch
 compose stop broker-4
 compose exec -T broker-1 jackdaw broker remove 4
 compose rm -f broker-4
-check "from the host, after a broker came and left" "${host[@]}" consume "$topic" --from-beginning --exit
+check "from the host, after adding and removing a broker" "${host[@]}" consume "$topic" --from-beginning --exit
 
-step "docker run --read-only: one broker that can write to its volume alone"
+step "docker run --read-only: a single broker that can write only to its volume"
 docker run -d --name "$alone" --read-only jackdaw:local >/dev/null
 alone_is_healthy() { [[ $(docker inspect -f '{{.State.Health.Status}}' "$alone") == healthy ]]; }
-wait_until 60 "it is healthy" alone_is_healthy
+wait_until 60 "the read-only container is healthy" alone_is_healthy
 if docker exec "$alone" touch /tmp/written 2>/dev/null; then
-  echo "error: its root file system can be written to" >&2
+  echo "error: the container's root file system is writable" >&2
   exit 1
 fi
 got=$(docker exec "$alone" sh -c "echo hello | jackdaw produce $topic -q && jackdaw consume $topic --from-beginning -n 1 -q")
 [[ $got == hello ]]
 docker rm -fv "$alone" >/dev/null
-echo "it serves"
+echo "the broker in the read-only container serves records"
 
 step "docker-compose down"
 compose down -v

@@ -5,9 +5,9 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 skip() { echo "SKIPPED: $1" && exit 77; }
-[[ $(id -u) == 0 ]] || skip 'another Debian needs root'
-command -v dpkg-deb >/dev/null || skip 'dpkg-deb is not here'
-command -v debootstrap >/dev/null || apt-get install -y -qq debootstrap >/dev/null 2>&1 || skip 'debootstrap cannot be had here'
+[[ $(id -u) == 0 ]] || skip 'creating a Debian chroot requires root'
+command -v dpkg-deb >/dev/null || skip 'dpkg-deb is not installed'
+command -v debootstrap >/dev/null || apt-get install -y -qq debootstrap >/dev/null 2>&1 || skip 'cannot install debootstrap'
 
 work=$(mktemp -d)
 broker=
@@ -25,7 +25,7 @@ dpkg-deb -R "$work"/jackdaw_1.0.0_*.deb "$work/next"
 sed -i 's/^Version: .*/Version: 1.1.0/' "$work/next/DEBIAN/control"
 dpkg-deb --build --root-owner-group -Zgzip "$work/next" "$work/jackdaw_1.1.0_$(dpkg --print-architecture).deb" >/dev/null
 debootstrap --variant=minbase bookworm "$work/debian" >"$work/debootstrap.log" 2>&1 ||
-  skip "no Debian can be had: $(tail -n 1 "$work/debootstrap.log")"
+  skip "debootstrap failed: $(tail -n 1 "$work/debootstrap.log")"
 mount -t proc proc "$work/debian/proc"
 mkdir "$work/debian/packages"
 cp "$work"/*.deb "$work/debian/packages"
@@ -68,20 +68,20 @@ start
 inside jackdaw -b "$address" topic create orders >/dev/null
 echo 'before the upgrade' | inside jackdaw -b "$address" produce orders
 stop
-echo 'ok    installed, configured, started, written to'
+echo 'ok    the package installs, and the configured broker starts and accepts a record'
 
 inside dpkg -i /packages/jackdaw_1.1.0_"$(dpkg --print-architecture)".deb
 grep -q "$address" "$work/debian/etc/jackdaw/server.properties"
 start
 [[ $(inside jackdaw -b "$address" consume orders --from-beginning -n 1 2>/dev/null) == 'before the upgrade' ]]
 stop
-echo 'ok    upgraded: configuration and data are there'
+echo 'ok    an upgrade preserves the configuration and the data'
 
 inside dpkg --remove jackdaw
 [[ ! -e $work/debian/usr/bin/jackdaw && -f $work/debian/etc/jackdaw/server.properties ]]
 inside dpkg --purge jackdaw
 [[ ! -e $work/debian/etc/jackdaw/server.properties && -d $work/debian/var/lib/jackdaw/data/orders-0 ]]
-echo 'ok    removed: only the data is left'
+echo 'ok    purging the package leaves only the data'
 
 if command -v systemd-analyze >/dev/null; then
   install -D -m 0644 deploy/debian/jackdaw@.service "$work/units/jackdaw@1.service"

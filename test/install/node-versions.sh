@@ -19,7 +19,7 @@ with_node() {
   if [ ! -x "$work/node-$major/bin/node" ]; then
     mkdir -p "$work/node-$major/bin"
     name=$(cd "$work" && npm pack --silent "node-linux-$(node -p process.arch)@$major" 2> "$work/pack.log") ||
-      skip "no Node $major can be had here: $(tail -n 1 "$work/pack.log")"
+      skip "cannot download Node $major: $(tail -n 1 "$work/pack.log")"
     tar -xzf "$work/$name" -C "$work/node-$major" package/bin/node
     mv "$work/node-$major/package/bin/node" "$work/node-$major/bin/node"
   fi

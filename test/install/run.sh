@@ -34,7 +34,7 @@ use() {
   use_lazy_parts "$port"
   "$jackdaw" dev down --data-dir data > /dev/null 2>&1
   [ "$got" = 'hello from here' ] || { echo "consumed '$got'" && return 1; }
-  echo "ok    $1, Node $(node -p process.versions.node): three brokers, records, and all lazily loaded parts"
+  echo "ok    $1, Node $(node -p process.versions.node): three brokers serve records, and all lazy modules load"
 }
 
 # use_lazy_parts PORT: exercises the lazily loaded modules, whose absence would go unnoticed at startup.
@@ -68,7 +68,7 @@ cd "$root"
 name=$(npm pack --silent --ignore-scripts --pack-destination "$work" 2> "$work/pack.log") ||
   skip "npm cannot pack: $(tail -n 1 "$work/pack.log")"
 package=$work/$name
-echo "ok    package file of $(du -k "$package" | cut -f1) KiB"
+echo "ok    packed a tarball of $(du -k "$package" | cut -f1) KiB"
 
 for major in "${@:-20 22 24}"; do
   for one in $major; do
@@ -84,7 +84,7 @@ done
 
 # Install the committed tree. npm cannot clone from a shallow repository.
 git clone --quiet "file://$root" "$work/repository" 2> "$work/clone.log" ||
-  skip "this is no repository: $(tail -n 1 "$work/clone.log")"
+  skip "cannot clone the repository: $(tail -n 1 "$work/clone.log")"
 began=$SECONDS
 npm install --silent --no-audit --no-fund --global --prefix "$work/from-git" "git+file://$work/repository"
 jackdaw=$work/from-git/bin/jackdaw
@@ -96,4 +96,4 @@ echo '{ "private": true }' > package.json
 npm install --silent --no-audit --no-fund "$package"
 npx --no jackdaw --version > /dev/null
 node --input-type=module -e "import { startCluster } from 'jackdaw/testing'; await (await startCluster()).stop();"
-echo "ok    npm install PACKAGE-FILE, npx jackdaw, import 'jackdaw/testing'"
+echo "ok    npm install PACKAGE-FILE, npx jackdaw and import 'jackdaw/testing' work"

@@ -26,7 +26,7 @@ quietly() {
 expect_registry
 name=$(cd "$root" && npm run --silent pack:testing -- --silent --pack-destination "$work") || { echo "$name" && exit 1; }
 package=$work/$name
-echo "ok    package file of $(du -k "$package" | cut -f1) KiB"
+echo "ok    packed a tarball of $(du -k "$package" | cut -f1) KiB"
 node "$root/test/install/examples.mjs" "$work"
 
 for major in ${*:-20 22 24}; do
@@ -37,19 +37,19 @@ for major in ${*:-20 22 24}; do
     quietly node --test
   grep -q 'pass 2$' "$work/output"
     node -e "require('@jackdaw/testing').startCluster().then((cluster) => cluster.stop())"
-    echo "ok    Node $(node -p process.versions.node): import and the examples of node:test, require"
+    echo "ok    Node $(node -p process.versions.node): the node:test examples pass, and both import and require work"
   )
 done
 
 # The newest Vitest does not run on Node 20.
 project vitest "$package" kafkajs@2.2.4 "vitest@$([ "$own_major" -lt 22 ] && echo 4.1.12 || echo 5.1.2)"
 quietly npx vitest run
-echo 'ok    the example of Vitest'
+echo 'ok    the Vitest example passes'
 
 project jest "$package" jest@30.5.2
 quietly npx jest --detectOpenHandles
 if grep -A 20 -E 'open handle|did not exit' "$work/output"; then exit 1; fi
-echo 'ok    the example of Jest, and it finds nothing left open'
+echo 'ok    the Jest example passes with no open handles'
 
 project types "$package" @types/node@20 ts5@npm:typescript@5.9 ts7@npm:typescript@7
 for extension in ts mts cts; do cp "$root/test/install/types.ts" "types.$extension"; done
@@ -63,4 +63,4 @@ for typescript in ts5 ts7; do
   compiles $typescript esnext bundler types.ts
   for resolution in node16 nodenext; do compiles $typescript $resolution $resolution types.mts types.cts; done
 done
-echo 'ok    the types, with TypeScript 5 and 7 and every moduleResolution'
+echo 'ok    the types compile with TypeScript 5 and 7 and every moduleResolution'

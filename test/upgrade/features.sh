@@ -19,7 +19,7 @@ start_mirror_source() {
     --set controller.quorum.voters="1@127.0.0.1:$((port + 11))" \
     --set "listeners=PLAINTEXT://$mirror_source,CONTROLLER://127.0.0.1:$((port + 11))" >> "$work/source.log" 2>&1 &
   pids[4]=$!
-  JACKDAW_BOOTSTRAP_SERVER=$mirror_source in_sync 'the source of the mirror'
+  JACKDAW_BOOTSTRAP_SERVER=$mirror_source in_sync 'the mirror source cluster'
 }
 
 create_feature_data() {

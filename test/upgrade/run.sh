@@ -85,7 +85,7 @@ node "$old" topic create many --partitions 6 --replication-factor 3 -c retention
 seq 1 500 | node "$old" produce many > /dev/null 2>&1
 node "$new" consume many -g readers --from-beginning -n 200 > "$work/read-before" 2> "$work/consume.log" ||
   fail "a group cannot read: $(tail -n 1 "$work/consume.log")"
-echo "ok    $release serves, with two topics and a group"
+echo "ok    $release is running with two topics and a consumer group"
 if $has_features; then
   create_feature_data
   echo "ok    $release has schemas, schedules, a share group and a mirror"
@@ -99,8 +99,8 @@ for id in 3 2 1; do
   kill "${pids[$id]}"
   wait "${pids[$id]}" || true
   start "$new" $id
-  in_sync "broker $id of this tree"
-  echo "ok    broker $id runs this tree, beside $((id - 1)) of $release"
+  in_sync "broker $id after its upgrade"
+  echo "ok    broker $id is upgraded; $((id - 1)) broker(s) still run $release"
   if [ $id -gt 1 ]; then
     node "$new" cluster features upgrade > "$work/features" 2>&1 || true
     if [ "$(level jackdaw.version)" != "$level_before" ]; then
@@ -116,10 +116,11 @@ node "$new" consume orders --from-beginning --exit > "$work/records" 2> /dev/nul
 count=$(wc -l < "$work/records")
 [ "$count" -gt 100 ] || fail "only $count records were written"
 diff -q "$work/records" <(seq 1 "$count") > /dev/null || fail 'records are missing, repeated or out of order'
-echo "ok    $count records written meanwhile, each there once and in order"
+echo "ok    $count records written during the upgrade are present exactly once and in order"
 node "$new" consume many -g readers -n 300 --timeout-ms 20000 > "$work/read-after" 2> /dev/null || true
-diff <(sort -n "$work/read-before" "$work/read-after") <(seq 1 500) > /dev/null || fail 'the group did not go on where it was'
-echo 'ok    the group went on where it was'
+diff <(sort -n "$work/read-before" "$work/read-after") <(seq 1 500) > /dev/null ||
+  fail 'the group did not resume from its committed offsets'
+echo 'ok    the group resumed from its committed offsets'
 node "$new" topic config get many retention.ms -o json | grep -q 600000 || fail 'a topic has lost its configuration'
 
 # A rollback must work until the feature levels are raised.
@@ -127,48 +128,48 @@ for program in "$old" "$new"; do
   kill "${pids[3]}"
   wait "${pids[3]}" || true
   start "$program" 3
-  in_sync 'broker 3, gone back and forth'
+  in_sync 'broker 3, during the rollback and second upgrade'
 done
-echo "ok    broker 3 went back to $release, and forth again"
+echo "ok    broker 3 was rolled back to $release and upgraded again"
 
 # 0.1.0 has no transactions.
 if [ "$level_before" = 0 ]; then
   if echo early | node "$new" produce many --transactional-id early --timeout 5s > "$work/early" 2>&1; then
-    fail 'a transaction was begun before the feature level was raised'
+    fail 'a transaction started before the feature level was raised'
   fi
   [ "$(level transaction.version)" = 0 ] ||
-    fail "the cluster has another protocol of transactions: $(level transaction.version)"
+    fail "unexpected transaction.version: $(level transaction.version)"
   grep -q 'needs the feature level' "$work/early" ||
-    fail "a transactional producer is not told what it waits for: $(cat "$work/early")"
-  echo 'ok    transactional producers wait before that, and are told for what'
+    fail "the transactional producer's error does not mention the feature level: $(cat "$work/early")"
+  echo 'ok    transactional producers get an error that names the required feature level'
 fi
 if ! $has_features; then
   if new_member readers many > "$work/early-member" 2>&1; then
-    fail "a consumer of the new protocol joined before the feature level was raised: $(cat "$work/early-member")"
+    fail "a KIP-848 consumer joined before the feature level was raised: $(cat "$work/early-member")"
   fi
-  grep -q 'UNSUPPORTED_VERSION' "$work/early-member" || fail "such a consumer is not told why: $(cat "$work/early-member")"
-  echo 'ok    consumers of the new protocol are told that the cluster does not support it yet'
+  grep -q 'UNSUPPORTED_VERSION' "$work/early-member" || fail "expected UNSUPPORTED_VERSION: $(cat "$work/early-member")"
+  echo 'ok    KIP-848 consumers get UNSUPPORTED_VERSION until the feature level is raised'
 else
   check_feature_data
 fi
 node "$new" cluster features upgrade > "$work/features" 2>&1 || fail "the feature level cannot be raised: $(cat "$work/features")"
 [ "$(level jackdaw.version)" = "$latest_level" ] || fail "the feature level was not raised to $latest_level"
 in_sync 'after the feature level was raised'
-echo "ok    the feature level stayed at $level_before while there were two releases, and is $latest_level afterwards"
-[ "$(level transaction.version)" = 2 ] || fail "the protocol of transactions was not raised: $(level transaction.version)"
+echo "ok    the feature level stayed at $level_before while releases were mixed, and is now $latest_level"
+[ "$(level transaction.version)" = 2 ] || fail "transaction.version was not raised: $(level transaction.version)"
 echo within | node "$new" produce many --transactional-id early > "$work/within" 2>&1 ||
-  fail "a transaction fails: $(cat "$work/within")"
+  fail "a transaction failed: $(cat "$work/within")"
 node "$new" consume many --from-beginning --exit --isolation-level read_committed 2> /dev/null | sort -n > "$work/committed"
 diff "$work/committed" <(echo within && seq 1 500) > /dev/null ||
-  fail 'records from before are missing beside those of a transaction'
-echo 'ok    transactions are served afterwards, beside the records from before'
-given=$(new_member readers many) || fail "a consumer of the new protocol cannot join: $given"
-[ "$given" = '0 1 2 3 4 5' ] || fail "it has the partitions $given"
+  fail 'read_committed did not return both the old records and the transactional one'
+echo 'ok    transactions work after the upgrade, and older records are still readable'
+given=$(new_member readers many) || fail "a KIP-848 consumer cannot join: $given"
+[ "$given" = '0 1 2 3 4 5' ] || fail "the KIP-848 consumer was assigned unexpected partitions: $given"
 node "$new" consume many -g readers -n 1 --timeout-ms 20000 > "$work/read-later" 2> /dev/null || true
-[ "$(cat "$work/read-later")" = within ] || fail "the group did not go on where it was: $(cat "$work/read-later")"
-echo 'ok    consumers of both protocols go on with a group from before'
+[ "$(cat "$work/read-later")" = within ] || fail "the group did not resume from its committed offsets: $(cat "$work/read-later")"
+echo 'ok    classic and KIP-848 consumers can use a group created before the upgrade'
 node "$new" topic create later --partitions 3 --replication-factor 3 > /dev/null
-echo 'ok    configurations are kept, topics can be created'
+echo 'ok    topic configs are preserved, and new topics can be created'
 
 # A rollback must now be refused, because the old release cannot read the new data. 0.1.0 has a different message.
 if [ "$level_before" -gt 0 ] && [ "$level_before" -lt "$latest_level" ]; then
@@ -180,10 +181,10 @@ if [ "$level_before" -gt 0 ] && [ "$level_before" -lt "$latest_level" ]; then
     sleep 0.2
   done
   grep -q 'refused the registration of broker 3: UNSUPPORTED_VERSION' "$work/broker-3.log" ||
-    fail "a broker of $release is not refused after the feature level was raised"
+    fail "a broker of $release was not rejected after the feature level was raised"
   kill -9 "${pids[3]}"
   wait "${pids[3]}" 2> /dev/null || true
   start "$new" 3
-  in_sync 'broker 3, which was refused with the old release'
-  echo "ok    a broker of $release is refused afterwards, and serves again with this tree"
+  in_sync 'broker 3, upgraded again after the rejected rollback'
+  echo "ok    a broker of $release is now rejected, and rejoins once it is upgraded"
 fi
